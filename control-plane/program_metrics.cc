@@ -43,14 +43,18 @@ void report_versions(const Membership::Edges& edges, const EdgeReports& reports,
                      stats::Scrape& scrape) {
   constexpr std::size_t kMostVersions = 20;
   std::map<std::string, std::uint64_t> versions;
+  double refusing = 0;
   for (const auto& [name, edge] : edges) {
     if (reports.is_silent(name, now_ms)) continue;
-    const std::string& version = reports.find(name)->report.version;
+    const wire::Report& report = reports.find(name)->report;
+    if (report.refused && report.refused->version != report.config_version) refusing += 1;
+    const std::string& version = report.version;
     const bool has_room = versions.contains(version) || versions.size() < kMostVersions;
     ++versions[has_room ? version : "other"];
   }
   for (const auto& [version, count] : versions)
     scrape.set(stats::Sourced::kControlEdgesByVersion, static_cast<double>(count), {version});
+  scrape.set(stats::Sourced::kControlEdgesRefusing, refusing);
 }
 
 void report_rollout(const wire::FleetConfig& fleet, stats::Scrape& scrape) {

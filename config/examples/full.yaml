@@ -255,6 +255,9 @@ access:
   # Different passwords that may wait for these threads; one client may have a quarter of them.
   # Further logins get 503.
   hash_queue: 32
+  # Folder in which the edge stores the key sets that it has fetched, so that it can start while an
+  # issuer is down. Empty: `control.data`; without that the edge stores none.
+  # data: /var/lib/meridian/access
 # Name of the region that this edge belongs to.
 # region: eu-west
 # The other edges of this region, with which this edge shares cached responses. See peers.md.
@@ -1223,8 +1226,8 @@ overload:
   enabled: true
 # Share of the limit on open files that clients leave free for origins, the admin listener and the
 # log. When no more than that is free, the edge closes the client connections that have been idle
-# the longest, if that is longer than `limits.header_timeout`. If there are none, it closes new
-# connections at once, counts them and says so.
+# the longest, if that is longer than `limits.header_timeout`. If there are none, new connections
+# get answers only to health checks and purges; the edge counts them and says so.
 reserve: 0.25
 # Networks that a control plane may use for origins and other edges, although they are refused by
 # default. Refused are loopback, link-local, multicast and reserved addresses, the metadata services

@@ -106,6 +106,16 @@ groups:
             A new configuration was not rolled out ({{ $labels.step }}).
           runbook: docs/runbooks/fleet.md#meridianrolloutstopped
           panel: "/d/meridian-changes?viewPanel=20"
+      # No roll-out notices an edge that comes back, or joins, when the version is everywhere else.
+      - alert: MeridianEdgeRefusesVersion
+        expr: max(meridian_control_edges_refusing) > 0
+        for: 2m
+        labels: { severity: ticket }
+        annotations:
+          summary: >-
+            {{ $value }} edges have refused the fleet's configuration, and serve by an older one.
+          runbook: docs/runbooks/fleet.md#meridianedgerefusesversion
+          panel: "/d/meridian-changes?viewPanel=20"
       - alert: MeridianDnsAlone
         expr: meridian_dns_control_up == 0
         for: 10m

@@ -49,6 +49,7 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"announce.bgp.routers.addresses", "[10.0.0.1]"},
     {"announce.bgp.routers.password_file", "router.password"},
     {"control.servers", "[\"https://control-1.example.test:7400\"]"},
+    {"access.data", "/var/lib/meridian/access"},
     {"control.data", "/var/lib/meridian/control"},
     {"control.ca", "control-ca.pem"},
     {"control.token", "viewer.token"},

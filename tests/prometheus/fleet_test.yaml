@@ -242,6 +242,17 @@ tests:
         eval_time: 2h
         exp_samples:
           - { labels: '{alertname="MeridianRolloutStopped"}', value: 1 }
+  - name: "An edge has come back and refuses the version"
+    interval: 1m
+    input_series:
+      - { series: 'meridian_control_log_current{instance="c1"}', values: '1x200' }
+      - { series: 'meridian_control_leader{instance="c1"}', values: '1x200' }
+      - { series: 'meridian_control_edges_refusing{instance="c1"}', values: '0x5 1x30' }
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="MeridianEdgeRefusesVersion"}', value: 1 }
   - name: "A roll-out goes on"
     interval: 1m
     input_series:

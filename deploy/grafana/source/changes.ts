@@ -61,7 +61,10 @@ export const changes: Board = {
       title: "Does the configuration arrive?",
       panels: [
         lines(20, "Steps of roll-outs", "short", "`halt` and `rollback` have a reason: `meridian config status`.",
-          [query("{{step}}", "sum by (step) (increase(meridian_control_rollout_steps_total[10m])) > 0")]),
+          [
+            query("{{step}}", "sum by (step) (increase(meridian_control_rollout_steps_total[10m])) > 0"),
+            query("edges that refuse the version", "max(meridian_control_edges_refusing) > 0"),
+          ]),
         lines(21, "Reloads", "short", "`failed`: the old configuration stays in force, and the edge's journal names the line.",
           [query("{{edge}} {{instance}} {{result}}", "sum by (edge, instance, result) (increase(meridian_edge_config_reloads_total[10m])) > 0")]),
         lines(22, "Age of the configuration in force", "s", "An edge whose configuration is older than the others' has not got the last one.",
