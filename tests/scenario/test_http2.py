@@ -161,6 +161,18 @@ def test_uploads_and_trailers_pass(door):
     assert [asked.body for asked in door.app.asked_for("/upload")] == [LARGE, b"of no known length"]
 
 
+def test_a_body_that_comes_with_its_head_reaches_the_app_with_a_length(door):
+    door.app.say("/form", Say(204))
+    with door.connect() as client:
+        client.flush, flush = lambda: None, client.flush
+        stream = client.request("/form", "POST", body=b"a=1", ends=False)
+        client.h2.end_stream(stream.number)
+        client.flush = flush
+        assert client.response(stream).status == 204
+    asked = door.app.asked_for("/form")[0]
+    assert (asked["Content-Length"], asked["Transfer-Encoding"], asked.body) == ("3", "", b"a=1")
+
+
 def test_an_interim_response_loses_its_length(door):
     door.app.say("/hints", Raw(b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\nContent-Length: 0\r\n\r\nHTTP/1.1 204 No Content\r\n\r\n", keep=True))
     with door.connect() as client:

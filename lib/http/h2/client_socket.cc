@@ -75,6 +75,7 @@ void ClientSocket::check_progress(std::uint64_t least_bytes) {
   const auto broken = progress_.judge(now_ms, timeout_ms, least_bytes);
   if (!broken) return link_.owner.wake_at(progress_.due_ms(timeout_ms));
   link_.host.on_silent_timeout(*broken);
+  link_.report(BadMessage::kH2NoProgress);
   link_.stream->reset_on_close();
   is_broken_ = true;
 }

@@ -22,8 +22,10 @@ void ServerExchange::set_handler(ExchangeHandler* handler) {
   link_.owner.wake(*this);
 }
 
+// Clients of HTTP/2 need not name a length, but many apps behind HTTP/1.1 cannot read a body in chunks.
 std::optional<std::uint64_t> ServerExchange::request_length() const {
-  return has_body_ ? fields_.length() : std::nullopt;
+  if (!has_body_) return std::nullopt;
+  return fields_.length() || fields_.has_grpc_type() ? fields_.length() : upload_.whole_bytes();
 }
 
 void ServerExchange::read_body() {

@@ -169,6 +169,7 @@ bool ServerExchange::check() {
   check_upload();
   if (const auto broken = download_.check_progress()) {
     link_.host.on_silent_timeout(*broken);
+    link_.report(BadMessage::kH2NoProgress);
     reset(NGHTTP2_CANCEL);
     return true;
   }

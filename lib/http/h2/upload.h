@@ -29,6 +29,10 @@ class Upload {
   void offer_window() const;
   bool has_ended() const { return has_ended_; }
   std::uint64_t unfinished_bytes() const { return has_ended_ ? 0 : bytes_; }
+  // Nothing: more may come, or the body has trailers.
+  std::optional<std::uint64_t> whole_bytes() const {
+    return has_ended_ && trailers_.empty() ? std::optional(bytes_) : std::nullopt;
+  }
   bool has_come() const { return bytes_ != 0 || !trailers_.empty(); }
   std::optional<BadMessage> excess() const;
 

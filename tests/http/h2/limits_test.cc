@@ -157,6 +157,7 @@ TEST(H2Timeouts, AClientThatReadsNothingIsCutDespiteItsWindowUpdates) {
   c.h.pass_ms(2000);
   EXPECT_FALSE(c.h.open());
   EXPECT_THAT(c.h.silent_, ElementsAre(Silent::kWrite));
+  EXPECT_THAT(c.h.refused_, ElementsAre("h2-no-progress"));
 }
 
 TEST(H2Timeouts, AShutOrDrippingWindowEndsItsStreamAlone) {
@@ -169,6 +170,7 @@ TEST(H2Timeouts, AShutOrDrippingWindowEndsItsStreamAlone) {
       c.h.send(drips ? frame(NGHTTP2_WINDOW_UPDATE, 0, 1, u32(1)) : frame(NGHTTP2_PING, 0, 0, "12345678"));
     }
     EXPECT_THAT(c.h.silent_, ElementsAre(drips ? Silent::kWriteRate : Silent::kWrite));
+    EXPECT_THAT(c.h.refused_, ElementsAre("h2-no-progress"));
     EXPECT_TRUE(c.h.last().closed && c.h.open());
   }
 }
