@@ -406,7 +406,8 @@ Step Request::refuse() {
 
 Step Request::open_tunnel() {
   Forwarding::Upgrade upgrade = forwarding_.take_upgrade();
-  const std::string_view blocks[] = {upgrade.block};
+  const std::string block = response_.edit_upgrade(std::move(upgrade.block));
+  const std::string_view blocks[] = {block};
   http::ResponseStart start;
   start.status = 101;
   start.blocks = blocks;

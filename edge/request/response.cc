@@ -262,14 +262,15 @@ Step Response::send_error() {
 
 // One head with the status 200 and no body. The log and the metrics keep the status that it stands for.
 Step Response::send_call_error() {
-  std::string lines = fail_call(state_.refuse_status, state_.refuse_error, state_, context_.sheet());
+  const std::string status = fail_call(state_.refuse_status, state_.refuse_error, state_, context_.sheet());
   begin_own(state_.refuse_status);
   state_.outcome.detail =
       state_.refuse_reason.empty() ? name_of(state_.refuse_error.code) : state_.refuse_reason;
-  lines.append(state_.limit_lines).append(state_.refuse_lines);
-  http::append_field(lines, "Content-Type", http::kGrpcType);
-  http::append_field(lines, "X-Request-ID", caller_.ensure_request_id());
-  const std::string_view blocks[] = {lines};
+  lines_.append(state_.refuse_lines);
+  http::append_field(lines_, "Content-Type", http::kGrpcType);
+  http::append_field(lines_, "X-Request-ID", caller_.ensure_request_id());
+  if (edits_headers()) edit_own(header_edits());
+  const std::string_view blocks[] = {status, lines_};
   http::ResponseStart start;
   start.blocks = blocks;
   state_.exchange->send_head(start);
@@ -350,6 +351,14 @@ Step Response::send_text(int status, std::string_view type, std::string_view bod
   send_own(body.size());
   state_.exchange->send_body(Slice::copy_of(body));
   return Step::kFinish;
+}
+
+std::string Response::edit_upgrade(std::string block) const {
+  if (!edits_headers()) return block;
+  std::string edited;
+  append_unedited(block, header_edits(), 101, edited);
+  append_edits(header_edits(), 101, edited);
+  return edited;
 }
 
 // What every head begins with.

@@ -53,6 +53,8 @@ class Response {
   // Of an OPTIONS that was to come no further than this edge (RFC 9110 section 7.6.2).
   Step send_options();
   Step send_text(int status, std::string_view type, std::string_view body);
+  // The field lines of a 101, with the site's `response_headers` and HSTS.
+  std::string edit_upgrade(std::string block) const;
 
  private:
   std::optional<Step> begin_selected(const Source& source);

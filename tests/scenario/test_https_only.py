@@ -9,6 +9,7 @@ from certificates import Authority
 from conftest import binary
 from control import free_ports
 from edge_client import Client
+from h2_client import Client2
 from scripted_origin import Say, ScriptedOrigin
 from secure_edge import SecureEdge, browser, files, site
 
@@ -33,7 +34,9 @@ def served(tmp_path_factory, shop):
     sites = [site(["shop.test"], shop, https={"only": True, "hsts": "365d"}, rules=rules, purge={"networks": ["127.0.0.0/8"]}),
              site(["far.test"], shop, https={"only": True, "port": 8443, "hsts": "730d", "hsts_subdomains": True, "hsts_preload": True},
                   forwarding={"trusted_proxies": [PROXY[0]]})]
-    with SecureEdge(home, files(Authority(home).issue("site")), sites) as started:
+    authority = Authority(home)
+    with SecureEdge(home, files(authority.issue("site", addresses="DNS:shop.test")), sites) as started:
+        started.ca = authority.pem
         yield started
 
 
@@ -88,6 +91,15 @@ def test_every_answer_over_tls_has_hsts(served):
                    client.ask("/old"), client.ask("/denied")]
     assert [got.status // 100 for got in answers] == [2, 2, 3, 2, 3, 4] and answers[1].hit
     assert {got[HSTS] for got in answers} == {"max-age=31536000"}
+
+
+def test_a_101_and_the_error_of_a_grpc_call_have_hsts(served, shop):
+    shop.say("/socket", Say(101, {"Connection": "Upgrade", "Upgrade": "websocket", HSTS: "max-age=1"}))
+    with served.visit("shop.test", browser()) as client:
+        switched = client.ask("/socket", fields={"Connection": "Upgrade", "Upgrade": "websocket"})
+    with Client2(served.address, "shop.test", ca=served.ca) as client:
+        refused = client.ask("/denied", "POST", {"Content-Type": "application/grpc"})
+    assert (switched.status, refused["grpc-status"], switched[HSTS], refused[HSTS]) == (101, "7", "max-age=31536000", "max-age=31536000")
 
 
 @pytest.mark.parametrize("tls, keys, said", [
