@@ -13,6 +13,7 @@
 #include "edge/fill/fill_table.h"
 #include "edge/fill/recall_table.h"
 #include "edge/fill/running_fetches.h"
+#include "edge/fill/streamed_form.h"
 #include "edge/forms/encoder_pool.h"
 #include "edge/forms/hot_forms.h"
 #include "edge/limits/pressure.h"
@@ -112,6 +113,7 @@ class LoopContext {
 
   FormMaker* form_maker() const { return shared_.form_maker; }
   EncoderPool& encoders() { return encoders_; }
+  SharedForms& shared_forms() { return shared_forms_; }
   HotForms& hot_forms() { return hot_forms_; }
 
   PasswordChecker* passwords() const { return shared_.passwords; }
@@ -150,7 +152,8 @@ class LoopContext {
   http::DateCache date_;
   QuickRandom ids_;
   std::string scratch_;
-  EncoderPool encoders_;
+  EncoderPool encoders_{loop_};
+  SharedForms shared_forms_;
   HotForms hot_forms_;
   const std::int64_t began_s_ = now_s();
 };

@@ -255,8 +255,7 @@ std::string OriginFetch::choose_key(const http::ResponseHead& head, bool is_part
   // What may be stored has a Vary within its limit; ours are added to the limit.
   CHECK(kind == http::VaryKind::kNames);
   // A plain body serves all clients. Of a hot copy the key's owner has the other forms.
-  if (scope_.site().compresses && !scope_.is_hot_copy() &&
-      !head.fields.has(http::FieldId::kContentEncoding)) {
+  if (scope_.site().compresses && !scope_.is_hot_copy() && !is_encoded(head.fields)) {
     remove_accept_encoding(fill_head.vary);
     if (fill_head.vary.empty()) return key;
   }

@@ -2,38 +2,55 @@
 
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <memory>
-#include <utility>
+#include <optional>
+#include <string>
 #include <vector>
 
+#include "lib/base/bytes.h"
 #include "lib/coding/stream_encoder.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian {
+class BlockingThread;
+}
 
 namespace meridian::edge {
 
-// The encoders of the responses that one worker compresses while they stream. Of that worker only.
+// The encoders of the responses that one worker compresses while they stream, and the thread on which they
+// work: the pieces of a few responses would hold the loop for milliseconds. The thread starts with the first
+// piece. Of that worker's loop only.
 class EncoderPool {
  public:
-  // Returns an encoder that has begun a body. Nullptr: `most` are in use, or memory lacks.
-  std::unique_ptr<coding::StreamEncoder> take(coding::Coding coding, std::size_t most) {
-    if (in_use_ >= most) return nullptr;
-    auto& idle = idle_[static_cast<std::size_t>(coding)];
-    if (idle.empty()) idle.push_back(coding::StreamEncoder::create(coding));
-    std::unique_ptr<coding::StreamEncoder> encoder = std::move(idle.back());
-    idle.pop_back();
-    if (!encoder->begin()) return nullptr;
-    ++in_use_;
-    return encoder;
-  }
-  void give_back(coding::Coding coding, std::unique_ptr<coding::StreamEncoder> encoder) {
-    --in_use_;
-    auto& idle = idle_[static_cast<std::size_t>(coding)];
-    if (idle.size() < kMostIdle) idle.push_back(std::move(encoder));
-  }
+  explicit EncoderPool(EventLoop& loop);
+  ~EncoderPool();
+  EncoderPool(const EncoderPool&) = delete;
+  EncoderPool& operator=(const EncoderPool&) = delete;
+
+  using Encoder = std::shared_ptr<coding::StreamEncoder>;
+  // Nullptr: `most` are in use.
+  Encoder take(coding::Coding coding, std::size_t most);
+  // The encoder may still be at work: the thread takes pieces in their order.
+  void give_back(coding::Coding coding, Encoder encoder);
+
+  struct Work {
+    Encoder encoder;
+    std::string plain;
+    bool is_first = false;  // of its body
+    bool is_last = false;
+  };
+  // Compresses and flushes a piece, and calls `done` on the loop. Its argument is empty if memory lacks.
+  // Both steps are left out once `owner` is gone.
+  void compress(Work work, const std::weak_ptr<void>& owner, std::function<void(std::optional<Slice>)> done);
 
  private:
-  static constexpr std::size_t kMostIdle = 8;  // of each coding
-  std::array<std::vector<std::unique_ptr<coding::StreamEncoder>>, coding::kCodings> idle_;
+  BlockingThread& thread();
+
+  EventLoop& loop_;
+  std::array<std::vector<Encoder>, coding::kCodings> idle_;
   std::size_t in_use_ = 0;
+  std::unique_ptr<BlockingThread> thread_;
 };
 
 }  // namespace meridian::edge

@@ -12,10 +12,17 @@ namespace {
 
 // Fields that are true of the plain bytes only.
 bool describes_plain_bytes(const http::Field& field) {
-  return field.id == http::FieldId::kAcceptRanges || is_digest_field(field);
+  return field.id == http::FieldId::kAcceptRanges || field.id == http::FieldId::kContentEncoding ||
+         is_digest_field(field);
 }
 
 }  // namespace
+
+bool is_encoded(const http::FieldList& response) {
+  constexpr http::FieldId kId = http::FieldId::kContentEncoding;
+  return response.has(kId) &&
+         (response.count(kId) > 1 || !http::equals_ignoring_case(response.value(kId), "identity"));
+}
 
 void FormHead::read(std::string_view block) {
   fields_.clear();
@@ -23,8 +30,7 @@ void FormHead::read(std::string_view block) {
 }
 
 bool FormHead::is_compressible() const {
-  if (fields_.has(http::FieldId::kContentEncoding) ||
-      !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
+  if (is_encoded(fields_) || !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
     return false;
   return std::none_of(fields_.begin(), fields_.end(), [](const http::Field& field) {
     return field.id == http::FieldId::kCacheControl && http::list_has(field.value, "no-transform");

@@ -11,6 +11,10 @@
 
 namespace meridian::edge {
 
+// Whether the response names a content coding. Some origins answer with the "identity" that they were asked
+// for, which is none.
+bool is_encoded(const http::FieldList& response);
+
 // The header fields of a response, and those of its forms. Uses its memory again, so a hit allocates nothing.
 class FormHead {
  public:

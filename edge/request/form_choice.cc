@@ -56,6 +56,32 @@ std::string_view allowed_origin(const RequestState& state, const http::FieldList
   return field == nullptr ? std::string_view() : field->value;
 }
 
+// The cache keeps a response for each visitor, although the origin's Vary does not say so.
+bool is_keyed_by_person(const config::CachePolicyConfig& cache) {
+  return std::any_of(cache.key_headers.begin(), cache.key_headers.end(), [](const std::string& name) {
+    const http::FieldId id = http::field_id(name);
+    return id == http::FieldId::kCookie || id == http::FieldId::kAuthorization;
+  });
+}
+
+// The readers of a fill that is being stored share one form, if its length is known and there is room for it.
+// Nullptr: all encoders are in use.
+std::shared_ptr<StreamedForm> streamed_form(LoopContext& context, const config::EdgeConfig& config,
+                                            const Fill& fill, Coding coding) {
+  SharedForms& shared = context.shared_forms();
+  if (const auto found = shared.find({&fill, coding}); found != shared.end())
+    return found->second->shared_from_this();
+  EncoderPool::Encoder encoder = context.encoders().take(coding, config.compression.streams);
+  if (!encoder) return nullptr;
+  auto form = std::make_shared<StreamedForm>(context.encoders(), coding, std::move(encoder));
+  if (fill.head().stored && fill.head().length) {
+    auto room = std::make_unique<LagRoom>(context.fill_bytes(), config.cache.fill_bytes / LagRoom::kShare);
+    room->hold(*fill.head().length);
+    if (!room->is_used_up()) form->share(shared, fill, std::move(room));
+  }
+  return form;
+}
+
 }  // namespace
 
 FormChoice::FormChoice(LoopContext& context, RequestState& state, Caller& caller, Response& response,
@@ -110,7 +136,7 @@ Step FormChoice::begin() {
   if (name_.coding == Coding::kPlain) return send_plain();
   if (!fill_->head().stored) return stream();
   if (source_.length.value_or(0) > limits().max_body_bytes) {
-    context_.sheet().add(stats::kLimits, stats::Limit::kCompressionMaxBody);
+    skip(stats::Limit::kCompressionMaxBody);
     return send_plain();
   }
   phase_ = Phase::kBody;
@@ -165,9 +191,12 @@ Coding FormChoice::choose_coding() {
     return Coding::kPlain;
   const http::FieldList& request = state_.head().fields;
   const bool is_personal = (seat_ != nullptr && !fill_->head().may_keep) || head_.varies_by_person() ||
-                           head_.fields().has(http::FieldId::kSetCookie);
+                           head_.fields().has(http::FieldId::kSetCookie) ||
+                           is_keyed_by_person(state_.cache());
+  // The edge that asks would give its compressed copy to every page. It compresses this one itself.
+  if (is_personal && caller_.edge() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
-    context_.sheet().add(stats::kUncompressed, stats::Uncompressed::kCrossSite);
+    skip(stats::Uncompressed::kCrossSite);
     return Coding::kPlain;
   }
   if (state_.wants_range()) {
@@ -207,12 +236,13 @@ Step FormChoice::stream() {
   const Coding coding = accepted_.for_stream();
   if (state_.head().method != http::Method::kHead) {
     if (source_.no_body) return send_plain();
-    std::unique_ptr<coding::StreamEncoder> encoder = context_.encoders().take(coding, limits().streams);
-    if (!encoder) {
-      context_.sheet().add(stats::kLimits, stats::Limit::kCompressionStreams);
+    std::shared_ptr<StreamedForm> form =
+        streamed_form(context_, state_.view->table->config(), *fill_, coding);
+    if (!form) {
+      skip(stats::Limit::kCompressionStreams);
       return send_plain();
     }
-    outlet_.encode_by(std::make_unique<BodyEncoder>(context_, state_, walker_, coding, std::move(encoder)));
+    outlet_.encode_by(std::make_unique<BodyEncoder>(context_, state_, walker_, std::move(form)));
   }
   changes_.coding = coding;
   source_.block = head_.write(changes_);
@@ -230,13 +260,12 @@ Step FormChoice::begin_stored() {
   if (!is_packed(object.meta())) {
     if (name_.coding == Coding::kPlain || context_.form_maker() == nullptr) return send_plain();
     if (object.body_size() > limits().max_body_bytes) {
-      context_.sheet().add(stats::kLimits, stats::Limit::kCompressionMaxBody);
+      skip(stats::Limit::kCompressionMaxBody);
       return send_plain();
     }
     if (object.detached_body() != nullptr || body_note(object)) {
       const bool is_detached = object.detached_body() != nullptr;
-      context_.sheet().add(stats::kUncompressed,
-                           is_detached ? stats::Uncompressed::kOnDisk : stats::Uncompressed::kNoGain);
+      skip(is_detached ? stats::Uncompressed::kOnDisk : stats::Uncompressed::kNoGain);
       return send_plain();
     }
   }
@@ -271,7 +300,7 @@ Step FormChoice::find_or_order() {
   };
   if (!context_.form_maker()->order(std::move(order), state_.view->table->config(), context_.loop(),
                                     on_made)) {
-    context_.sheet().add(stats::kLimits, stats::Limit::kCompressionQueue);
+    skip(stats::Limit::kCompressionQueue);
     end_wait();
     return send_any();
   }
@@ -303,7 +332,7 @@ Step FormChoice::take_made(Ref<const Object> form) {
 }
 
 Step FormChoice::without_delta() {
-  context_.sheet().add(stats::kUncompressed, stats::Uncompressed::kNoDictionary);
+  skip(stats::Uncompressed::kNoDictionary);
   name_ = {accepted_.for_stored()};
   return find_or_order();
 }
@@ -363,15 +392,28 @@ void FormChoice::count_hit(const BodyNote& note) {
     static_cast<void>(maker->order(std::move(order), state_.view->table->config(), context_.loop(), {}));
 }
 
+void FormChoice::skip(stats::Uncompressed reason) {
+  context_.sheet().add(stats::kUncompressed, reason);
+  state_.outcome.compression_skipped = reason;
+}
+
+void FormChoice::skip(stats::Limit limit) {
+  context_.sheet().add(stats::kLimits, limit);
+  state_.outcome.compression_limit = limit;
+}
+
 // --- waiting
 
 Step FormChoice::stop_waiting() {
   const Phase phase = phase_;
   end_wait();
+  if (phase != Phase::kBody) {
+    skip(stats::Limit::kCompressionWait);
+    return phase == Phase::kOldCopy ? without_delta() : send_any();
+  }
   // An origin that sends a page in parts is no trouble.
-  if (phase != Phase::kBody || source_.length || !seat_->leads())
-    context_.sheet().add(stats::kLimits, stats::Limit::kCompressionWait);
-  return phase == Phase::kBody ? stream() : phase == Phase::kOldCopy ? without_delta() : send_any();
+  if (source_.length || !seat_->leads()) context_.sheet().add(stats::kLimits, stats::Limit::kCompressionWait);
+  return stream();
 }
 
 void FormChoice::end_wait() {

@@ -63,6 +63,9 @@ class FormChoice {
   Step send_form(Ref<const Object> form);
   Step send_plain();
   void count_hit(const BodyNote& note);
+  // The client does not get the best form that it accepts: tells the metrics and the access log why.
+  void skip(stats::Uncompressed reason);
+  void skip(stats::Limit limit);
   Step stop_waiting();
   void end_wait();
   void forget();

@@ -109,6 +109,10 @@ void RecordWriter::json(const RequestRecord& record, std::string& to) const {
   if (outcome.grpc) member(to, "grpc", text_of(*outcome.grpc));
   if (!outcome.detail.empty()) member(to, "detail", outcome.detail);
   if (!outcome.limit.empty()) member(to, "limit", outcome.limit);
+  if (outcome.compression_limit)
+    member(to, "compression_skipped", text_of(*outcome.compression_limit));
+  else if (outcome.compression_skipped)
+    member(to, "compression_skipped", text_of(*outcome.compression_skipped));
   if (!outcome.error.empty()) member(to, "error", outcome.error);
   if (!record.completed) to.append(",\"aborted\":true");
   if (!record.request_id.empty()) member(to, "request_id", record.request_id);

@@ -29,7 +29,10 @@ struct RequestOutcome {
   // Of an error page that this edge has made: whose fault it was.
   std::optional<stats::Side> fault = {};
   std::optional<stats::GrpcCode> grpc = {};  // how a call of gRPC has ended
-  upstream::Phases phases = {};              // of the last attempt at the origin, or at another edge
+  // Why the client has not got the best coding that it accepts.
+  std::optional<stats::Uncompressed> compression_skipped = {};
+  std::optional<stats::Limit> compression_limit = {};
+  upstream::Phases phases = {};  // of the last attempt at the origin, or at another edge
 };
 
 // A finished request, for the access log and whoever else shows requests; see RecordWriter.

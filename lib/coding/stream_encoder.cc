@@ -30,8 +30,8 @@ class GzipStream final : public StreamEncoder {
                               Z_DEFAULT_STRATEGY) == Z_OK;
     return is_open_;
   }
-  bool write(std::string_view plain, Then then, std::string& to) override {
-    const int flush = then == Then::kMore ? Z_NO_FLUSH : then == Then::kFlush ? Z_SYNC_FLUSH : Z_FINISH;
+  bool write(std::string_view plain, bool is_last, std::string& to) override {
+    const int flush = is_last ? Z_FINISH : Z_SYNC_FLUSH;
     // zlib only reads what it is given.
     stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(plain.data()));
     stream_.avail_in = static_cast<uInt>(plain.size());
@@ -62,10 +62,8 @@ class BrotliStream final : public StreamEncoder {
     BrotliEncoderSetParameter(state_, BROTLI_PARAM_LGWIN, kStreamWindowLog);
     return true;
   }
-  bool write(std::string_view plain, Then then, std::string& to) override {
-    const BrotliEncoderOperation operation = then == Then::kMore    ? BROTLI_OPERATION_PROCESS
-                                             : then == Then::kFlush ? BROTLI_OPERATION_FLUSH
-                                                                    : BROTLI_OPERATION_FINISH;
+  bool write(std::string_view plain, bool is_last, std::string& to) override {
+    const BrotliEncoderOperation operation = is_last ? BROTLI_OPERATION_FINISH : BROTLI_OPERATION_FLUSH;
     const auto* in = reinterpret_cast<const std::uint8_t*>(plain.data());
     std::size_t in_bytes = plain.size();
     // A flush may begin only when the output of the last block has been taken: go on until nothing comes.
@@ -99,10 +97,8 @@ class ZstdStream final : public StreamEncoder {
     ZSTD_CCtx_setParameter(state_, ZSTD_c_chainLog, kStreamWindowLog - 2);
     return true;
   }
-  bool write(std::string_view plain, Then then, std::string& to) override {
-    const ZSTD_EndDirective end = then == Then::kMore    ? ZSTD_e_continue
-                                  : then == Then::kFlush ? ZSTD_e_flush
-                                                         : ZSTD_e_end;
+  bool write(std::string_view plain, bool is_last, std::string& to) override {
+    const ZSTD_EndDirective end = is_last ? ZSTD_e_end : ZSTD_e_flush;
     ZSTD_inBuffer in{plain.data(), plain.size(), 0};
     std::array<char, kOutputBytes> room;
     for (;;) {
@@ -110,7 +106,7 @@ class ZstdStream final : public StreamEncoder {
       const std::size_t left = ZSTD_compressStream2(state_, &out, &in, end);
       if (ZSTD_isError(left) != 0) return false;
       to.append(room.data(), out.pos);
-      if (then == Then::kMore ? in.pos == in.size : left == 0) return true;
+      if (left == 0) return true;
     }
   }
 

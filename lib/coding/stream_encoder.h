@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -10,7 +9,7 @@
 namespace meridian::coding {
 
 // Compresses one body after the other, each piece by piece, with a fast level and a small window. Keeps its
-// memory from body to body. Of one thread.
+// memory from body to body. Of one thread at a time.
 class StreamEncoder {
  public:
   // `coding` is kGzip, kBrotli or kZstd.
@@ -21,13 +20,9 @@ class StreamEncoder {
 
   // Begins a body; nothing of an earlier one remains. Returns false if memory lacks.
   [[nodiscard]] virtual bool begin() = 0;
-  enum class Then : std::uint8_t {
-    kMore,   // the encoder may hold bytes back
-    kFlush,  // the output so far decodes to all input so far
-    kEnd,
-  };
-  // Appends output to `to`. Returns false if memory lacks; the body is broken then.
-  [[nodiscard]] virtual bool write(std::string_view plain, Then then, std::string& to) = 0;
+  // Appends output to `to`, and flushes: the output so far decodes to all input so far. Returns false if
+  // memory lacks; the body is broken then.
+  [[nodiscard]] virtual bool write(std::string_view plain, bool is_last, std::string& to) = 0;
 
  protected:
   StreamEncoder() = default;

@@ -97,7 +97,6 @@ TEST(Coder, ADeltaOfALargeBodyFindsItsBeginning) {
 }
 
 TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
-  using Then = StreamEncoder::Then;
   std::mt19937 dice(4);
   for (const Coding coding : kCompressions) {
     const std::unique_ptr<StreamEncoder> encoder = StreamEncoder::create(coding);
@@ -107,10 +106,12 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
       for (int piece = 0; piece < 8; ++piece) {
         const std::string more = random_text(dice, piece == 3 ? 0 : dice() % 40'000);
         plain += more;
-        ASSERT_TRUE(encoder->write(more, dice() % 2 == 0 ? Then::kMore : Then::kFlush, coded));
+        ASSERT_TRUE(encoder->write(more, false, coded));
       }
       if (body % 2 == 0) continue;
-      ASSERT_TRUE(encoder->write({}, Then::kEnd, coded));
+      const std::string last = random_text(dice, body == 1 ? 0 : 100'000);
+      plain += last;
+      ASSERT_TRUE(encoder->write(last, true, coded));
       EXPECT_TRUE(Coder().decode(coding, coded, plain.size()) == plain) << name_of(coding);
     }
   }

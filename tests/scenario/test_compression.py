@@ -2,6 +2,7 @@
 
 import contextlib
 import gzip
+import json
 import random
 import signal
 import zlib
@@ -21,6 +22,7 @@ from scripted_origin import Gate, Raw, Say
 SITE = """compress: true
 rules:
   - { path: /off/*, compress: false }
+  - { path: /by-cookie, cache: { key_headers: [Cookie] } }
   - { path: /own-vary/*, response_headers: { Vary: Origin } }
   - { path: /declared/*, response_headers: { Content-Encoding: gzip } }
 """
@@ -68,6 +70,14 @@ def test_what_stays_as_it_is(stage, fields, body):
     for _ in range(2):
         got = stage.get(path, accept(BROWSER))
         assert (got.body, got["ETag"], got["Vary"]) == (body, '"v1"', "")
+
+
+def test_the_coding_identity_counts_as_none(stage):
+    path = stage.say(script(BODY, ("Content-Encoding", "identity"), ("Vary", "Accept-Encoding")))
+    for coding in CODINGS:
+        got = stage.get(path, accept(coding))
+        assert (got["Content-Encoding"], plain(got)) == (coding, BODY)
+    assert stage.count(path) == 1
 
 
 def test_rules_and_requests_turn_it_off(stage):
@@ -248,8 +258,9 @@ def test_a_body_that_breaks_off_is_not_whole(stage, control):
     ({"Referer": "https://www.example.test/cart"}, True)])
 def test_personal_responses_go_plain_to_pages_of_other_sites(stage, request_fields, is_compressed):
     fields = [*accept("br"), ("Cookie", "session=1"), *request_fields.items()]
-    for answer in (Say(200, PRIVATE, BODY), script(BODY, ("Vary", "Cookie"))):
-        got = stage.get(stage.say(answer), fields)
+    stage.app.say("/by-cookie", script(BODY))
+    for path in (stage.say(Say(200, PRIVATE, BODY)), stage.say(script(BODY, ("Vary", "Cookie"))), "/by-cookie"):
+        got = stage.get(path, fields)
         assert (plain(got), "Content-Encoding" in got) == (BODY, is_compressed)
     assert stage.get(stage.say(script(BODY)), fields)["Content-Encoding"] == "br"
 
@@ -268,8 +279,9 @@ def test_forms_and_streams_go_out_by_http2_too(start, tmp_path, app):
 
 # --- limits, and hot forms
 
-def test_limits_cost_compression_and_never_the_response(edge, app):
-    served = edge(app, site="compress: true", top="compression: { max_body: 30KiB, streams: 1, wait: 1m }")
+def test_limits_cost_compression_and_never_the_response(edge, app, tmp_path):
+    log = tmp_path / "access.log"
+    served = edge(app, site="compress: true", top=f"compression: {{ max_body: 30KiB, streams: 1, wait: 1m }}\naccess_log: {{ path: {log} }}")
     app.say("/large", script(text(3, 40_000)))
     assert [served.get("/large", accept("br")).body for _ in range(2)] == [text(3, 40_000)] * 2
     assert served.metric("meridian_edge_limit_reached_total", limit="compression.max_body") == 2
@@ -277,7 +289,7 @@ def test_limits_cost_compression_and_never_the_response(edge, app):
     first_part_arrives(served, app, "/page", "br", b"max-age=60")
     gate = Gate(CHUNKED % b"no-store" + chunk(b"a"), chunk(b""))
     app.say("/held", gate)
-    app.say("/next", Say(200, PRIVATE, BODY))
+    app.say("*", Say(200, PRIVATE, BODY))
     with served.client() as client:
         client.request("/held", fields=accept("gzip"))
         client.read_response(head_only=True)
@@ -285,6 +297,33 @@ def test_limits_cost_compression_and_never_the_response(edge, app):
     gate.open()
     assert served.metric("meridian_edge_limit_reached_total", limit="compression.streams") == 1
     until(lambda: "Content-Encoding" in served.get("/next", accept("gzip")))
+    served.get("/next?for-another-site", [*accept("gzip"), ("Sec-Fetch-Site", "cross-site")])
+    until(lambda: "cross-site" in log.read_text())
+    assert served.process.stop() == 0
+    words = {json.loads(line).get("compression_skipped") for line in log.read_text().splitlines()}
+    assert words == {None, "compression.max_body", "compression.streams", "cross-site"}
+
+
+def test_requests_that_share_a_slow_fetch_share_its_encoder(edge, app):
+    """Each comes later than the one before. The first one leaves, and the others go on."""
+    served = edge(app, site="compress: true", top="compression: { streams: 1, wait: 1ms }")
+    body = text(6, 500_000)
+    whole = script(body)
+    gate = Gate(whole.head + body[:100_000], body[100_000:])
+    app.say("/slow", gate)
+    with contextlib.ExitStack() as stack:
+        clients, heads = [stack.enter_context(served.client()) for _ in range(4)], []
+        for client in clients:
+            client.request("/slow", fields=accept("gzip"))
+            heads.append(client.read_response(head_only=True))
+            assert heads[-1]["Content-Encoding"] == "gzip" and client.reader.peek(1)
+        clients[0].close()
+        gate.open()
+        for client, got in zip(clients[1:], heads[1:]):
+            client._read_body(got)
+            assert plain(got) == body
+    assert len({got.body for got in heads[1:]}) == 1 and len(app.asked) == 1
+    until(lambda: served.metric("meridian_edge_fill_memory_bytes") == 0)
 
 
 def test_bodies_that_wait_for_a_thread_are_bounded_by_their_bytes(edge, app):

@@ -105,6 +105,16 @@ def test_a_region_asks_once_and_makes_each_form_once(start, tmp_path, app):
     assert [fleet.total(MADE, coding=coding) for coding in CODINGS] == [1, 1, 1]
 
 
+def test_a_personal_hot_copy_goes_plain_to_pages_of_other_sites(start, tmp_path, app):
+    fleet = Fleet(start, tmp_path, app, [2], site="compress: true", top=PATIENT).begin()
+    path = key_of(fleet, app, "r1-e1", "r1-e2")
+    app.say(path, script(text(1), ("Vary", "Cookie")))
+    for site, coding in [("same-origin", "br"), ("cross-site", "")] * 2:
+        got = fleet["r1-e2"].get(path, [*accept("br"), ("Cookie", "session=1"), ("Sec-Fetch-Site", site), ("Sec-Fetch-Dest", "image")])
+        assert (got["Content-Encoding"], plain(got)) == (coding, text(1))
+    assert len(app.asked_for(path)) == 1
+
+
 def test_an_owner_that_waits_for_a_form_gives_a_sign_of_life(start, tmp_path, app):
     fleet = Fleet(start, tmp_path, app, [2], site="compress: true", top=PATIENT).begin("r1-e1")
     app.say("/a", script(text(1)))

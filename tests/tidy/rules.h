@@ -67,7 +67,7 @@ inline const std::vector<Room> kRooms = {
     {"edge/fill",
      {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "config", "origin/upstream", "edge/tiers",
       "edge/tiers/ssd", "edge/purge", "edge/control", "edge/peers", "edge/sites", "edge/store", "edge/forms",
-      "edge/limits"}},
+      "edge/limits", "lib/coding"}},
     {"edge/request",
      {"lib/base",   "lib/stats",   "lib/wire",    "lib/net",     "lib/geo",          "lib/steering",
       "lib/http",   "lib/live",    "config",      "edge/tiers",  "edge/purge",       "edge/control",
@@ -195,7 +195,7 @@ inline const std::vector<std::string_view> kSystemFolders = {"sys/", "netinet/",
 inline const std::vector<std::string_view> kSystemHeaders = {
     "unistd.h",    "fcntl.h",     "dirent.h", "signal.h", "poll.h",    "netdb.h", "malloc.h",
     "pthread.h",   "sched.h",     "stdlib.h", "string.h", "strings.h", "time.h",  "spawn.h",
-    "emmintrin.h", "immintrin.h", "errno.h",  "getopt.h", "ifaddrs.h"};
+    "emmintrin.h", "immintrin.h", "errno.h",  "getopt.h", "ifaddrs.h", "dlfcn.h"};
 
 inline constexpr std::size_t kMostLines = 500;
 inline constexpr std::size_t kMostColumns = 110;

@@ -1,0 +1,44 @@
+#include "edge/fill/streamed_form.h"
+
+#include "lib/base/check.h"
+
+namespace meridian::edge {
+
+StreamedForm::~StreamedForm() {
+  if (table_ != nullptr) table_->erase({fill_, coding_});
+  if (encoder_) pool_.give_back(coding_, std::move(encoder_));
+}
+
+void StreamedForm::share(SharedForms& table, const Fill& fill, std::unique_ptr<LagRoom> room) {
+  table_ = &table;
+  fill_ = &fill;
+  room_ = std::move(room);
+  table[{fill_, coding_}] = this;
+}
+
+StreamedForm::Piece StreamedForm::take(std::size_t number) {
+  if (table_ != nullptr) return pieces_[number];
+  Piece piece = std::move(pieces_.back());
+  pieces_.pop_back();
+  return piece;
+}
+
+void StreamedForm::make(std::string plain, bool is_last) {
+  CHECK(!is_making_ && encoder_);
+  is_making_ = true;
+  const std::size_t plain_bytes = plain.size();
+  pool_.compress({encoder_, std::move(plain), made_ == 0, is_last}, weak_from_this(),
+                 [this, plain_bytes, is_last](std::optional<Slice> coded) {
+                   add({plain_bytes, std::move(coded), is_last});
+                 });
+}
+
+void StreamedForm::add(Piece piece) {
+  is_making_ = false;
+  if (piece.is_last || !piece.coded) pool_.give_back(coding_, std::exchange(encoder_, nullptr));
+  pieces_.push_back(std::move(piece));
+  ++made_;
+  for (const std::function<void()>& made : std::exchange(waiters_, {})) made();
+}
+
+}  // namespace meridian::edge
