@@ -26,6 +26,10 @@ add_executable(bench_origin load/bench_origin.cc)
 target_link_libraries(bench_origin PRIVATE bench_loopback)
 add_executable(bench_load load/bench_load.cc load/client.cc load/schedule.cc)
 target_link_libraries(bench_load PRIVATE bench_loopback OpenSSL::SSL)
+# Loaded into an edge, it measures the turns of its event loops.
+add_library(turn_probe MODULE probe/turn_probe.cc)
+target_link_libraries(turn_probe PRIVATE meridian_flags ${CMAKE_DL_LIBS})
+set_target_properties(turn_probe PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 
 # Edges that follow a control plane, for bench/purge: real clients, so these use lib/.
 add_executable(bench_fleet fleet/main.cc fleet/ledger.cc fleet/edges.cc fleet/purger.cc)
@@ -33,4 +37,4 @@ target_link_libraries(bench_fleet PRIVATE bench_loopback meridian_http meridian_
 # The same with certificates and reports, for bench/console.
 add_executable(bench_joined fleet/joined.cc fleet/ledger.cc fleet/edges.cc)
 target_link_libraries(bench_joined PRIVATE bench_loopback meridian_http meridian_wire)
-add_custom_target(bench_programs DEPENDS bare_epoll bare_h2 bare_proxy bare_tls bare_uring bench_origin bench_load bench_fleet bench_joined)
+add_custom_target(bench_programs DEPENDS bare_epoll bare_h2 bare_proxy bare_tls bare_uring bench_origin bench_load bench_fleet bench_joined turn_probe)

@@ -1,38 +1,28 @@
-"""What rules and signatures add to a hit, and purges that race clients of every kind."""
+"""What rules and signatures add to a hit."""
 
-import concurrent.futures
 import contextlib
-import gzip
-import http.client
 import http.server
-import itertools
 import pathlib
-import re
 import statistics
 import subprocess
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
-import brotli  # type: ignore[import]
 import harness
 import servers
-import zstandard  # type: ignore[import]
 from door_parts import Figures, Setting, need
-from door_parts.compression import PATIENCE_S, App, Edge
-from h2_client import Client2
+from door_parts.compression import App, Edge
 
-DECODERS: dict[str, Callable[[bytes], bytes]] = {
-    "identity": bytes, "gzip": gzip.decompress, "br": brotli.decompress, "zstd": lambda body: zstandard.ZstdDecompressor().decompressobj().decompress(body)}
 FILE = "/downloads/file.js"
 
 
 class Shop(App):
-    """Serves one text at every path. The text begins with its version."""
+    """Serves one text at every path."""
 
     def __init__(self, size: int) -> None:
         http.server.ThreadingHTTPServer.__init__(self, ("127.0.0.1", 0), Handler)
-        self.size, self.version = size, 0
+        self.size = size
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -41,7 +31,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     server: Shop
 
     def do_GET(self) -> None:
-        body = (b"%d " % self.server.version).ljust(self.server.size, b"x")
+        body = b"x" * self.server.size
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Type: text/javascript\r\nCache-Control: public, max-age=86400\r\n"
                          b"Content-Length: %d\r\n\r\n%s" % (len(body), body))
 
@@ -102,68 +92,4 @@ def hit(setting: Setting) -> Figures:
             "hit by a signature seen before, of the open hit's CPU": max(share["signed, CloudFront"], share["signed, Akamai"])}
 
 
-class Race:
-    """An answer is old if its version is below that of the last purge that was acknowledged before the request."""
-
-    def __init__(self, edge: Edge, targets: list[str]) -> None:
-        self.edge, self.targets = edge, targets
-        self.purged = 0
-        self.over = threading.Event()
-
-    def connect(self) -> contextlib.AbstractContextManager[http.client.HTTPConnection]:
-        host, port = self.edge.address
-        return contextlib.closing(http.client.HTTPConnection(host, port, timeout=PATIENCE_S))
-
-    def ask_again_and_again(self, speaks_http2: bool, coding: str) -> tuple[int, int]:
-        """Returns the number of answers, and of old ones."""
-        answers = old = 0
-        fields = {"Host": servers.HOST, "Accept-Encoding": coding}
-        opened: Any = Client2(self.edge.address, servers.HOST) if speaks_http2 else self.connect()
-        with opened as client:
-            for target in itertools.cycle(self.targets):
-                least = self.purged
-                if isinstance(client, http.client.HTTPConnection):
-                    client.request("GET", target, headers=fields)
-                    answer = client.getresponse()
-                    status, used, body = answer.status, answer.getheader("Content-Encoding"), answer.read()
-                else:
-                    stream = client.ask(target, fields=[("accept-encoding", coding)])
-                    status, used, body = stream.status, stream["Content-Encoding"], stream.body
-                version = re.match(rb"\d+(?= x)", DECODERS[used or "identity"](body))
-                if status != 200 or not version:
-                    raise harness.BenchError(f"{target} was answered with {status}")
-                answers, old = answers + 1, old + (int(version[0]) < least)
-                if self.over.is_set():
-                    break
-        return answers, old
-
-    def purge(self, version: int) -> None:
-        with self.connect() as connection:
-            connection.request("PURGE", FILE, headers={"Host": servers.HOST})
-            if connection.getresponse().status != 200:
-                raise harness.BenchError("the edge refused a purge")
-        self.purged = version
-
-
-def racing_purges(setting: Setting) -> Figures:
-    need("openssl")
-    rule, targets = sign_file(setting)
-    purges = 50 if setting.quick else 2000
-    with running_shop(30_000) as shop, concurrent.futures.ThreadPoolExecutor(2 * len(DECODERS)) as pool:
-        address = ("127.0.0.1", harness.free_port())
-        # Forms get hot soon, so that the better ones race too.
-        top = {"listen": [{"address": "%s:%d" % address, "h2c": True}], "workers": 2, "compression": {"hot_after": 2}}
-        race = Race(Edge(setting, shop, {"compress": True, "purge": {"networks": ["127.0.0.1"]}, "rules": [rule]}, top, address), targets)
-        clients = [pool.submit(race.ask_again_and_again, speaks_http2, coding) for speaks_http2 in (False, True) for coding in DECODERS]
-        try:
-            for version in range(1, purges + 1):
-                shop.version = version
-                race.purge(version)
-                race.over.wait(0.005)
-        finally:
-            race.over.set()
-        answers, old = map(sum, zip(*(client.result() for client in clients)))
-    return {"racing purges: purges": purges, "racing purges: answers": answers, "racing purges: old answers": old}
-
-
-ROWS = {"access-hit": hit, "racing-purges": racing_purges}
+ROWS = {"access-hit": hit}

@@ -95,13 +95,13 @@ def running_app() -> Iterator[App]:
 
 class Edge:
     def __init__(self, setting: Setting, app: App, site: dict[str, Any], top: dict[str, Any] | None = None,
-                 address: tuple[str, int] | None = None):
+                 address: tuple[str, int] | None = None, env: dict[str, str] | None = None):
         self.address = address or ("127.0.0.1", harness.free_port())
         file = setting.stage.folder / f"edge-{self.address[1]}.yaml"
         file.write_text(json.dumps({
             "listen": [{"address": "%s:%d" % self.address}], "admin": {"address": "127.0.0.1:0"}, "workers": 1, **(top or {}),
             "sites": [{"hosts": ["*"], "origins": [{"url": f"http://127.0.0.1:{app.server_port}"}], **site}]}), encoding="utf-8")
-        self.child = setting.stage.start([setting.program("meridian-edge"), "--config", file], "edge", setting.stage.server_core)
+        self.child = setting.stage.start([setting.program("meridian-edge"), "--config", file], "edge", setting.stage.server_core, env)
         self.admin = ("127.0.0.1", self.child.announced_port(r"admin on \S+:(\d+)$"))
 
     def forms_made(self, coding: str) -> int:

@@ -9,6 +9,7 @@ import random
 import resource
 import select
 import socket
+import sys
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -22,17 +23,8 @@ HIT, MISS = "/hit.txt", "/miss.txt"
 
 def start_origin(setting: Setting) -> str:
     """Returns the URL of a server with a small file to store, and a text that is not stored."""
-    root = setting.stage.folder / "site"
-    root.mkdir()
-    dice = random.Random(1)
-    words = ["".join(dice.choices("etaoinshrdlu", k=6)) for _ in range(300)]
-    (root / HIT[1:]).write_text("x" * 500, encoding="ascii")
-    (root / MISS[1:]).write_text(" ".join(dice.choices(words, k=7000)), encoding="ascii")
-    file = setting.stage.folder / "origin.yaml"
-    file.write_text(json.dumps({"root": str(root), "rules": [{"path": HIT, "cache_control": "max-age=86400"}, {"path": MISS, "cache_control": "no-store"}]}),
-                    encoding="utf-8")
-    child = setting.stage.start([setting.program("meridian-origin"), "--config", file, "--listen", "127.0.0.1:0"], "origin", setting.stage.load_core)
-    return "http://127.0.0.1:%d" % child.announced_port(r"^listening on \S+:(\d+)$")
+    child = setting.stage.start([sys.executable, harness.ROOT / "bench" / "load" / "chunking_origin.py"], "origin", setting.stage.load_core)
+    return "http://127.0.0.1:%d" % child.announced_port()
 
 
 def start_edge(setting: Setting, address: tuple[str, int], site: dict[str, Any], top: dict[str, Any]) -> None:
@@ -95,7 +87,7 @@ class Clients:
         number, path = self.idle.pop(), (HIT, MISS)[self._asked % 2]
         self._asked += 1
         self._running[number] = (path, time.monotonic(), bytearray())
-        self._sockets[number].send(f"GET {path} HTTP/1.1\r\nHost: www.example.test\r\nAccept-Encoding: gzip\r\n\r\n".encode())
+        self._sockets[number].send(f"GET {path} HTTP/1.1\r\nHost: www.example.test\r\n\r\n".encode())
 
     def read(self, wait_s: float) -> None:
         for number, _ in self._poll.poll(wait_s, 64):
@@ -146,12 +138,12 @@ def best_rate(clients: Clients, seconds: float) -> float:
 
 
 def overload(setting: Setting) -> Figures:
-    """The edge compresses each miss, so that it runs out of processor time long before the other core does."""
+    """Each miss comes in thousands of chunks, so that the edge runs out of processor time long before the other core does."""
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     address, seconds, count = ("127.0.0.1", harness.free_port()), 4 if setting.quick else 25, 500 if setting.quick else 8000
-    start_edge(setting, address, {"origins": [{"url": start_origin(setting)}], "compress": True, "upstream": {"connections": count, "idle_connections": count}},
-               {"limits": {"header_timeout": "10m", "idle_timeout": "10m"}, "compression": {"streams": count}})
+    start_edge(setting, address, {"origins": [{"url": start_origin(setting)}], "upstream": {"connections": count, "idle_connections": count}},
+               {"limits": {"header_timeout": "10m", "idle_timeout": "10m"}})
     with contextlib.closing(Clients(address, count)) as clients, on_core(setting.stage.load_core):
         best = max(best_rate(clients, seconds / 8) for _ in range(3))
         began, offered, unsent = time.monotonic(), 0, 0
