@@ -46,14 +46,6 @@ void keep_vary_of_forms(std::string_view block, const config::HeaderValues::Valu
   }
 }
 
-// A response that several clients get may tell where the first of them stood with the origin's own limits.
-std::string_view without_limit_fields(std::string_view block, std::string& memory) {
-  static const config::HeaderValues::Value kRemoved = {{"RateLimit", ""}, {"RateLimit-Policy", ""}};
-  memory.clear();
-  append_unedited(block, kRemoved, 200, memory);
-  return memory;
-}
-
 }  // namespace
 
 Response::Source Response::describe_object() {
@@ -171,8 +163,6 @@ void Response::send(int status, std::string_view block, std::optional<std::uint6
                     std::int64_t age_s, std::string_view phrase) {
   begin_own(status);
   std::array<char, 32> age;
-  if (!state_.rate_limits().empty() && (state_.object || state_.outcome.collapsed))
-    block = without_limit_fields(block, shared_head_);
   if (age_s > 0 || state_.outcome.result == stats::CacheResult::kHit)
     lines_.append(http::write_age(age_s, age));
   append_cache_status(state_.reuse.ttl_s);

@@ -76,11 +76,10 @@ class Response {
   Caller& caller_;
   HopService& hops_;
   BodyOutlet& outlet_;
-  std::string lines_;        // that the edge adds, or sends of its own
-  std::string head_text_;    // of the object, made whole
-  std::string edited_;       // the head as the site's `response_headers` make it
-  std::string private_;      // the head for a client that had to prove its access
-  std::string shared_head_;  // of the object, without what was meant for its first client
+  std::string lines_;      // that the edge adds, or sends of its own
+  std::string head_text_;  // of the object, made whole
+  std::string edited_;     // the head as the site's `response_headers` make it
+  std::string private_;    // the head for a client that had to prove its access
 };
 
 // Which bytes of a stored body with these fields the response will hold, as Response::begin() decides.

@@ -208,11 +208,26 @@ bool is_useless(const StoredTimes& times) {
   return times.lifetime_s <= times.initial_age_s && times.stale_revalidate_s == 0 && times.stale_error_s == 0;
 }
 
+// RateLimit and RateLimit-Policy (draft-ietf-httpapi-ratelimit-headers), and the older names such as
+// X-RateLimit-Remaining, say where one client stood at one moment.
+bool tells_of_rate_limit(std::string_view name) {
+  const auto drop = [&name](std::string_view start) {
+    const bool has_it = equals_ignoring_case(name.substr(0, start.size()), start);
+    if (has_it) name.remove_prefix(start.size());
+    return has_it;
+  };
+  drop("X-");
+  return (drop("RateLimit") || drop("Rate-Limit")) && (name.empty() || name.front() == '-');
+}
+
 std::vector<std::string> names_to_strip(const Case& c) {
   std::vector<std::string> names = c.control().no_cache_fields;
   names.insert(names.end(), c.control().private_fields.begin(), c.control().private_fields.end());
   if (c.policy.set_cookie == SetCookiePolicy::kStrip && c.fields().has(FieldId::kSetCookie)) {
     names.emplace_back(field_name(FieldId::kSetCookie));
+  }
+  for (const Field& field : c.fields()) {
+    if (field.id == FieldId::kOther && tells_of_rate_limit(field.name)) names.emplace_back(field.name);
   }
   return names;
 }

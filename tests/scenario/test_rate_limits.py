@@ -63,6 +63,14 @@ def test_a_client_is_told_where_it_stands_and_refused_beyond_that(stage):
     assert statuses(stage, path, 3, client("10.1.2.3")) == [200] * 3
 
 
+def test_the_origins_own_limit_fields_go_only_to_the_client_that_asked(stage):
+    told = {"RateLimit": '"app";r=77', "ratelimit-remaining": "77", "X-RateLimit-Reset": "9"}
+    path = fresh(stage, "/free/told", {**told, "RateLimited": "no"})
+    first, second = stage.get(path), stage.get(path)
+    assert {name: first[name] for name in told} == told
+    assert second.hit and not any(name in second for name in told) and second["RateLimited"] == "no"
+
+
 def test_addresses_of_one_subscriber_count_together(stage):
     path = fresh(stage, "/six")
     asked = ["2001:db8:0:1::1", "2001:db8:0:1:ffff::2", "2001:db8:0:1::3", "2001:db8:0:2::1",
