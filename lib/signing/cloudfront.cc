@@ -57,6 +57,21 @@ bool read_condition(std::string_view name, const wire::Json& condition, Grant& t
   return true;
 }
 
+// Browsers encode spaces, letters beyond ASCII and, in a query, apostrophes, which many apps sign as they
+// are. None of these separates anything in a URL, so the result names the same resource.
+std::string as_before_browser(std::string_view target) {
+  std::string written;
+  for (std::size_t i = 0; i < target.size(); ++i) {
+    const std::string decoded = target[i] == '%' ? percent_decoded(target.substr(i, 3)) : std::string();
+    const bool is_by_browser = decoded.size() == 1 && (decoded[0] == ' ' || decoded[0] == '\'' ||
+                                                       static_cast<unsigned char>(decoded[0]) >= 0x80);
+    written += is_by_browser ? decoded[0] : target[i];
+    if (is_by_browser) i += 2;
+  }
+  // JSON would write all other bytes alike.
+  return wire::is_utf8(written) ? written : std::string(target);
+}
+
 bool is_cloudfront_key(const Key& key) {
   return key.kind() == Key::Kind::kRsa || key.kind() == Key::Kind::kEc;
 }
@@ -99,9 +114,17 @@ tl::expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& par
     policy = policy_text(origin_of(url).append(url.target), *expires_s, {});
   if (!policy) return malformed;
   const Scheme scheme{hash == "SHA256" ? Digest::kSha256 : Digest::kSha1};
-  if (std::none_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
-        return is_cloudfront_key(each.key) && each.key.verifies(scheme, *policy, *signature);
-      }))
+  const auto is_signed = [&](const std::string& text) {
+    return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
+      return is_cloudfront_key(each.key) && each.key.verifies(scheme, text, *signature);
+    });
+  };
+  const auto is_signed_as_written = [&] {
+    const std::string written = as_before_browser(url.target);
+    return written != url.target &&
+           is_signed(policy_text(origin_of(url) + written, expires_s.value_or(0), {}));
+  };
+  if (!is_signed(*policy) && !(is_canned && is_signed_as_written()))
     return tl::unexpected<SignatureFault>(SignatureFault::kWrong);
   if (is_canned) return Grant{.expires_s = expires_s.value_or(0)};
   std::optional<Grant> grant = read_cloudfront_policy(*policy);

@@ -144,6 +144,18 @@ def test_all_signed_urls_share_one_private_copy_that_the_plain_url_purges(stage,
     assert not stage.get(urls[1]).hit and stage.count(plain) == 2
 
 
+def test_a_url_holds_that_was_signed_before_the_browser_encoded_it(stage, keys):  # noqa: F811
+    written, sent = "/downloads/my café?name=UTF-8''a", "/downloads/my%20caf%C3%A9?name=UTF-8%27%27a"
+
+    def signed(target):
+        text = '{"Statement":[{"Resource":"%s","Condition":{"DateLessThan":{"AWS:EpochTime":%d}}}]}' % (URL + target, LATER)
+        made = subprocess.run(["openssl", "dgst", "-sha1", "-sign", keys.file("rsa")], input=text.encode(), capture_output=True, check=True)
+        return f"&Expires={LATER}&Key-Pair-Id=K&Signature=" + base64.b64encode(made.stdout).decode().translate(str.maketrans("+=/", "-_~"))
+
+    assert verdict(stage.get(sent + signed(written))) == 200
+    assert verdict(stage.get("/downloads/a%20b%2Fc?d" + signed("/downloads/a b/c?d"))) == (403, "signature-wrong")
+
+
 def test_a_signature_that_was_verified_is_remembered_for_its_url_alone(stage, sign):
     url = sign("/downloads/one")
     query = url.partition("?")[2]
