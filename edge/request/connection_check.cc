@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "edge/access/refusal.h"
 #include "lib/http/authority.h"
 #include "lib/http/pattern.h"
 #include "lib/http/target_uri.h"
@@ -28,11 +29,12 @@ bool claims_https(const http::FieldList& fields) {
          fields.value(http::FieldId::kForwarded).find("proto=https") != std::string_view::npos;
 }
 
-bool has_one_of(const ShownCertificate& shown, const std::vector<std::string>& patterns) {
-  return std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
-    return std::any_of(shown.names().begin(), shown.names().end(),
-                       [&](const std::string& name) { return http::matches_pattern(pattern, name); });
-  });
+// No patterns: any name.
+bool has_one_of(const ShownCertificate& shown, std::span<const std::string> patterns) {
+  return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
+           return std::any_of(shown.names().begin(), shown.names().end(),
+                              [&](const std::string& name) { return http::matches_pattern(pattern, name); });
+         });
 }
 
 }  // namespace
@@ -81,16 +83,27 @@ std::optional<Step> ConnectionCheck::check_certificate() {
   using http::BadMessage;
   const config::ClientCertificateConfig& wanted = state_.site->config.client_certificate;
   const TlsInfo* const tls = state_.exchange->tls();
-  const std::optional<BadMessage> refusal = judge_certificate(tls);
+  const std::optional<RuleSet::CertificateDemand> further = rules_.certificate_demand();
+  const bool is_optional = wanted.is_optional && !(further && further->is_required);
+  const std::optional<BadMessage> refusal =
+      judge_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());
   if (refusal == BadMessage::kClientCertificateElsewhere) {
     // A client of HTTP/1.1 would ask here again.
     state_.exchange->close_after();
     return refuse(*refusal, "this host needs a TLS connection of its own, for the client's certificate");
   }
-  if (refusal && !wanted.is_optional) {
+  if (refusal && !is_optional) {
     return refuse(*refusal, refusal == BadMessage::kClientCertificateMissing
                                 ? "the site requires a client certificate"
                                 : "the site does not accept this client certificate");
+  }
+  if (!further) {
+    context_.sheet().add(stats::kAccessRefused,
+                         stats::label<stats::AccessRefusal>(AccessRefusal::kAmbiguousPath));
+    state_.refuse_reason = describe(AccessRefusal::kAmbiguousPath).token;
+    return state_.refuse(
+        400, {ErrorCode::kRefused, ErrorSource::kClient, false,
+              "the path has a segment of one or two dots, and apps read such paths in different ways"});
   }
   // Not even a trusted proxy speaks for the clients of such a site.
   for (const std::string_view name :
@@ -98,7 +111,7 @@ std::optional<Step> ConnectionCheck::check_certificate() {
     if (state_.head().fields.find(name) != nullptr) state_.remove_field(name);
   }
   if (refusal) return std::nullopt;
-  state_.is_private = !wanted.is_optional || wanted.forward;
+  state_.is_private = !is_optional || wanted.forward;
   if (wanted.forward) {
     http::append_field(state_.identity_lines, kClientCert,
                        std::string(":").append(tls->shown->der_base64()) += ':');
@@ -108,7 +121,8 @@ std::optional<Step> ConnectionCheck::check_certificate() {
 }
 
 // Nothing: the client has shown a certificate that the site accepts.
-std::optional<http::BadMessage> ConnectionCheck::judge_certificate(const TlsInfo* tls) const {
+std::optional<http::BadMessage> ConnectionCheck::judge_certificate(
+    const TlsInfo* tls, bool is_optional, std::span<const std::string> further_names) const {
   using http::BadMessage;
   using Verdict = ShownCertificate::Verdict;
   if (tls == nullptr) return BadMessage::kClientCertificateMissing;
@@ -121,7 +135,7 @@ std::optional<http::BadMessage> ConnectionCheck::judge_certificate(const TlsInfo
     // The connection is for this host, and a reload has changed the site. A client that names no host would
     // not be asked on a new connection either.
     const bool is_own = host == tls->server_name;
-    const bool needs_new = tls->shown == nullptr && !state_.site->config.client_certificate.is_optional;
+    const bool needs_new = tls->shown == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new)) return BadMessage::kClientCertificateElsewhere;
     verdict = is_own && tls->shown != nullptr && tls->shown->exists() ? Verdict::kInvalid : Verdict::kMissing;
   }
@@ -129,7 +143,8 @@ std::optional<http::BadMessage> ConnectionCheck::judge_certificate(const TlsInfo
   if (verdict == Verdict::kInvalid) return BadMessage::kClientCertificateInvalid;
   if (verdict == Verdict::kRevoked) return BadMessage::kClientCertificateRevoked;
   const std::vector<std::string>& names = state_.site->config.client_certificate.names;
-  if (!names.empty() && !has_one_of(*tls->shown, names)) return BadMessage::kClientCertificateName;
+  if (!has_one_of(*tls->shown, names) || !has_one_of(*tls->shown, further_names))
+    return BadMessage::kClientCertificateName;
   return std::nullopt;
 }
 

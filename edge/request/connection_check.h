@@ -1,12 +1,14 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 
 #include "edge/fill/loop_context.h"
 #include "edge/request/caller.h"
 #include "edge/request/request_state.h"
 #include "edge/request/response.h"
+#include "edge/request/rule_choice.h"
 #include "lib/http/bad_message.h"
 
 namespace meridian::edge {
@@ -15,8 +17,9 @@ namespace meridian::edge {
 // `client_certificate`. Made for one request.
 class ConnectionCheck {
  public:
-  ConnectionCheck(LoopContext& context, RequestState& state, Caller& caller, Response& response)
-      : context_(context), state_(state), caller_(caller), response_(response) {}
+  ConnectionCheck(LoopContext& context, RequestState& state, Caller& caller, RuleChoice& rules,
+                  Response& response)
+      : context_(context), state_(state), caller_(caller), rules_(rules), response_(response) {}
 
   // The step that answers the request; nothing: the request may go on.
   std::optional<Step> run();
@@ -25,12 +28,14 @@ class ConnectionCheck {
   Step send_to_https();
   std::string https_port(bool names_port) const;
   std::optional<Step> check_certificate();
-  std::optional<http::BadMessage> judge_certificate(const TlsInfo* tls) const;
+  std::optional<http::BadMessage> judge_certificate(const TlsInfo* tls, bool is_optional,
+                                                    std::span<const std::string> further_names) const;
   Step refuse(http::BadMessage reason, std::string sentence);
 
   LoopContext& context_;
   RequestState& state_;
   Caller& caller_;
+  RuleChoice& rules_;
   Response& response_;
 };
 

@@ -208,7 +208,8 @@ Step Request::check_access() {
     return hops_.refuse(wire::HopRefusal::kUnable);
   if (config.deny != config::DenyStatus::kOff) return deny(state_);
   if (state_.site->checks_connection) {
-    if (const std::optional<Step> answer = ConnectionCheck(context_, state_, caller_, response_).run())
+    if (const std::optional<Step> answer =
+            ConnectionCheck(context_, state_, caller_, rules_, response_).run())
       return *answer;
   }
   if (config.redirect) return response_.send_redirect();

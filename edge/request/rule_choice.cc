@@ -61,6 +61,14 @@ Result<void> RuleChoice::find_limits(std::string_view path) {
   return {};
 }
 
+std::optional<RuleSet::CertificateDemand> RuleChoice::certificate_demand() {
+  const RuleSet* const rules = state_.site->rules ? state_.site->rules.get() : state_.site->made_by.get();
+  if (rules == nullptr || !rules->judges_certificates()) return RuleSet::CertificateDemand();
+  const std::string_view target = state_.head().path;
+  if (!readings_.read(target.substr(0, target.find('?')))) return std::nullopt;
+  return rules->certificate_demand(readings_.all(), *this, match_, found_);
+}
+
 Step RuleChoice::refuse(std::string_view why) {
   state_.forget_key();
   return state_.refuse(400, {ErrorCode::kInvalid, ErrorSource::kClient, false,

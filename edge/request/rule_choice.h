@@ -1,7 +1,9 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "edge/access/path_readings.h"
 #include "edge/fill/loop_context.h"
@@ -20,6 +22,9 @@ class RuleChoice final : private RuleSubject {
   Step apply();
   // Whether the rule's `when` and `unless` let it apply to the request.
   bool is_fulfilled(const config::RuleConfig& rule) const { return holds(rule, *this); }
+  // What rules for other spellings of the path ask of the client's certificate. Nothing: rules decide
+  // that by the path, and apps may take this one for any other.
+  std::optional<RuleSet::CertificateDemand> certificate_demand();
   void reset() {
     if (host_.empty() && !client_.valid()) return;
     host_.clear();
@@ -43,6 +48,7 @@ class RuleChoice final : private RuleSubject {
   RuleSet::Match match_;
   PathReadings readings_;
   RuleSet::Match limiting_;
+  std::vector<std::uint32_t> found_;
   mutable std::string host_;  // these two are found out when a rule asks for them
   mutable SocketAddress client_;
 };

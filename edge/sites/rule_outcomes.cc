@@ -77,6 +77,7 @@ Result<std::shared_ptr<const Site>> RuleOutcomes::make(const Site& site, const R
   upstream::set_budget_share(*outcome->origins, site.budget_share);
   outcome->series = site.series;
   outcome->access = site.access;
+  outcome->made_by = site.rules;
   outcome->redirect_paths = std::move(redirect_paths);
   if (limiting != nullptr) outcome->limits = limits::RateLimit::all_of(outcome->config, limiting);
   if (match.is_selective) outcome->selector = site.rules->selector(match);

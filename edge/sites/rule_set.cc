@@ -71,6 +71,23 @@ std::vector<PathPatterns::Pattern> limited_patterns_of(const std::vector<config:
   return patterns;
 }
 
+bool demands_certificate(const config::RuleConfig& rule) {
+  const config::ClientCertificateConfig& wanted = rule.settings->values.client_certificate;
+  return !rule.paths.empty() && ((rule.settings->has("client_certificate.optional") && !wanted.is_optional) ||
+                                 !wanted.names.empty());
+}
+
+std::vector<PathPatterns::Pattern> certified_patterns_of(const std::vector<config::RuleConfig>& rules) {
+  std::vector<PathPatterns::Pattern> patterns;
+  for (std::uint32_t i = 0; i < rules.size(); ++i) {
+    if (!demands_certificate(rules[i])) continue;
+    for (const std::string& path : rules[i].paths) {
+      for (const std::string& reading : patterns_to_protect(path)) patterns.push_back({reading, i});
+    }
+  }
+  return patterns;
+}
+
 }  // namespace
 
 RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
@@ -80,6 +97,8 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
   traits.is_selective = has_conditions_beyond_key(rule) && changes_stored(settings);
   traits.changes_query = settings.has("cache.query") || settings.has("cache.query_drop");
   traits.sets_limit = settings.has("limit");
+  traits.sets_optional = settings.has("client_certificate.optional");
+  traits.sets_names = settings.has("client_certificate.names");
   if (changes_stored(settings)) traits.digest = hash_bytes(text_of(settings));
   return traits;
 }
@@ -88,9 +107,11 @@ RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     : rules_(std::move(rules)),
       paths_(patterns_of(rules_)),
       limited_paths_(limited_patterns_of(rules_)),
+      certified_paths_(certified_patterns_of(rules_)),
       has_limits_(std::any_of(rules_.begin(), rules_.end(), limits_rate)) {
   for (const config::RuleConfig& rule : rules_) {
     const Traits& traits = traits_.emplace_back(traits_of(rule));
+    judges_certificates_ = judges_certificates_ || traits.sets_optional || traits.sets_names;
     if (!traits.changes_query) continue;
     for (const std::string& path : rule.paths) key_digest_.append(path) += '\n';
     key_digest_ += text_of(*rule.settings);
@@ -179,6 +200,30 @@ std::optional<std::uint32_t> RuleSet::limiting_rule(std::span<const std::string_
     first = rule + 1;
   }
   return last;
+}
+
+// For each of the two keys the last rule counts, as among the rules of `match`.
+RuleSet::CertificateDemand RuleSet::certificate_demand(std::span<const std::string_view> readings,
+                                                       const RuleSubject& subject, const Match& match,
+                                                       std::vector<std::uint32_t>& scratch) const {
+  std::uint32_t first_optional = 0, first_names = 0;
+  for (const std::uint32_t rule : match.rules) {
+    if (traits_[rule].sets_optional) first_optional = rule + 1;
+    if (traits_[rule].sets_names) first_names = rule + 1;
+  }
+  scratch.clear();
+  for (const std::string_view reading : readings) certified_paths_.find(reading, scratch);
+  CertificateDemand demand;
+  for (const std::uint32_t rule : scratch) {
+    if (traits_[rule].is_conditional && !holds(rules_[rule], subject)) continue;
+    const config::ClientCertificateConfig& wanted = rules_[rule].settings->values.client_certificate;
+    if (rule >= first_optional && traits_[rule].sets_optional && !wanted.is_optional)
+      demand.is_required = true;
+    if (rule < first_names || wanted.names.empty()) continue;
+    demand.names = wanted.names;
+    first_names = rule + 1;
+  }
+  return demand;
 }
 
 std::vector<const config::RuleConfig*> RuleSet::query_rules(std::string_view path) const {

@@ -45,6 +45,15 @@ class RuleSet {
                                              const RuleSubject& subject, const Match& match,
                                              std::vector<std::uint32_t>& scratch) const;
 
+  // What rules ask of a client's certificate for these readings of a path, beyond the rules of `match`.
+  struct CertificateDemand {
+    bool is_required = false;
+    std::span<const std::string> names;  // empty: any
+  };
+  bool judges_certificates() const { return judges_certificates_; }
+  CertificateDemand certificate_demand(std::span<const std::string_view> readings, const RuleSubject& subject,
+                                       const Match& match, std::vector<std::uint32_t>& scratch) const;
+
   // The rules for this path that change how its query enters the key. They have no conditions.
   std::vector<const config::RuleConfig*> query_rules(std::string_view path) const;
   bool changes_queries() const { return !key_digest_.empty(); }
@@ -60,6 +69,8 @@ class RuleSet {
     bool is_selective = false;
     bool changes_query = false;
     bool sets_limit = false;
+    bool sets_optional = false;  // of `client_certificate`, as the next one
+    bool sets_names = false;
     std::uint64_t digest = 0;  // of what the rule sets, if that matters for what is stored
   };
   static Traits traits_of(const config::RuleConfig& rule);
@@ -72,7 +83,9 @@ class RuleSet {
   std::vector<Traits> traits_;
   PathPatterns paths_;
   PathPatterns limited_paths_;
+  PathPatterns certified_paths_;
   bool has_limits_ = false;
+  bool judges_certificates_ = false;
   std::string key_digest_;
   std::string version_;  // empty: no match is ever selective
 };

@@ -42,6 +42,7 @@ struct Site {
   std::shared_ptr<const SiteAccess> access;  // nullptr: neither the site nor a rule requires anything
   std::vector<limits::RateLimit> limits;
   // Of a site as its rules make it; see RuleSet::Match.
+  std::shared_ptr<const RuleSet> made_by;
   std::optional<std::string> selector;
   std::string rule_choice;                  // see RuleSet::choice()
   std::vector<std::string> redirect_paths;  // of the rule that redirects

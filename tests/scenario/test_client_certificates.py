@@ -86,6 +86,14 @@ def test_a_rule_requires_a_name_for_some_paths(office):
         assert office.get(None, "mixed.test", "/x/../billing/page").status == 403
 
 
+def test_a_rule_holds_for_all_that_an_app_may_take_for_its_path(office):
+    for path in ("/BILLING/page", "//billing/page", "/billing;a/page", "/billing%2Fpage", "/billing"):
+        office.app.say(path, Say(200, {"Cache-Control": "max-age=60"}, "page"))
+        got = [office.get(who, "mixed.test", path) for who in (office.alice, office.bob, None)]
+        assert [each.status for each in got] == [200, 403, 403] and got[0]["Cache-Control"] == "private, max-age=60", path
+    assert office.get(None, "mixed.test", "/x/..;/billing/page").status == 400
+
+
 def test_the_app_hears_of_the_certificate_only_from_the_edge(office):
     def told(certificate, name):
         claimed = {"Client-Cert": ":AAAA:", "Client-Cert-Subject": "CN=boss", "Client_Cert_Subject": "CN=boss"}
