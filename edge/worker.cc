@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 #include "edge/health/answer.h"
@@ -33,7 +34,9 @@ Worker::Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomi
       context_(loop, shared, sheet, config.resolver, [this] { check_drained(); }),
       tunnels_(loop, sheet, connections, [this] { check_drained(); }),
       requests_(context_, log, tunnels_),
+      lane_(loop, *this, context_.pressure()),
       descriptor_limit_(descriptor_limit()),
+      workers_(config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency())),
       patience_(loop, [this] { drain_connections(); }) {}
 
 Worker::~Worker() { clear(); }
@@ -43,6 +46,7 @@ void Worker::clear() {
   prefetches_.clear();
   tunnels_.clear();
   proxied_.clear();
+  lane_.clear();
   connections_.clear();
   context_.fetches().clear();
   // What was cut has its lines too.
@@ -53,6 +57,14 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
   DescriptorKeeper* const keeper = this;
   const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
                              int fd, const SocketAddress& peer) {
+    if (fd >= first_kept()) {
+      on_turned_away();
+      // The admin listener needs descriptors too.
+      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 || proxied_.size() >= lane_places()) {
+        ::close(fd);
+        return true;
+      }
+    }
     const auto has_peer = [&](const Cidr& network) { return network.contains(peer); };
     if (std::none_of(spoken->proxy_protocol.begin(), spoken->proxy_protocol.end(), has_peer))
       return begin_stream(fd, peer, *spoken, false);
@@ -68,7 +80,8 @@ bool Worker::begin_stream(int fd, const SocketAddress& client, const Protocols& 
                                        ? make_tls_server_stream(loop_, fd, client, protocols.edge_tls)
                                        : make_tcp_stream(loop_, fd, client);
   if (stream == nullptr) return false;
-  accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied);
+  accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied,
+         fd >= first_kept());
   return true;
 }
 
@@ -127,7 +140,8 @@ void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPre
   }
 }
 
-void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied) {
+void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
+                    bool takes_lane) {
   const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
   const std::uint64_t limit = context_.view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
@@ -135,6 +149,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     stream->reset_on_close();
     return;
   }
+  // Silent connections must not be able to hold the lane.
+  if (takes_lane && lane_.size() >= lane_places()) forget(lane_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   sheet_.add(stats::kAccepted, transport);
   sheet_.change(stats::kConnections, +1, transport);
@@ -142,13 +158,14 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
   if (traffic_ != nullptr && !is_proxied && traffic_->takes_connection())
     traffic_->add_round_trip(context_.places().find(stream->peer()), round_trip_us(stream->fd()));
   const http::ServerLimits& limits = context_.view()->limits;
+  http::ConnectionHost& host = takes_lane ? static_cast<http::ConnectionHost&>(lane_) : *this;
   auto server = offers_http2 ? http::h2::choose_version(
                                    loop_, std::move(stream), limits,
-                                   http2_limits(context_.view()->table->config().http2), *this,
+                                   http2_limits(context_.view()->table->config().http2), host,
                                    [this](auto& old, auto chosen) { replace(old, std::move(chosen)); })
-                             : http::ServerConnection::create(loop_, std::move(stream), limits, *this);
+                             : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   http::ServerConnection* key = server.get();
-  connections_.emplace(key, Connection{std::move(server), is_tls});
+  connections_.emplace(key, Connection{std::move(server), is_tls, takes_lane ? lane_.add(*key) : 0});
 }
 
 // The client has shown which version of HTTP it speaks.
@@ -156,6 +173,7 @@ void Worker::replace(http::ServerConnection& old, std::unique_ptr<http::ServerCo
   auto entry = connections_.extract(&old);
   CHECK(!entry.empty());
   entry.key() = chosen.get();
+  if (entry.mapped().lane_number != 0) lane_.replace(entry.mapped().lane_number, *chosen);
   entry.mapped().server = std::move(chosen);
   connections_.insert(std::move(entry));
 }
@@ -169,6 +187,7 @@ std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& c
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
   sheet_.add_n(stats::kBytesIn, connection.take_bytes_received());
   std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
+  if (found->second.lane_number != 0) lane_.remove(found->second.lane_number);
   connections_.erase(found);
   return server;
 }
@@ -192,18 +211,23 @@ int Worker::first_kept() const {
   return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
 }
 
+// The lanes of all workers together take an eighth of the reserve.
+std::size_t Worker::lane_places() const {
+  return std::max<std::size_t>(static_cast<std::size_t>(descriptor_limit_ - first_kept()) / 8 / workers_, 1);
+}
+
 void Worker::on_turned_away() {
   turn_away(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
                                         std::to_string(descriptor_limit_) +
                                         ": raise the limit on open files (ulimit -n, LimitNOFILE)");
 }
 
-// Several at once, as more clients are likely to come.
+// Several at once, as more clients are likely to come. If there are none, the side lane has room.
 bool Worker::make_room() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
-  if (now_ms < look_for_idle_ms_) return false;
+  if (now_ms < look_for_idle_ms_) return true;
   // Whoever came just now has its request on the way.
   const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
@@ -217,7 +241,7 @@ bool Worker::make_room() {
   std::partial_sort(idle.begin(), end, idle.end());
   for (auto each = idle.begin(); each != end; ++each) forget(*each->second);
   sheet_.add_n(stats::kLimits, count, stats::Limit::kReserve);
-  return count > 0;
+  return true;
 }
 
 // Refusals keep new bodies out, but those of running streams may still grow.

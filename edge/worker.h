@@ -17,6 +17,7 @@
 #include "edge/limits/overload_watch.h"
 #include "edge/request/open_tunnels.h"
 #include "edge/request/request_pool.h"
+#include "edge/side_lane.h"
 #include "edge/telemetry/tracer.h"
 #include "edge/turned_away.h"
 #include "lib/http/server.h"
@@ -62,9 +63,10 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   // Operators ask this about its requests from now on.
   void answer(const live::OpenQuestions& questions) { requests_.answer(questions); }
   std::vector<live::PartialAnswer> take_answers() { return requests_.take_answers(); }
-  // A client has come. `is_proxied`: the connection itself ends at a load balancer.
-  void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false,
-              bool is_proxied = false);
+  // A client has come. `is_proxied`: the connection itself ends at a load balancer. `takes_lane`: its
+  // descriptor is one of the reserve.
+  void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
+              bool takes_lane = false);
   void stop_listening() { listeners_.clear(); }
   // Finishes what runs and closes what is idle; `empty` is called when nothing is left. For `patience_ms`
   // requests on connections that clients have kept are still answered, and the answers say that it closes.
@@ -88,6 +90,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   std::unique_ptr<http::ServerConnection> forget(http::ServerConnection& connection);
   bool takes_counts(http::Exchange& exchange);
   void close_largest();
+  std::size_t lane_places() const;
   // RefusalWatcher
   void on_refused(std::string_view reason, const SocketAddress& peer) override;
   // DescriptorKeeper
@@ -106,6 +109,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   struct Connection {
     std::unique_ptr<http::ServerConnection> server;
     bool is_tls = false;
+    std::uint64_t lane_number = 0;  // 0: it is not in the side lane
   };
 
   EventLoop& loop_;
@@ -118,10 +122,12 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   std::unique_ptr<limits::CountInbox> inbox_;
   std::unique_ptr<limits::OverloadWatch> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;
+  SideLane lane_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
   // Connections whose PROXY header has not come yet. They count among the open ones.
   std::unordered_map<ProxyReader*, std::unique_ptr<ProxyReader>> proxied_;
   const int descriptor_limit_;
+  const unsigned workers_;
   std::int64_t look_for_idle_ms_ = 0;  // not before
   std::map<DrainedPlace, std::unique_ptr<RegionPrefetch>> prefetches_;
   TurnedAway* turned_away_ = nullptr;

@@ -115,6 +115,33 @@ def test_without_descriptors_misses_are_refused_and_hits_are_not(door, app):
         assert plain.ask("/miss").body == b"asked"
 
 
+def test_a_full_edge_answers_health_checks_and_purges_on_new_connections(door, app):
+    served = door("limits: { header_timeout: 10m }", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (160, 160)))
+    app.say("*", Say(200, NO_STORE, "asked"))
+
+    def is_refused(client):
+        got = client.ask("/page")
+        if got.status == 200:  # a connection to the origin has ended, and left its descriptor
+            silent.append(socket.create_connection(served.address))
+        return got.status == 503 and "overload-descriptors" in got["Cache-Status"]
+
+    def is_sent_away(kind, is_closed):
+        with kind(served.address) as client:
+            return is_refused(client) and is_closed(client)
+
+    with served.client() as early:
+        assert early.ask("/page").status == 200
+        silent = [socket.create_connection(served.address) for _ in range(200)]
+        assert served.get("/", host="health.meridian.invalid").body == b"this edge serves\n"
+        assert served.get("/page", method="PURGE").status == 200 and served.get("/health").body == b"asked"
+        until(lambda: is_sent_away(Client, lambda plain: plain.socket.recv(1) == b""))
+        until(lambda: is_sent_away(Client2, lambda browser: browser.until(lambda: browser.goaways) is None))
+        assert early.ask("/page").status == 200
+    for connection in silent:
+        connection.close()
+    until(lambda: served.get("/page").status == 200)
+
+
 @pytest.mark.skipif(not shutil.which("h2load"), reason="there is no h2load")
 def test_a_standing_queue_is_noticed(door, app):
     # Limits that refuse nobody make a hit cost the edge more than its client.
