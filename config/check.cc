@@ -157,7 +157,10 @@ void check_site(const EdgeConfig& config, const SiteConfig& site, const std::str
     problems.add(path + ".health_check.grpc", "needs HTTP/2; set `grpc` or `upstream.http2` for the site");
   check_region_redirect(site, path, problems);
   if (site.purge) check_purge_access(*site.purge, path + ".purge", problems);
-  if (site.require) check_require(*site.require, path + ".require", files, problems);
+  // For the sites of a document, see check_access_files().
+  if (site.require)
+    check_require(*site.require, path + ".require", config.has_foreign_sites ? Files::kElsewhere : files,
+                  problems);
   const std::uint64_t for_all = config.limits.body_bytes;
   if (for_all != 0 && site.body_limit_bytes > for_all) {
     problems.add(path + ".body_limit",

@@ -1,9 +1,11 @@
 #include <algorithm>
 #include <array>
+#include <sstream>
 
 #include "config/check_parts.h"
 #include "config/site_settings.h"
 #include "config/values.h"
+#include "config/warnings.h"
 #include "lib/http/pattern.h"
 
 // Rules that no request can match.
@@ -12,7 +14,8 @@ namespace {
 
 // The first release accepted rules that never match, and its configurations must go on loading. None of them
 // has one of these keys.
-constexpr std::array<std::string_view, 4> kLaterKeys = {"require", "limit", "compress", "deltas"};
+constexpr std::array<std::string_view, 5> kLaterKeys = {"require", "client_certificate", "limit", "compress",
+                                                        "deltas"};
 
 bool sets_later_key(const SiteSettings& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](std::string_view key) {
@@ -98,26 +101,9 @@ bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, 
          });
 }
 
-}  // namespace
-
-void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                      Problems& problems) {
-  if (!sets_later_key(*rule.settings)) return;
+void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                     Problems& problems) {
   const RuleConditionConfig& when = rule.when;
-  if (const std::optional<RequireConfig>& require = rule.settings->values.require) {
-    if (!when.methods.empty()) {
-      problems.add(
-          path + ".when.method",
-          "would let all other methods past `require`, and many apps answer those alike; name the open "
-          "methods in `unless.method`");
-    }
-    if (competes_for_authorization(site, rule, *require)) {
-      problems.add(
-          path + ".require",
-          "adds to a wider `require`, and `login` and `jwt` both need the header Authorization; name these "
-          "paths in `except` of the wider one, or set `jwt.cookie`");
-    }
-  }
   for (std::size_t i = 0; i < when.hosts.size(); ++i) {
     if (!is_host_of_site(site, when.hosts[i]))
       problems.add(at(path + ".when.host", i), "can never match, because the site does not have this host");
@@ -137,6 +123,39 @@ void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std:
     problems.add(path + ".when.continent", "can never match, because none of the countries lies there");
   if (const std::string_view key = contradicting_key(site, when, rule.unless); !key.empty())
     problems.add(path + ".unless." + std::string(key), "excepts every request, so the rule can never match");
+}
+
+}  // namespace
+
+void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                      Problems& problems) {
+  if (!sets_later_key(*rule.settings)) return;
+  if (const std::optional<RequireConfig>& require = rule.settings->values.require) {
+    if (!rule.when.methods.empty()) {
+      problems.add(
+          path + ".when.method",
+          "would let all other methods past `require`, and many apps answer those alike; name the open "
+          "methods in `unless.method`");
+    }
+    if (competes_for_authorization(site, rule, *require)) {
+      problems.add(
+          path + ".require",
+          "adds to a wider `require`, and `login` and `jwt` both need the header Authorization; name these "
+          "paths in `except` of the wider one, or set `jwt.cookie`");
+    }
+  }
+  check_can_match(site, rule, path, problems);
+}
+
+Warnings warnings_of_rules(const std::vector<SiteConfig>& sites, Problems& places) {
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
+      check_can_match(sites[i], sites[i].rules[j], at(at("sites", i) + ".rules", j), places);
+  }
+  Warnings warnings;
+  std::istringstream lines(places.text());
+  for (std::string line; std::getline(lines, line);) warnings.push_back("warning: " + line);
+  return warnings;
 }
 
 }  // namespace meridian::config

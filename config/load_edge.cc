@@ -1,4 +1,5 @@
 #include "config/check.h"
+#include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "lib/wire/text.h"
 
@@ -14,6 +15,18 @@ std::string version_of(std::string_view text) {
   return hex;
 }
 
+Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, Warnings& warnings) {
+  Problems problems(name);
+  ReadState state{problems, folder_of(name)};
+  EdgeConfig config;
+  config.source = wire::fitting(name, name.size());
+  config.version = version_of(text);
+  if (read_document(text, state, config)) complete_and_check(config, problems);
+  if (!problems.empty()) return refused(problems);
+  warnings = warnings_of_rules(config.sites, problems);
+  return config;
+}
+
 }  // namespace
 
 std::vector<std::string> secret_parameters() {
@@ -22,14 +35,13 @@ std::vector<std::string> secret_parameters() {
 }
 
 Result<EdgeConfig> load_edge_text(std::string_view text, const std::string& name) {
-  Problems problems(name);
-  ReadState state{problems, folder_of(name)};
-  EdgeConfig config;
-  config.source = wire::fitting(name, name.size());
-  config.version = version_of(text);
-  if (read_document(text, state, config)) complete_and_check(config, problems);
-  if (!problems.empty()) return refused(problems);
-  return config;
+  Warnings unread;
+  return read_edge(text, name, unread);
+}
+
+Result<EdgeConfig> load_edge(const std::string& path, Warnings& warnings) {
+  return load_file(
+      path, [&](std::string_view text, const std::string& name) { return read_edge(text, name, warnings); });
 }
 
 Result<EdgeConfig> load_edge(const std::string& path) { return load_file(path, load_edge_text); }

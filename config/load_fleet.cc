@@ -4,9 +4,11 @@
 #include "config/check.h"
 #include "config/check_parts.h"
 #include "config/check_steering.h"
+#include "config/fleet_access.h"
 #include "config/fleet_tables.h"
 #include "config/origin_addresses.h"
 #include "config/site_settings.h"
+#include "config/warnings.h"
 #include "config/yaml_reader.h"
 #include "config/zone_names.h"
 #include "lib/wire/json.h"
@@ -39,6 +41,19 @@ void check_paths(const FleetConfig& config, Problems& problems) {
     check_site_paths(site, at("sites", i), problems);
     for (std::size_t j = 0; j < site.rules.size(); ++j)
       check_site_paths(site.rules[j].settings->values, at(at("sites", i) + ".rules", j), problems);
+  }
+}
+
+void check_files_of_sites(const std::vector<SiteConfig>& sites, Problems& problems) {
+  const auto check = [&](const SiteConfig& values, const std::string& path) {
+    if (!values.require) return;
+    for (const NamedFile& each : files_of(*values.require))
+      check_readable(each.file, path + ".require." + std::string(each.key), problems);
+  };
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    check(sites[i], at("sites", i));
+    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
+      check(sites[i].rules[j].settings->values, at(at("sites", i) + ".rules", j));
   }
 }
 
@@ -140,12 +155,31 @@ bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& mem
 
 }  // namespace
 
-Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name) {
+Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name, Warnings& warnings) {
   Problems problems(name);
   FleetConfig config;
   read_fleet(text, problems, config);
   if (!problems.empty()) return refused(problems);
+  warnings = warnings_of_rules(config.sites, problems);
   return config;
+}
+
+Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name) {
+  Warnings unread;
+  return load_fleet_text(text, name, unread);
+}
+
+Result<void> check_access_files(const EdgeConfig& config, std::string_view document,
+                                const std::string& name) {
+  Problems found(name);
+  check_files_of_sites(config.sites, found);
+  if (found.empty()) return {};
+  // The document is read again only for the places.
+  Problems placed(name);
+  FleetConfig fleet;
+  read_fleet(document, placed, fleet);
+  check_files_of_sites(fleet.sites, placed);
+  return refused(placed.empty() ? found : placed);
 }
 
 std::map<std::string, std::vector<SocketAddress>> observed_addresses(const FleetConfig& fleet) {

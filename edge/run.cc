@@ -1,12 +1,15 @@
 #include "edge/run.h"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
 #include <iostream>
+#include <utility>
 
 #include "config/check.h"
 #include "config/edge_config.h"
+#include "config/warnings.h"
 #include "edge/admin.h"
 #include "edge/client_certificates.h"
 #include "edge/geo_warnings.h"
@@ -24,8 +27,16 @@ namespace {
 
 constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR2};
 
-Result<config::EdgeConfig> load(const Flags& flags) {
-  if (!flags.config.empty()) return config::load_edge(flags.config);
+void say(const std::string& line) { std::fprintf(stderr, "meridian-edge: %s\n", line.c_str()); }
+
+// `said`: the warnings of the load before, which are not repeated.
+Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& said) {
+  if (!flags.config.empty()) {
+    config::Warnings warnings = said;
+    auto loaded = config::load_edge(flags.config, warnings);
+    if (std::exchange(said, warnings) != warnings) std::for_each(warnings.begin(), warnings.end(), say);
+    return loaded;
+  }
   auto made = config::edge_from_flags(flags.listen, flags.origin);
   if (!made || flags.admin.empty()) return made;
   auto address = SocketAddress::parse(flags.admin);
@@ -33,8 +44,6 @@ Result<config::EdgeConfig> load(const Flags& flags) {
   made->admin.address = *address;
   return made;
 }
-
-void say(const std::string& line) { std::fprintf(stderr, "meridian-edge: %s\n", line.c_str()); }
 
 // Also for `systemctl status`, where it stands until there is other news.
 void say_status(const std::string& line) {
@@ -117,7 +126,8 @@ class Orders {
 };
 
 int check(const Flags& flags) {
-  auto config = load(flags);
+  config::Warnings said;
+  auto config = load(flags, said);
   if (!config) {
     std::fprintf(stderr, "%s\n", config.error().context.c_str());
     return 1;
@@ -152,7 +162,8 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   if (!loop) return give_up(loop.error());
   Predecessor predecessor;
   InheritedSockets inherited = predecessor.sockets();
-  auto first = load(flags);
+  config::Warnings said;
+  auto first = load(flags, said);
   if (!first) return give_up(first.error());
   std::unique_ptr<Admin> admin;
   std::optional<ListenSocket> admin_socket;
@@ -162,7 +173,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
     admin_socket = *std::move(socket);
   }
   auto server = Server::start(
-      **loop, [flags] { return load(flags); }, std::move(inherited), say, &predecessor);
+      **loop, [flags, said]() mutable { return load(flags, said); }, std::move(inherited), say, &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
     auto opened = Admin::open(**loop, **server, *std::move(admin_socket));

@@ -82,6 +82,7 @@ unsigned Server::worker_count(const config::EdgeConfig& config) {
 Result<config::EdgeConfig> Server::load() {
   Result<config::EdgeConfig> config = fleet_.load();
   if (!config) return config;
+  keys_.book().accept_bad_files(fleet_.is_binding());
   if (const std::string notice = config::fit_to_memory(config->cache, config::available_memory());
       !notice.empty())
     say_(notice);

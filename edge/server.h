@@ -179,6 +179,7 @@ class Server {
   void add_sight(wire::Report& report);
   void add_areas(wire::Report& report);
   void use_regions();
+  [[nodiscard]] Result<void> replace_sites(const config::EdgeConfig& config);
   void renew_links();
   void name_sites(const SiteTable& table);
   void save_site_names();
@@ -189,6 +190,7 @@ class Server {
   void open_places();
   [[nodiscard]] Result<std::string> reload_now();
   void take_fleet();
+  void close_refused_paths(const std::string& name);
   void scrape(stats::Scrape& to);
   void ask_running(std::function<void(std::uint64_t)> done);
   void stop_accepting();

@@ -170,18 +170,25 @@ void Server::use_regions() {
     thread.loop->post([worker = thread.worker.get(), now = regions_] { worker->use_regions(now); });
 }
 
-// Other edges are shown another certificate: what is kept of connections by the one before is given up, long
-// before that one ends. Requests that are under way finish on them.
-void Server::renew_links() {
-  if (draining_) return;
-  auto table = SiteTable::make(config(), table_.get(), table_parts());
-  if (!table) return say_("cannot renew the connections to other edges: " + table.error().context);
+// For a configuration that differs from the one in force at most in what its sites require.
+Result<void> Server::replace_sites(const config::EdgeConfig& config) {
+  auto table = SiteTable::make(config, table_.get(), table_parts());
+  if (!table) return Failure(table.error());
   table_ = *std::move(table);
   site_metrics_.use(table_);
   for (Thread& thread : threads_)
     thread.loop->post([worker = thread.worker.get(), table = table_] { worker->use_sites(table); });
   tell_neighbours();
   use_limits();
+  return {};
+}
+
+// Other edges are shown another certificate: what is kept of connections by the one before is given up, long
+// before that one ends. Requests that are under way finish on them.
+void Server::renew_links() {
+  if (draining_) return;
+  if (const auto replaced = replace_sites(config()); !replaced)
+    say_("cannot renew the connections to other edges: " + replaced.error().context);
 }
 
 // Purges name by today's rules what was stored by other ones.
@@ -250,15 +257,31 @@ void Server::take_fleet() {
   const std::uint64_t version = wanted_->document.version;
   const std::string name = "version " + std::to_string(version) + " of the fleet's configuration ";
   std::string answer;
-  const Result<void> applied = fleet_.apply(wanted_, [this, &answer]() -> Result<void> {
+  bool has_reloaded = false;
+  const Result<void> applied = fleet_.apply(wanted_, [&]() -> Result<void> {
+    has_reloaded = true;
     Result<std::string> reloaded = reload_now();
     if (!reloaded) return Failure(reloaded.error());
     answer = *std::move(reloaded);
     return {};
   });
   say_(applied ? name + "is in force: " + answer : name + "is refused:\n" + applied.error().context);
+  if (!has_reloaded) sheet_->add(stats::kReloads, stats::ReloadResult::kFailed);
+  if (!applied) close_refused_paths(name);
   prefetch();
   control_->report_soon();
+}
+
+// This is no reload, because the edge's own file may be what stands in the way.
+void Server::close_refused_paths(const std::string& name) {
+  config::EdgeConfig closed = config();
+  if (!fleet_.add_refused_requirements(closed)) return;
+  keys_.book().accept_bad_files(true);
+  const Result<void> replaced = replace_sites(closed);
+  if (!replaced)
+    return say_(name + "protects paths that this edge cannot close: " + replaced.error().context);
+  keys_.use(config());
+  say_(name + "protects further paths; its `require` holds here although the version is refused");
 }
 
 // An edge that waits for its first sites has nothing for clients yet.

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <iostream>
 
+#include "config/warnings.h"
 #include "control-plane/cli/fleet_file.h"
 #include "control-plane/cli/output.h"
 #include "control-plane/cli/table.h"
@@ -20,8 +21,10 @@ constexpr std::int64_t kLookEveryMs = 300;
 Result<std::string> checked_document(const Options& options) {
   Result<std::string> text = read_document(options.file);
   if (!text) return text;
-  const auto read = load_fleet(*text, options.file);
+  config::Warnings warnings;
+  const auto read = config::load_fleet_text(*text, name_of_document(options.file), warnings);
   if (!read) return Failure(read.error());
+  for (const std::string& warning : warnings) std::cerr << "meridian: " << warning << '\n';
   return text;
 }
 
@@ -94,6 +97,19 @@ bool is_under_way(const wire::Json& status, std::uint64_t version) {
   return false;
 }
 
+// The first edge that reports that it has refused the version which it should run; "": there is none.
+std::string refusing_edge(const wire::Json& status) {
+  const wire::Json* const edges = status.find("edges");
+  if (edges == nullptr) return {};
+  for (const wire::Json& edge : edges->items()) {
+    const wire::Json* const refused = edge.find("refused");
+    const std::string wanted = text_of(edge, "wanted");
+    if (refused != nullptr && text_of(*refused, "version") == wanted && text_of(edge, "version") != wanted)
+      return text_of(edge, "name");
+  }
+  return {};
+}
+
 // Waits until every edge runs the version, or until it is clear that they will not. Prints each change
 // meanwhile.
 Result<void> wait_for(Session& session, const Options& options, std::uint64_t version) {
@@ -118,6 +134,9 @@ Result<void> wait_for(Session& session, const Options& options, std::uint64_t ve
               "restores the "
               "previous version");
         if (!is_it) return wrong("version " + std::to_string(version) + " was rolled back");
+        if (const std::string edge = refusing_edge(*status); !edge.empty())
+          return wrong(edge + " has refused version " + std::to_string(version) +
+                       ", and serves by an older one");
         return {};
       }
     }

@@ -38,8 +38,10 @@ Result<std::string> read_document(const std::string& file) {
   return text.str();
 }
 
+std::string name_of_document(const std::string& file) { return file == "-" ? "standard input" : file; }
+
 Result<config::FleetConfig> load_fleet(const std::string& text, const std::string& file) {
-  return config::load_fleet_text(text, file == "-" ? "standard input" : file);
+  return config::load_fleet_text(text, name_of_document(file));
 }
 
 Result<config::FleetConfig> read_fleet(const std::string& file) {

@@ -12,6 +12,8 @@ namespace meridian::cli {
 
 // `file`: "-" stands for standard input.
 [[nodiscard]] Result<std::string> read_document(const std::string& file);
+// What messages call the file.
+std::string name_of_document(const std::string& file);
 // Errors name the file.
 [[nodiscard]] Result<config::FleetConfig> load_fleet(const std::string& text, const std::string& file);
 [[nodiscard]] Result<config::FleetConfig> read_fleet(const std::string& file);

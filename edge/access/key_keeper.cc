@@ -19,12 +19,14 @@ class KeyKeeper::Watches {
         resolver_(Resolver::create(loop, config::resolver_options(config))),
         timer_(loop, [this] { look(); }) {}
 
+  void store_in(std::string folder) { stored_ = StoredKeySets(std::move(folder), FetchSchedule::kKeepMs); }
+
   void look() {
     constexpr std::int64_t kEveryMs = 250;
     const std::vector<std::shared_ptr<KeySource>> sources = book_.all();
     std::erase_if(watches_, [](const auto& each) { return !each.second.is_in_use(); });
     for (const std::shared_ptr<KeySource>& source : sources) {
-      KeyWatch& watch = watches_.try_emplace(source.get(), loop_, *resolver_, source).first->second;
+      KeyWatch& watch = watches_.try_emplace(source.get(), loop_, *resolver_, stored_, source).first->second;
       if (const std::string news = watch.look(); !news.empty()) say_(news);
     }
     timer_.arm(kEveryMs);
@@ -35,6 +37,7 @@ class KeyKeeper::Watches {
   KeyBook& book_;
   const Say& say_;
   std::unique_ptr<Resolver> resolver_;
+  StoredKeySets stored_{"", FetchSchedule::kKeepMs};
   std::map<const KeySource*, KeyWatch> watches_;
   Timer timer_;
 };
@@ -56,15 +59,17 @@ void KeyKeeper::use(const config::EdgeConfig& config) {
     watches_ = std::make_unique<Watches>(*loop_, config.resolver, book_, say_);
     thread_ = std::thread([this] { loop_->run(); });
   }
-  loop_->post([this] { watches_->look(); });
+  std::string folder = config.access.data_folder;
+  if (folder.empty() && config.control) folder = config.control->data_folder;
+  loop_->post([this, folder = std::move(folder)] {
+    watches_->store_in(folder);
+    watches_->look();
+  });
 }
 
 void KeyKeeper::await_first_fetches() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(3);
-  for (const std::shared_ptr<KeySource>& source : book_.all()) {
-    while (source->version() == 0 && source->problem().empty() && std::chrono::steady_clock::now() < end)
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
+  for (const std::shared_ptr<KeySource>& source : book_.all()) source->await_first_attempt(end);
 }
 
 std::size_t KeyKeeper::failing() {

@@ -55,6 +55,21 @@ void KeySource::read_file() {
 
 void KeySource::take_fetched(const Result<std::string>& text, bool may_keep) { take(text, may_keep, {}); }
 
+bool KeySource::restore(const std::string& text) {
+  Result<std::shared_ptr<const Content>> made = content_of(text);
+  if (!made) return false;
+  const MutexLock lock(mutex_);
+  content_ = *std::move(made);
+  version_.store(content_->version, std::memory_order_relaxed);
+  return true;
+}
+
+void KeySource::await_first_attempt(std::chrono::steady_clock::time_point end) const {
+  const MutexLock lock(mutex_);
+  while (!was_attempted_ && attempted_.wait_until(mutex_, end) == std::cv_status::no_timeout) {
+  }
+}
+
 Result<std::shared_ptr<const KeySource::Content>> KeySource::content_of(const std::string& text) const {
   Content made{random_u64() | 1U, sha256(text)};
   if (std::shared_ptr<const Content> now = content(); now && now->digest == made.digest) return now;
@@ -78,6 +93,8 @@ void KeySource::take(const Result<std::string>& text, bool may_keep, const FileS
   problem_ = made ? std::string() : place_.name + ": " + made.error().context;
   if (made || !may_keep) content_ = made.value_or(nullptr);
   version_.store(content_ ? content_->version : 0, std::memory_order_relaxed);
+  was_attempted_ = true;
+  attempted_.notify_all();
 }
 
 Result<std::shared_ptr<KeySource>> KeyBook::open(const KeySource::Place& place) {
@@ -96,7 +113,7 @@ Result<std::shared_ptr<KeySource>> KeyBook::open(const KeySource::Place& place) 
   }
   source = std::make_shared<KeySource>(place);
   if (is_file) source->read_file();
-  if (is_file && source->version() == 0)
+  if (is_file && source->version() == 0 && !accepts_bad_files_.load(std::memory_order_relaxed))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, source->problem());
   const MutexLock lock(mutex_);
   sources_.emplace(place.name, source);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -54,6 +55,10 @@ class KeySource {
   FileStamp stamp() const EXCLUDES(mutex_);
   // A fetch that has failed leaves the content as it is, if `may_keep`.
   void take_fetched(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
+  // Takes a key set that an earlier process has fetched. False: the text is none.
+  bool restore(const std::string& text) EXCLUDES(mutex_);
+  // Blocks until the source has been read or fetched once, with whatever result, or until `end`.
+  void await_first_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
 
   // A token has named a key that the set lacks.
   void want_fetch() { is_wanted_.store(true, std::memory_order_relaxed); }
@@ -71,6 +76,8 @@ class KeySource {
   std::shared_ptr<const Content> content_ GUARDED_BY(mutex_);
   std::string problem_ GUARDED_BY(mutex_);
   FileStamp stamp_ GUARDED_BY(mutex_);
+  bool was_attempted_ GUARDED_BY(mutex_) = false;
+  mutable CondVar attempted_;
 };
 
 // The sources that sites use, each once. A new configuration gets those of the one before, so that a reload
@@ -80,9 +87,12 @@ class KeyBook {
   // A file must be good when it is first named. One that is in use and has gone bad stands in the way of no
   // other change of the configuration.
   [[nodiscard]] Result<std::shared_ptr<KeySource>> open(const KeySource::Place& place) EXCLUDES(mutex_);
+  // While this is on, open() takes a missing or broken file too. Requests that need the file get 503.
+  void accept_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }
   std::vector<std::shared_ptr<KeySource>> all() EXCLUDES(mutex_);
 
  private:
+  std::atomic<bool> accepts_bad_files_{false};
   // Guards the list of sources. Held to search and to add; files are read outside.
   Mutex mutex_;
   std::multimap<std::string, std::weak_ptr<KeySource>> sources_ GUARDED_BY(mutex_);  // by Place::name

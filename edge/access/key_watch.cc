@@ -6,7 +6,8 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMostKeySetBytes = 1024 * 1024;
+// An unchanged key set is stored so often, for its date.
+constexpr std::int64_t kStoreAgainMs = 3'600'000;
 
 Result<std::string> key_set_in(Result<http::ClientResponse> response) {
   if (!response) return Failure(response.error());
@@ -42,7 +43,7 @@ std::string KeyWatch::look() {
   if (!problem.empty())
     problem +=
         source->version() == 0 ? "; requests that need it get 503" : "; the keys fetched before stay in use";
-  if (problem == said_) return {};
+  if (problem == said_) return std::exchange(unstored_, {});
   said_ = problem;
   return problem.empty() ? source->place().name + " is in use again" : "cannot use " + problem;
 }
@@ -69,7 +70,7 @@ Result<void> KeyWatch::fetch(const KeySource::Place& place) {
   Result<http::ClientServer> server = http::parse_server(url.substr(0, path), std::move(tls));
   if (!server) return Failure(server.error());
   http::Client::Limits limits;
-  limits.body_bytes = kMostKeySetBytes;
+  limits.body_bytes = StoredKeySets::kMostBytes;
   client_ =
       std::make_unique<http::Client>(loop_, place.reach ? allowed_ : resolver_, *std::move(server), limits);
   http::ClientRequest request;
@@ -88,6 +89,21 @@ void KeyWatch::take(const Result<std::string>& text) {
   if (!source) return;
   source->take_fetched(text, schedule_.may_keep(loop_.now_ms()));
   schedule_.end(loop_.now_ms(), source->problem().empty());
+  if (text && source->problem().empty()) store(*source, *text);
+}
+
+void KeyWatch::restore(KeySource& source) {
+  const std::optional<StoredKeySets::Stored> stored = stored_.read(source.place(), loop_.wall_ms());
+  if (stored && source.restore(stored->text)) schedule_.keep_until(loop_.now_ms() + stored->left_ms);
+}
+
+void KeyWatch::store(const KeySource& source, const std::string& text) {
+  if (source.version() == stored_version_ && loop_.now_ms() < store_again_ms_) return;
+  stored_version_ = source.version();
+  store_again_ms_ = loop_.now_ms() + kStoreAgainMs;
+  if (const Result<void> written = stored_.write(source.place(), text, loop_.wall_ms()); !written)
+    unstored_ =
+        "cannot store the keys of " + source.place().name + " for a restart: " + written.error().context;
 }
 
 }  // namespace meridian::edge

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "edge/access/key_source.h"
+#include "edge/access/stored_key_sets.h"
 #include "lib/http/client.h"
 #include "lib/net/connect.h"
 #include "lib/net/event_loop.h"
@@ -26,6 +27,8 @@ class FetchSchedule {
   // Whether to begin a fetch now. `is_wanted`: a token has named an unknown key since the last call.
   bool takes_turn(std::int64_t now_ms, bool is_wanted);
   void end(std::int64_t now_ms, bool has_succeeded);
+  // For keys that an earlier process has fetched.
+  void keep_until(std::int64_t end_ms) { keep_until_ms_ = end_ms; }
   bool may_keep(std::int64_t now_ms) const { return now_ms < keep_until_ms_; }
 
  private:
@@ -42,12 +45,16 @@ class FetchSchedule {
 // Keeps one source up to date. On a loop that may block for a file.
 class KeyWatch {
  public:
-  KeyWatch(EventLoop& loop, Resolver& resolver, const std::shared_ptr<KeySource>& source)
+  KeyWatch(EventLoop& loop, Resolver& resolver, const StoredKeySets& stored,
+           const std::shared_ptr<KeySource>& source)
       : loop_(loop),
         resolver_(resolver),
+        stored_(stored),
         allowed_(resolver, source->place().reach),
         source_(source),
-        schedule_(source->place().refresh_ms) {}
+        schedule_(source->place().refresh_ms) {
+    if (source->place().kind == KeySource::Kind::kUrl) restore(*source);
+  }
 
   // False: no site uses the source any more.
   bool is_in_use() const { return !source_.expired(); }
@@ -58,9 +65,12 @@ class KeyWatch {
   void look_at_file(KeySource& source);
   [[nodiscard]] Result<void> fetch(const KeySource::Place& place);
   void take(const Result<std::string>& text);
+  void restore(KeySource& source);
+  void store(const KeySource& source, const std::string& text);
 
   EventLoop& loop_;
   Resolver& resolver_;
+  const StoredKeySets& stored_;
   probe::AllowedResolver allowed_;
   const std::weak_ptr<KeySource> source_;
   std::optional<FileStamp> seen_;
@@ -68,6 +78,9 @@ class KeyWatch {
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> fetch_;
   std::string said_;
+  std::uint64_t stored_version_ = 0;  // of the content that was stored last
+  std::int64_t store_again_ms_ = 0;
+  std::string unstored_;  // why that has failed, until it is said
 };
 
 }  // namespace meridian::edge

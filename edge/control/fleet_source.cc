@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "config/check.h"
+#include "config/fleet_access.h"
 #include "lib/base/digest.h"
 #include "lib/wire/json_fields.h"
 
@@ -10,6 +11,10 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::size_t kMostFileBytes = 64 * 1024 * 1024;
+
+std::string name_of_version(const FleetOverlay& overlay) {
+  return "version " + std::to_string(overlay.document.version);
+}
 
 std::string text_of(const FleetOverlay& overlay) {
   std::string text;
@@ -82,8 +87,7 @@ Result<config::EdgeConfig> FleetSource::overlaid(const config::EdgeConfig& own,
   config::EdgeConfig local = own;
   local.region = overlay.region;
   Result<config::EdgeConfig> config = config::effective_config(
-      local, *overlay.document.text, "version " + std::to_string(overlay.document.version), overlay.self,
-      overlay.members);
+      local, *overlay.document.text, name_of_version(overlay), overlay.self, overlay.members);
   if (config) config->version = own.version + "+" + std::to_string(overlay.document.version);
   return config;
 }
@@ -93,55 +97,96 @@ Result<config::EdgeConfig> FleetSource::load() {
   if (!own || !config::follows_control(*own)) return own;
   if (!was_read_) read_back(*own);
   is_waiting_ = current_ == nullptr && own->sites.empty();
-  if (current_ != nullptr) return overlaid(*own, *current_);
-  if (own->peers && own->peers->members.empty()) config::leave_peers(*own);
+  if (current_ != nullptr)
+    own = overlaid(*own, *current_);
+  else if (own->peers && own->peers->members.empty())
+    config::leave_peers(*own);
+  if (own) add_refused_requirements(*own);
   return own;
+}
+
+bool FleetSource::add_refused_requirements(config::EdgeConfig& to) const {
+  return refused_ != nullptr && config::add_requirements(*refused_->document.text, to);
+}
+
+// Nullptr: the file is missing, empty or damaged.
+std::shared_ptr<const FleetOverlay> FleetSource::read(const std::string& path) {
+  const auto text = content_of(disk_, path);
+  if (!text || text->empty()) return nullptr;
+  Result<FleetOverlay> overlay = parse_overlay(*text);
+  return overlay ? std::make_shared<const FleetOverlay>(*std::move(overlay)) : nullptr;
 }
 
 void FleetSource::read_back(const config::EdgeConfig& own) {
   was_read_ = true;
   path_ = own.control->data_folder + "/fleet.json";
-  const auto text = content_of(disk_, path_);
-  Result<FleetOverlay> overlay =
-      text && !text->empty() ? parse_overlay(*text) : fail(ErrorCode::kNotFound, ErrorSource::kOperator, "");
-  // A stored version that is damaged, or no longer fits the edge's own file, is ignored; the control plane
+  refused_path_ = own.control->data_folder + "/fleet-refused.json";
+  refused_ = read(refused_path_);
+  std::shared_ptr<const FleetOverlay> stored = read(path_);
+  // A stored version that is damaged, or no longer fits the edge's own file, is not used; the control plane
   // sends a new one.
-  if (!overlay || !overlaid(own, *overlay)) return;
-  current_ = std::make_shared<const FleetOverlay>(*std::move(overlay));
-  publish(std::nullopt);
+  if (stored == nullptr) return;
+  if (overlaid(own, *stored)) {
+    current_ = std::move(stored);
+    publish(std::nullopt);
+  } else if (refused_ == nullptr) {
+    refused_ = std::move(stored);
+  }
 }
 
-Result<void> FleetSource::write(const FleetOverlay* overlay) {
+Result<void> FleetSource::write(const std::string& path, const FleetOverlay* overlay) {
   const std::string text = overlay == nullptr ? "" : text_of(*overlay);
-  const std::string fresh = path_ + ".new";
+  const std::string fresh = path + ".new";
   const auto file = disk_.open(fresh, {.empty = true});
   if (!file) return Failure(file.error());
   if (const int error = (*file)->write(0, text.data(), text.size()); error != 0)
     return io_error(fresh, error);
   if (const int error = (*file)->sync(); error != 0) return io_error(fresh, error);
-  if (const int error = disk_.rename(fresh, path_); error != 0) return io_error(path_, error);
+  if (const int error = disk_.rename(fresh, path); error != 0) return io_error(path, error);
   return {};
+}
+
+Result<void> FleetSource::try_version(const std::shared_ptr<const FleetOverlay>& overlay,
+                                      const std::function<Result<void>()>& swap) {
+  const Result<config::EdgeConfig> own = own_();
+  if (!own) return Failure(own.error());
+  const Result<config::EdgeConfig> checked = overlaid(*own, *overlay);
+  if (!checked) return Failure(checked.error());
+  if (is_trying_) {
+    if (auto found = config::check_access_files(*checked, *overlay->document.text, name_of_version(*overlay));
+        !found)
+      return found;
+  }
+  if (auto written = write(path_, overlay.get()); !written) return written;
+  const std::shared_ptr<const FleetOverlay> before = std::exchange(current_, overlay);
+  Result<void> swapped = swap();
+  if (swapped) return {};
+  current_ = before;
+  // The file must not outlive what it stands for.
+  if (auto written = write(path_, before.get()); !written) return written;
+  return swapped;
 }
 
 Result<void> FleetSource::apply(const std::shared_ptr<const FleetOverlay>& overlay,
                                 const std::function<Result<void>()>& swap) {
-  const auto refuse = [&](const Error& error) {
-    publish(wire::RefusedConfig{overlay->document.version, error.context.substr(0, wire::kMostReasonBytes)});
-    return Failure(error);
-  };
-  Result<config::EdgeConfig> own = own_();
-  if (!own) return refuse(own.error());
-  if (const auto checked = overlaid(*own, *overlay); !checked) return refuse(checked.error());
-  if (const auto written = write(overlay.get()); !written) return refuse(written.error());
-  const std::shared_ptr<const FleetOverlay> before = std::exchange(current_, overlay);
-  if (const auto swapped = swap(); !swapped) {
-    current_ = before;
-    // The file must not outlive what it stands for.
-    if (const auto written = write(before.get()); !written) return refuse(written.error());
-    return refuse(swapped.error());
+  const std::shared_ptr<const FleetOverlay> refused_before = refused_;
+  const std::uint64_t version = overlay->document.version;
+  is_trying_ = current_ == nullptr || current_->document.digest != overlay->document.digest;
+  // After a crash the journal may lack the refused version. A rollback would have a number of its own.
+  const bool is_behind = !is_trying_ && current_->document.version == version && refused_ != nullptr &&
+                         refused_->document.version > version;
+  if (!is_behind) refused_ = nullptr;
+  Result<void> tried = try_version(overlay, swap);
+  is_trying_ = false;
+  if (!tried && !is_behind) refused_ = overlay;
+  // Should this fail, the next start has the wrong requirements only until it has read the journal.
+  if (refused_ != refused_before) static_cast<void>(write(refused_path_, refused_.get()));
+  if (tried) {
+    publish(std::nullopt);
+  } else {
+    publish(wire::RefusedConfig{version, tried.error().context.substr(0, wire::kMostReasonBytes)});
   }
-  publish(std::nullopt);
-  return {};
+  return tried;
 }
 
 void FleetSource::publish(std::optional<wire::RefusedConfig> refused) {

@@ -32,9 +32,15 @@ class FleetSource {
   // Returns the current configuration. The first call reads the last valid version from its file.
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Makes a new version the one that load() uses: checks it together with the edge's own file, and stores it.
-  // Then `swap` puts it in force. If this version is refused, or `swap` fails, nothing changes.
+  // Then `swap` puts it in force. If this version is refused, or `swap` fails, the version before stays, and
+  // load() adds the requirements of the refused one to it: no path is open that the operator has closed.
   [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetOverlay>& overlay,
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
+  // Adds these requirements to a configuration that was loaded before. Returns whether it lacked any.
+  bool add_refused_requirements(config::EdgeConfig& to) const;
+  // Whether what load() returns must take effect even if its keys or users cannot be read: there is nothing
+  // safe to return to.
+  bool is_binding() const { return (current_ != nullptr || refused_ != nullptr) && !is_trying_; }
   // Whether the edge follows a control plane that has not sent any configuration yet.
   bool is_waiting() const { return is_waiting_; }
   // Any thread.
@@ -44,15 +50,21 @@ class FleetSource {
   [[nodiscard]] Result<config::EdgeConfig> overlaid(const config::EdgeConfig& own,
                                                     const FleetOverlay& overlay) const;
   void read_back(const config::EdgeConfig& own);
-  [[nodiscard]] Result<void> write(const FleetOverlay* overlay);
+  [[nodiscard]] Result<void> try_version(const std::shared_ptr<const FleetOverlay>& overlay,
+                                         const std::function<Result<void>()>& swap);
+  std::shared_ptr<const FleetOverlay> read(const std::string& path);
+  [[nodiscard]] Result<void> write(const std::string& path, const FleetOverlay* overlay);
   void publish(std::optional<wire::RefusedConfig> refused) EXCLUDES(mutex_);
 
   ssd::Disk& disk_;
   const Load own_;
   std::string path_;  // of the last good version; empty: not known yet
+  std::string refused_path_;
   bool was_read_ = false;
+  bool is_trying_ = false;  // another document than the one in force
   bool is_waiting_ = false;
   std::shared_ptr<const FleetOverlay> current_;
+  std::shared_ptr<const FleetOverlay> refused_;  // since the last version took effect
   // Guards the version in force, which reports read. Held while it is copied.
   mutable Mutex mutex_;
   FleetStatus status_ GUARDED_BY(mutex_);

@@ -2,8 +2,11 @@
 #include <gtest/gtest.h>
 
 #include "config/edge_config.h"
+#include "config/fleet_access.h"
 #include "config/fleet_config.h"
 #include "config/site_settings.h"
+#include "config/values.h"
+#include "config/warnings.h"
 
 namespace meridian::config {
 namespace {
@@ -54,6 +57,55 @@ TEST(Require, RulesThatMayMatchAndThoseOfTheFirstReleaseLoad) {
   EXPECT_TRUE(load_with_rule(
       "{ when: { network: [10.0.0.0/8] }, unless: { network: [10.0.0.0/16] }, compress: true }"));
   EXPECT_TRUE(load_with_rule("{ when: { host: [other.test] }, deny: 403 }"));
+}
+
+TEST(Require, RulesOfTheFirstReleaseThatNeverMatchAreWarnedOf) {
+  Warnings warnings;
+  ASSERT_TRUE(load_fleet_text(site_with_rule("{ when: { method: [post] }, deny: 403 }"), "f.yaml", warnings));
+  EXPECT_THAT(warnings, testing::ElementsAre(testing::StartsWith(
+                            "warning: f.yaml:5:28: sites[0].rules[0].when.method[0]: can never match")));
+  ASSERT_TRUE(load_fleet_text(site_with_rule("{ when: { method: [POST] }, deny: 403 }"), "f.yaml", warnings));
+  EXPECT_THAT(warnings, testing::IsEmpty());
+}
+
+std::string site_of(const std::string& hosts, const std::string& more = "") {
+  return "  - { hosts: [" + hosts + "], origins: [ { url: \"http://192.0.2.1\" } ]" + more + " }\n";
+}
+
+EdgeConfig edge_with(const std::string& sites) {
+  return load_edge_text("listen: [ { address: \":80\" } ]\nsites:\n" + sites, "e.yaml").value();
+}
+
+TEST(Require, OfARefusedDocumentGoesToTheSitesThatHaveItsHostsNow) {
+  const std::string login = ", require: { login: /users }";
+  EdgeConfig edge =
+      edge_with(site_of("a.test") + site_of("b.x.test, open.test") + site_of("\"*\"") + site_of("d.test"));
+  const std::string document = "sites:\n" + site_of("a.test, \"*.x.test\", c.test", login) + site_of("\"*\"");
+  ASSERT_TRUE(add_requirements(document, edge));
+  EXPECT_FALSE(add_requirements(document, edge)) << "a second time";
+  const auto hosts_of_rule = [&](std::size_t site) {
+    EXPECT_EQ(edge.sites[site].rules.size(), 1U);
+    std::vector<std::string> hosts;
+    for (const HostPattern& host : edge.sites[site].rules.at(0).when.hosts) hosts.push_back(show(host));
+    return hosts;
+  };
+  EXPECT_THAT(hosts_of_rule(0), testing::IsEmpty());
+  EXPECT_THAT(hosts_of_rule(1), testing::ElementsAre("b.x.test"));
+  EXPECT_THAT(hosts_of_rule(2), testing::ElementsAre("*.x.test", "c.test"));
+  EXPECT_THAT(edge.sites[3].rules, testing::IsEmpty());
+}
+
+TEST(Require, OfARefusedDocumentAddsNothingForAnotherFileAndNoUrlToOwnSites) {
+  const auto sites = [](const std::string& require) { return site_of("a.test", ", require: " + require); };
+  EdgeConfig edge = edge_with(site_of("a.test"));
+  ASSERT_TRUE(add_requirements("sites:\n" + sites("{ login: /users }"), edge));
+  EXPECT_FALSE(add_requirements("sites:\n" + sites("{ login: /other }"), edge));
+  EXPECT_FALSE(add_requirements("sites: 1\n", edge));
+  ASSERT_TRUE(add_requirements(
+      "sites:\n" + sites("{ jwt: { keys_url: \"http://keys.test/\", issuer: a, audience: b } }"), edge));
+  const RequireConfig added = edge.sites[0].rules.at(1).settings->values.require.value_or(RequireConfig());
+  EXPECT_FALSE(added.jwt);
+  EXPECT_EQ(added.networks.size(), 1U);
 }
 
 TEST(Require, CountriesNeedSomebodyWhoTellsThem) {

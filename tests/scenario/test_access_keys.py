@@ -7,9 +7,13 @@ import time
 
 from access_fixtures import SECRET, URL, bearer, keys, login, output_of, replace, signer, user_line, verdict  # noqa: F401  (fixtures)
 from conftest import PATIENCE_S, binary, until
+from control import control  # noqa: F401  (fixture)
 from edge_fixtures import app, edge, scripted  # noqa: F401  (fixtures)
+from edge_link import token_file  # noqa: F401  (fixture)
 from fleet import fleet, key_of  # noqa: F401  (fixture)
 from scripted_origin import Say
+from test_config import until_finished
+from test_fleet_config import deployment, document, ready, runs  # noqa: F401  (a fixture too)
 
 PAGE = Say(200, {"Cache-Control": "max-age=3600"}, "the content")
 FAILING = "meridian_edge_access_sources_failing"
@@ -58,7 +62,8 @@ def test_a_key_set_is_fetched_ahead_and_again_for_an_unknown_key(edge, app, scri
     app.say("*", PAGE)
     issuer = scripted()
     issuer.say("/keys?p=1", key_set(("ec", {})))
-    served = edge(app, f'require: {{ jwt: {{ keys_url: "{issuer.url}/keys?p=1", issuer: us, audience: api }} }}')
+    site = f'require: {{ jwt: {{ keys_url: "{issuer.url}/keys?p=1", issuer: us, audience: api }} }}'
+    served = edge(app, site, "access: { data: key-sets }")
     issuer.wait_asked("/keys?p=1")
     until(lambda: ask("ES256", "ec") == 200)
     issuer.say("/keys?p=1", key_set(("rsa", {"alg": "PS256"}), ("ed", {})))
@@ -72,6 +77,11 @@ def test_a_key_set_is_fetched_ahead_and_again_for_an_unknown_key(edge, app, scri
     served.process.signal(signal.SIGHUP)
     until(lambda: served.metric("meridian_edge_config_reloads_total", result="ok") == 1)
     assert ask("EdDSA", "ed") == 200
+    # And a restart.
+    assert served.process.stop() == 0
+    served = edge(app, site, "access: { data: key-sets }")
+    served.process.wait_for_error("status 500; the keys fetched before stay in use")
+    assert (ask("EdDSA", "ed"), ask("ES256", "ec")) == (200, (401, "token-unknown-key"))
 
 
 def test_an_issuer_that_is_down_at_the_start_lets_nobody_in(edge, app, scripted):  # noqa: F811
@@ -103,3 +113,36 @@ def test_other_edges_get_no_credentials_and_serve_only_edges_that_check(fleet, a
     for number in range(64):
         assert "r1-e2" not in asker.get(f"/other-{number}")["Cache-Status"]
     assert owner.metric("meridian_edge_access_refused_total", reason="other-edge") > 0
+
+
+def test_an_edge_that_refuses_a_version_keeps_its_paths_closed(deployment, app, tmp_path):  # noqa: F811
+    def answers():
+        return [verdict(served.get(path, fields, host="one.example.test")) for path, fields in (("/", ()), ("/a", ()), ("/a", login("ann", "pw")))]
+
+    def restarted():
+        served.process.signal(signal.SIGKILL)
+        served.process.wait()
+        return deployment.again("eu-1")
+
+    app.say("*", PAGE)
+    users, closed = tmp_path / "users", [200, (401, "login-missing"), (503, "keys-unavailable")]
+    served = deployment.begin("eu-1", "eu")
+    deployment.everywhere(deployment.apply(document(app, "one")))
+    until_finished(deployment.node, deployment.admin, 1)
+    assert answers() == [200] * 3
+    # No roll-out waits for this edge, so none goes back.
+    deployment.apply(document(app, "one", more=f"    rules: [ {{ path: /a, require: {{ login: {users} }} }} ]\n"))
+    served.process.wait_for_error("version 2:6:.*require.login.users: cannot read")
+    until(lambda: answers() == closed)
+    assert runs(served) == 1 and served.metric("meridian_edge_config_reloads_total", result="failed") >= 1
+    served = restarted()
+    assert answers() == closed
+    replace(users, user_line("ann", "pw"))
+    until(lambda: answers()[2] == 200)
+    until(lambda: "refused" in ready(served)[1]["fleet"] or runs(served) == 2)
+    served.process.signal(signal.SIGHUP)
+    until(lambda: runs(served) == 2)
+    # A lost file closes its own paths, and no others.
+    users.unlink()
+    served = restarted()
+    assert answers() == closed and runs(served) == 2

@@ -1,13 +1,16 @@
 """A version goes from stage to stage by what edges report: over real TLS, with edges that take it, refuse it, or break by it."""
 
 import signal
+import ssl
 import time
+import urllib.request
 
 import pytest
 from conftest import PATIENCE_S, in_time, until
 from control import control  # noqa: F401 - fixture
 from test_config import DOCUMENT
 from test_edges import Cluster
+from test_meridian_cli import meridian  # noqa: F401 - fixture
 
 # Nobody counts as silent, whom no stage waits for, because this test was slow to speak for him.
 PATIENT = "tls: { own: true }\nedge_silence: 1m\n"
@@ -115,6 +118,23 @@ def test_a_canary_that_refuses_rolls_back_and_nobody_else_is_touched(at):
     assert all(2 not in seen for seen in world.seen.values()), world.seen
     assert world.outcomes() == ["finished", "rolled-back", "finished"]
     assert at.ask("GET", "/v1/config")[1]["document"] == DOCUMENT
+
+
+def test_an_edge_that_joins_later_and_refuses_is_noticed(at, meridian):  # noqa: F811
+    url, authority = "https://%s:%d" % at.node.address, at.node.data / "ca.pem"
+
+    def refusing():
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                             urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=authority)))
+        with opener.open(url + "/metrics", timeout=PATIENCE_S) as answer:
+            return next(line.split()[1] for line in answer.read().decode().splitlines() if line.startswith("meridian_control_edges_refusing "))
+
+    World(at).first()
+    assert meridian("login", "--server", url, "--ca", authority, "--token-file", at.node.data / "admin.token").returncode == 0
+    assert refusing() == "0" and meridian("config", "status", "--wait").returncode == 0
+    assert at.joined("eu-3").report(1, region="eu", config={"version": 0, "hash": "", "refused": {"version": 1, "why": "no file"}}) == 204
+    waited = meridian("config", "status", "--wait")
+    assert refusing() == "1" and waited.returncode == 1 and "eu-3 has refused version 1" in waited.stderr, waited
 
 
 def test_errors_over_the_budget_roll_back(at):

@@ -1,4 +1,7 @@
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <filesystem>
 
 #include "edge/access/key_watch.h"
 #include "edge/access/password_checker.h"
@@ -48,6 +51,25 @@ TEST(FetchSchedule, FailuresBackOffAndOldKeysLastADay) {
   EXPECT_EQ(fetches, (std::vector<std::int64_t>{300, 301, 303, 307, 315, 331, 363, 423, 483}));
   EXPECT_TRUE(schedule.may_keep(FetchSchedule::kKeepMs - 1));
   EXPECT_FALSE(schedule.may_keep(FetchSchedule::kKeepMs));
+}
+
+TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
+  constexpr std::int64_t kNow = 1'800'000'000'000, kKeep = 3'600'000;
+  const std::filesystem::path folder =
+      std::filesystem::temp_directory_path() / ("key-sets-" + std::to_string(::getpid()));
+  const StoredKeySets sets(folder.string(), kKeep);
+  const KeySource::Place place{KeySource::Kind::kUrl, "https://a.test/"};
+  const KeySource::Place other{KeySource::Kind::kUrl, "https://a.test/", "ca.pem"};
+  ASSERT_TRUE(sets.write(place, "one\ntwo", kNow));
+  const StoredKeySets::Stored stored = sets.read(place, kNow + 1000).value_or(StoredKeySets::Stored());
+  EXPECT_EQ(stored.text, "one\ntwo");
+  EXPECT_EQ(stored.left_ms, kKeep - 1000);
+  EXPECT_FALSE(sets.read(other, kNow));
+  EXPECT_FALSE(sets.read(place, kNow + kKeep));
+  EXPECT_FALSE(sets.read(place, kNow - kKeep)) << "the clock was set back";
+  ASSERT_TRUE(sets.write(other, "three", kNow + kKeep));
+  EXPECT_FALSE(sets.read(place, kNow));
+  std::filesystem::remove_all(folder);
 }
 
 // Of "password".

@@ -1,0 +1,120 @@
+#include "config/fleet_access.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "config/check_parts.h"
+#include "config/flattening.h"
+#include "config/fleet_config.h"
+
+namespace meridian::config {
+namespace {
+
+// Each requirement of a site as a rule that sets nothing else.
+std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
+  std::vector<RuleConfig> rules;
+  const auto add = [&](RuleConfig rule, const RequireConfig& require) {
+    auto settings = std::make_shared<SiteSettings>();
+    settings->values.require = require;
+    settings->keys = {"require"};
+    rule.settings = std::move(settings);
+    rules.push_back(std::move(rule));
+  };
+  if (site.require) add({}, *site.require);
+  for (const RuleConfig& rule : site.rules) {
+    if (const std::optional<RequireConfig>& require = rule.settings->values.require) add(rule, *require);
+  }
+  return rules;
+}
+
+// A path whose keys only move to another file is protected already.
+Keys demands_of(const RuleConfig& rule) {
+  Keys keys = keys_of(rule);
+  for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
+    keys.erase(std::string("require.") + file);
+  return keys;
+}
+
+class SitesByHost {
+ public:
+  explicit SitesByHost(const std::vector<SiteConfig>& sites) {
+    for (std::size_t i = 0; i < sites.size(); ++i) {
+      for (const HostPattern& host : sites[i].hosts) sites_.emplace(show(host), i);
+    }
+  }
+
+  // The site whose pattern is the nearest one that covers this one.
+  std::optional<std::size_t> find(const HostPattern& host) const {
+    auto found = sites_.find(show(host));
+    for (std::size_t dot = host.name.find('.'); found == sites_.end() && dot != std::string::npos;
+         dot = host.name.find('.', dot + 1))
+      found = sites_.find(std::string("*").append(host.name, dot));
+    if (found == sites_.end()) found = sites_.find("*");
+    return found == sites_.end() ? std::nullopt : std::optional(found->second);
+  }
+
+ private:
+  std::map<std::string, std::size_t> sites_;
+};
+
+// By the numbers of a site in `own` and of one in `wanted`: the hosts that go from the one to the other.
+using SharedHosts = std::map<std::pair<std::size_t, std::size_t>, std::vector<HostPattern>>;
+SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<SiteConfig>& wanted) {
+  const SitesByHost own_sites(own), wanted_sites(wanted);
+  SharedHosts shared;
+  for (const std::vector<SiteConfig>* const sites : {&own, &wanted}) {
+    for (const SiteConfig& site : *sites) {
+      for (const HostPattern& host : site.hosts) {
+        const std::optional<std::size_t> from = own_sites.find(host), to = wanted_sites.find(host);
+        if (from && to) shared[{*from, *to}].push_back(host);
+      }
+    }
+  }
+  return shared;
+}
+
+// Only for the sites of a document does an edge limit the addresses that it fetches keys from. Elsewhere
+// nobody gets in.
+void close_in_place_of_fetching(RuleConfig& rule) {
+  auto settings = std::make_shared<SiteSettings>(*rule.settings);
+  std::optional<RequireConfig>& require = settings->values.require;
+  if (!require || !require->jwt || require->jwt->keys_url.empty()) return;
+  require->jwt.reset();
+  require->networks = {Cidr::parse("0.0.0.0/32").value()};
+  rule.settings = std::move(settings);
+}
+
+bool add_lacking(std::vector<RuleConfig> rules, const std::vector<HostPattern>& hosts, bool may_fetch,
+                 SiteConfig& to) {
+  std::set<Keys> known;
+  for (const RuleConfig& rule : requiring_rules(to)) known.insert(demands_of(rule));
+  const bool is_for_all = std::all_of(to.hosts.begin(), to.hosts.end(), [&](const HostPattern& host) {
+    return std::find(hosts.begin(), hosts.end(), host) != hosts.end();
+  });
+  const std::size_t before = to.rules.size();
+  for (RuleConfig& rule : rules) {
+    if (known.contains(demands_of(rule))) continue;
+    if (!is_for_all && rule.when.hosts.empty()) rule.when.hosts = hosts;
+    if (!may_fetch) close_in_place_of_fetching(rule);
+    if (known.insert(demands_of(rule)).second) to.rules.push_back(std::move(rule));
+  }
+  return to.rules.size() > before;
+}
+
+}  // namespace
+
+bool add_requirements(std::string_view document, EdgeConfig& to) {
+  const Result<FleetConfig> fleet = load_fleet_text(document, "document");
+  if (!fleet) return false;
+  bool has_added = false;
+  for (const auto& [sites, hosts] : shared_hosts(to.sites, fleet->sites)) {
+    std::vector<RuleConfig> rules = requiring_rules(fleet->sites[sites.second]);
+    if (!rules.empty() && add_lacking(std::move(rules), hosts, to.has_foreign_sites, to.sites[sites.first]))
+      has_added = true;
+  }
+  return has_added;
+}
+
+}  // namespace meridian::config

@@ -1,0 +1,56 @@
+#include "edge/access/stored_key_sets.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "lib/base/digest.h"
+#include "lib/base/private_file.h"
+#include "lib/signing/encodings.h"
+
+namespace meridian::edge {
+namespace {
+
+constexpr std::string_view kKeySetEnding = ".key-set";
+// A set from further in the future would count for too long.
+constexpr std::int64_t kMostClockStepMs = 60'000;
+
+}  // namespace
+
+// Keys that came by another authority are not those of this source.
+std::string StoredKeySets::file_of(const KeySource::Place& place) const {
+  return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
+}
+
+// The first line has the second of the fetch.
+std::optional<StoredKeySets::Stored> StoredKeySets::read_file(const std::string& file,
+                                                              std::int64_t now_ms) const {
+  const std::string text = read_private_file(file, 2 * kMostBytes).value_or(std::nullopt).value_or("");
+  const std::size_t line_end = text.find('\n');
+  const std::optional<std::int64_t> fetched_s = signing::from_seconds(text.substr(0, line_end));
+  if (line_end == std::string::npos || !fetched_s || *fetched_s > (now_ms + kMostClockStepMs) / 1000)
+    return std::nullopt;
+  const std::int64_t left_ms = std::min(*fetched_s * 1000 + keep_ms_ - now_ms, keep_ms_);
+  if (left_ms <= 0) return std::nullopt;
+  return Stored{text.substr(line_end + 1), left_ms};
+}
+
+std::optional<StoredKeySets::Stored> StoredKeySets::read(const KeySource::Place& place,
+                                                         std::int64_t now_ms) const {
+  return folder_.empty() ? std::nullopt : read_file(file_of(place), now_ms);
+}
+
+Result<void> StoredKeySets::write(const KeySource::Place& place, std::string_view text,
+                                  std::int64_t now_ms) const {
+  if (folder_.empty()) return {};
+  std::error_code error;
+  std::filesystem::create_directories(folder_, error);
+  for (std::filesystem::directory_iterator each(folder_, error), end; !error && each != end;
+       each.increment(error)) {
+    const std::string file = each->path().string();
+    std::error_code ignored;
+    if (file.ends_with(kKeySetEnding) && !read_file(file, now_ms)) std::filesystem::remove(file, ignored);
+  }
+  return write_private_file(file_of(place), std::to_string(now_ms / 1000).append("\n").append(text));
+}
+
+}  // namespace meridian::edge
