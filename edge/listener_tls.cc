@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/certificate_end.h"
+#include "edge/certificates/list_ends.h"
 
 namespace meridian::edge {
 namespace {
@@ -154,7 +155,7 @@ Result<std::vector<std::string>> check_certificates(const std::shared_ptr<const 
                                                     std::int64_t now_ms) {
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings = ListEnds(config).warnings(now_ms);
   for (const config::ListenConfig& listen : config.listen) {
     if (!listen.tls) continue;
     const auto offer = sni_offer(*listen.tls, sites, nullptr);

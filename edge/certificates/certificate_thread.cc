@@ -86,6 +86,8 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
 }
 
 void CertificateThread::use(const config::EdgeConfig& config) {
+  list_ends_ = ListEnds(config);
+  for (const std::string& warning : list_ends_.warnings(system_clock().wall_ms())) say_(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
     say_("this edge gets no certificates by `acme`: only edges with `control.join_token` are sent keys");
@@ -114,6 +116,7 @@ bool CertificateThread::has_other_folder(const config::EdgeConfig& config) const
 }
 
 void CertificateThread::report(stats::Scrape& to) const {
+  list_ends_.report(to, system_clock().wall_ms());
   if (!has_acme_ || running_ == nullptr) return;
   held_.report(to, system_clock().wall_ms());
   to.set(stats::Sourced::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});

@@ -7,6 +7,7 @@
 
 #include "config/edge_config.h"
 #include "edge/certificates/demand_gate.h"
+#include "edge/certificates/list_ends.h"
 #include "edge/control/control_thread.h"
 #include "lib/acme/keeper.h"
 
@@ -26,7 +27,7 @@ class CertificateThread {
   // The part of a new configuration that can fail: opens the folder, and serves what it holds. `control` may
   // be nullptr.
   [[nodiscard]] Result<void> prepare(const config::EdgeConfig& config, const ControlThread* control);
-  // The configuration is in force, and the store knows its files.
+  // The configuration is in force, and the store knows its files. Warns of revocation lists that end.
   void use(const config::EdgeConfig& config);
   // Another process takes over.
   void let_go();
@@ -49,6 +50,7 @@ class CertificateThread {
 
   const Say say_;
   HeldCertificates held_;
+  ListEnds list_ends_;
   acme::OrderCounts counts_;
   std::string own_folder_;  // of an edge without a control plane
   bool has_acme_ = false;

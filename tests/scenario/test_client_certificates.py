@@ -181,6 +181,10 @@ def test_a_verdict_ends_with_the_revocation_list(office, tmp_path):
             until(lambda: client.ask("/page").status == 403)
             with served.visit("api.test", context, client.socket.session) as again:
                 assert (again.ask("/page").status, again.socket.session_reused) == (403, False)
+        listed = sites[0]["client_certificate"]["crl"]
+        assert served.metric("meridian_edge_certificate_left_seconds", listener=str(listed)) < 0
+        served.reload()
+        served.process.wait_for_error("a revocation list in .* expired on")
 
 
 def test_a_new_list_leaves_visitors_without_a_certificate_as_they_were(office):
