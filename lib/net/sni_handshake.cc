@@ -152,8 +152,12 @@ bool SniHandshake::choose_for(const SniOffer& offer, const std::string& host) {
 bool SniHandshake::choose_default(const SniOffer& offer, bool names_host) {
   const CertificateIndex::Certificates& files = offer.files->all();
   if (names_host) return offer.has_default && choose_among({files.front()});
-  return std::any_of(files.begin(), files.end(), [this](const auto& each) { return choose_among({each}); }) ||
-         choose_among({context_.store_->any_managed()});
+  const auto is_taken = [this](const auto& each) { return choose_among({each}); };
+  const auto is_valid_and_taken = [&, now_ms = context_.store_->clock().wall_ms()](const auto& each) {
+    return now_ms < each->summary().validity.not_after_ms && is_taken(each);
+  };
+  return (!offer.has_default && std::any_of(files.begin(), files.end(), is_valid_and_taken)) ||
+         std::any_of(files.begin(), files.end(), is_taken) || choose_among({context_.store_->any_managed()});
 }
 
 // Takes the first usable candidate for each type of key. Those that are not valid now count only if no other

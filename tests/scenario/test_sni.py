@@ -186,3 +186,8 @@ def test_sessions_are_resumed_at_edges_with_the_same_secret(tmp_path, issued, sh
         secret.write_text("short\n")
         checked = subprocess.run([binary("meridian-edge"), "--config", one.config, "--check"], capture_output=True, text=True)
         assert checked.returncode == 1 and "fewer than 32 bytes" in checked.stderr
+
+
+def test_a_client_that_names_no_host_gets_no_expired_certificate(tmp_path, issued, shop):
+    with SecureEdge(tmp_path, {"certificates": [files(issued["expired"]), files(issued["b"])]}, [site(["b.test"], shop)]) as served:
+        assert shows(served, None, issued["b"])
