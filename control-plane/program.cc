@@ -263,8 +263,8 @@ void Program::assemble_certificates() {
   if (secrets_ == nullptr) return;
   allowed_resolver_ = std::make_unique<probe::AllowedResolver>(
       *resolver_, config::origin_rules(config_.listen, config_.allow_origins));
-  certificate_keeper_ = std::make_unique<CertificateKeeper>(
-      CertificateKeeper::Parts{*loop_, *allowed_resolver_, *log_, *leadership_, *secrets_, say});
+  certificate_keeper_ = std::make_unique<CertificateKeeper>(CertificateKeeper::Parts{
+      *loop_, *allowed_resolver_, *log_, *leadership_, *secrets_, certificates_->edges(), say});
 }
 
 Result<void> Program::open_votes() {

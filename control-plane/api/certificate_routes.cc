@@ -23,6 +23,17 @@ ApiAnswer taken_hosts(const std::vector<std::string>& hosts, const CertificateLo
   return answer;
 }
 
+// The hosts of a fleet that has not begun to order, each with the reason.
+CertificateLog::ByName hindered_hosts(const acme::Settings& settings, const std::string& obstacle) {
+  CertificateLog::ByName hosts;
+  for (const std::string& name : settings.names) {
+    CertificateLog::Kept kept{0, acme::new_record(name, false, false, 0)};
+    kept.record.error = acme::printable(obstacle);
+    hosts[name] = std::make_shared<const CertificateLog::Kept>(std::move(kept));
+  }
+  return hosts;
+}
+
 }  // namespace
 
 CertificateRoutes::CertificateRoutes(EventLoop& loop, ClusterLog& log, const CertificateSecrets* secrets,
@@ -31,6 +42,7 @@ CertificateRoutes::CertificateRoutes(EventLoop& loop, ClusterLog& log, const Cer
       log_(log),
       secrets_(secrets),
       heartbeat_ms_(heartbeat_ms),
+      edges_(loop.now_ms()),
       pump_soon_(loop, [this] { pump_all(); }),
       heartbeat_(loop, [this] { beat(); }) {
   log_.add(*this);
@@ -52,7 +64,10 @@ void CertificateRoutes::handle(RouteId route, const ApiRequest& request) {
 void CertificateRoutes::list(const ApiRequest& request) {
   const Paging paging = paging_of(request.query);
   if (paging.is_broken) return request.answer(broken_paging());
-  const CertificateLog::ByName& all = log_.state()->certificates().all();
+  const CertificateLog::ByName& logged = log_.state()->certificates().all();
+  const std::string obstacle = settings_ != nullptr && logged.empty() ? edges_.obstacle(loop_.now_ms()) : "";
+  const auto hindered = obstacle.empty() ? CertificateLog::ByName() : hindered_hosts(*settings_, obstacle);
+  const CertificateLog::ByName& all = obstacle.empty() ? logged : hindered;
   ApiAnswer answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("certificates").begin_array();
@@ -78,6 +93,11 @@ void CertificateRoutes::list(const ApiRequest& request) {
 
 void CertificateRoutes::take_wish(const ApiRequest& request) {
   const Result<wire::Json> json = wire::Json::parse(request.call->body());
+  if (const wire::Json* const has = json && request.edge ? json->find("has") : nullptr) {
+    const Result<void> taken = edges_.take(request.edge->name, *has, *log_.state(), loop_.now_ms());
+    return request.answer(taken ? taken_hosts({}, log_.state()->certificates())
+                                : problem(400, "body", taken.error().context));
+  }
   const auto wish = json ? CertificateLog::parse_wish(*json) : Failure(json.error());
   if (!wish) return request.answer(problem(400, "body", wish.error().context));
   const CertificateLog& kept = log_.state()->certificates();
@@ -120,6 +140,14 @@ void CertificateRoutes::follow(const ApiRequest& request) {
 
 void CertificateRoutes::on_entries(const std::shared_ptr<const State>&, std::span<const Entry> entries) {
   if (std::any_of(entries.begin(), entries.end(), may_revoke)) pump_soon_.schedule();
+  if (std::any_of(entries.begin(), entries.end(),
+                  [](const Entry& each) { return each.kind.starts_with("edge"); }))
+    members_.clear();
+}
+
+void CertificateRoutes::on_reset(const std::shared_ptr<const State>&) {
+  members_.clear();
+  pump_all();
 }
 
 bool CertificateRoutes::pump(Follower& follower) {
@@ -128,11 +156,12 @@ bool CertificateRoutes::pump(Follower& follower) {
   const auto has_room = [&follower] { return follower.call->queued_bytes() < http::Exchange::kHighWater; };
   if (!has_room()) return true;
   if (std::exchange(follower.era, state.era()) != state.era()) follower.revision = 0;
+  if (members_.empty()) members_ = CertificateSecrets::digest_of(state.members());
   std::string line;
   wire::JsonWriter fleet(line);
   fleet.begin_object().key("event").string("fleet").key("era").number(state.era());
   fleet.key("thumbprint").string(state.certificates().thumbprint());
-  fleet.key("ticket_secret").string(secrets_->ticket_secret(loop_.wall_ms())).end_object();
+  fleet.key("ticket_secret").string(secrets_->ticket_secret(loop_.wall_ms(), members_)).end_object();
   if (std::exchange(follower.told, line) != line) follower.call->send_line(Slice::copy_of(line + "\n"));
   while (has_room()) {
     const CertificateLog::Kept* const next = state.certificates().after(follower.revision);

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "control-plane/api/api_request.h"
+#include "control-plane/cluster/certificate_followers.h"
 #include "control-plane/cluster/certificate_secrets.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "lib/acme/settings.h"
@@ -33,6 +34,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   void use(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;
+  const CertificateFollowers& edges() const { return edges_; }
 
  private:
   struct Follower {
@@ -43,7 +45,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
     std::string told = {};  // the last line of the event "fleet"
   };
   void on_entries(const std::shared_ptr<const State>&, std::span<const Entry> entries) override;
-  void on_reset(const std::shared_ptr<const State>&) override { pump_all(); }
+  void on_reset(const std::shared_ptr<const State>&) override;
   void list(const ApiRequest& request);
   void take_wish(const ApiRequest& request);
   void follow(const ApiRequest& request);
@@ -59,6 +61,8 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   const std::int64_t heartbeat_ms_;
   std::shared_ptr<const acme::Settings> settings_;
   std::unordered_map<ApiCall*, Follower> followers_;
+  CertificateFollowers edges_;
+  std::string members_;  // CertificateSecrets::digest_of(); empty: it has to be made
   Soon pump_soon_;
   Timer heartbeat_;
 };

@@ -38,8 +38,17 @@ Result<std::string> CertificateSecrets::account_key(const CertificateLog& log) c
   return seal_.unseal(log.account_key(), log.thumbprint(), "the key of the ACME account");
 }
 
-std::string CertificateSecrets::ticket_secret(std::int64_t now_ms) const {
-  const Aes256Gcm::Key secret = derive_key(tickets_, std::to_string(now_ms / kTicketPeriodMs));
+std::string CertificateSecrets::digest_of(const Membership& members) {
+  std::string list;
+  for (const auto& [name, edge] : members.edges()) {
+    if (edge.has_joined()) list.append(name).append(" ").append(edge.token ? edge.token->digest : "") += '\n';
+  }
+  return hex(sha256(list));
+}
+
+std::string CertificateSecrets::ticket_secret(std::int64_t now_ms, std::string_view members) const {
+  const Aes256Gcm::Key secret =
+      derive_key(tickets_, std::to_string(now_ms / kTicketPeriodMs).append(" ").append(members));
   return hex({reinterpret_cast<const char*>(secret.data()), secret.size()});
 }
 

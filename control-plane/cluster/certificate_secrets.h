@@ -5,6 +5,7 @@
 
 #include "control-plane/cluster/key_seal.h"
 #include "control-plane/log/certificate_log.h"
+#include "control-plane/log/membership.h"
 
 namespace meridian::control {
 
@@ -21,8 +22,11 @@ class CertificateSecrets {
   [[nodiscard]] Result<wire::ManagedCertificate> unseal(wire::ManagedCertificate record) const;
   std::string seal_account(std::string_view key, std::string_view thumbprint) const;
   [[nodiscard]] Result<std::string> account_key(const CertificateLog& log) const;
-  // The same on all nodes without an entry in the log, so that fleets without `acme` have one too.
-  std::string ticket_secret(std::int64_t now_ms) const;
+  // The same on all nodes without an entry in the log, so that fleets without `acme` have one too. Differs
+  // for each `members`, so that an edge which has left knows no secret that is still in use.
+  std::string ticket_secret(std::int64_t now_ms, std::string_view members) const;
+  // The digest of the edges that have joined, each with its join token: one that joins again is another.
+  static std::string digest_of(const Membership& members);
 
  private:
   const KeySeal seal_;

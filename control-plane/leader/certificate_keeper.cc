@@ -41,7 +41,8 @@ void CertificateKeeper::consider() {
 }
 
 Result<void> CertificateKeeper::make_account() {
-  if (makes_account_) return {};
+  // Older nodes stop at this entry. An edge asks for the first host when it has seen that no node is older.
+  if (makes_account_ || parts_.log.state()->certificates().all().empty()) return {};
   const Result<std::string> pem = make_private_key();
   const Result<acme::AccountKey> key = pem ? acme::AccountKey::read(*pem) : Failure(pem.error());
   if (!key) return Failure(key.error());
@@ -60,8 +61,7 @@ Result<void> CertificateKeeper::keep() {
     const Result<acme::AccountKey> key = pem ? acme::AccountKey::read(*pem) : Failure(pem.error());
     if (!key) return Failure(key.error());
     keeper_ = std::make_unique<acme::Keeper>(
-        acme::Keeper::Parts{parts_.loop, parts_.resolver, *this, counts_, parts_.say, kSpreadMs}, settings_,
-        *key);
+        acme::Keeper::Parts{parts_.loop, parts_.resolver, *this, counts_, parts_.say}, settings_, *key);
     revision_ = 0;
   }
   while (const CertificateLog::Kept* const next = kept.after(revision_)) {
@@ -86,6 +86,13 @@ void CertificateKeeper::remove(const std::string& name) {
            // The keeper gets the record again, if the log still has it.
            if (!removed) revision_ = 0;
          });
+}
+
+bool CertificateKeeper::has_spread(const acme::Record& record) const {
+  const State& state = *parts_.log.state();
+  const CertificateLog::ByName& all = state.certificates().all();
+  const auto kept = record.order.challenge.empty() ? all.end() : all.find(record.name);
+  return parts_.edges.all_have(state, kept == all.end() ? 0 : kept->second->revision, parts_.loop.now_ms());
 }
 
 void CertificateKeeper::append(std::string_view kind, std::string payload, Done done) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "control-plane/cluster/certificate_followers.h"
 #include "control-plane/cluster/certificate_secrets.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/leader/leadership.h"
@@ -16,15 +17,13 @@ namespace meridian::control {
 // leader's epoch, so a former leader cannot begin an order. On the log's loop.
 class CertificateKeeper final : private LogObserver, private acme::Ledger {
  public:
-  // How long the leader lets a challenge of TLS-ALPN-01 travel to the edges.
-  static constexpr std::int64_t kSpreadMs = 2000;
-
   struct Parts {
     EventLoop& loop;
     Resolver& resolver;
     ClusterLog& log;
     Leadership& leadership;
     const CertificateSecrets& secrets;
+    const CertificateFollowers& edges;
     std::function<void(const std::string&)> say;
   };
   explicit CertificateKeeper(Parts parts);
@@ -41,6 +40,7 @@ class CertificateKeeper final : private LogObserver, private acme::Ledger {
   void on_reset(const std::shared_ptr<const State>&) override { soon_.schedule(); }
   void save(const acme::Record& record, Done done) override;
   void remove(const std::string& name) override;
+  bool has_spread(const acme::Record& record) const override;
   void consider();
   [[nodiscard]] Result<void> make_account();
   [[nodiscard]] Result<void> keep();

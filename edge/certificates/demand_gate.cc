@@ -26,7 +26,11 @@ void DemandGate::take(const std::string& host, const acme::Settings& settings) {
     return;
   }
   if (settings.names.contains(host)) return store.give_up(host);
-  if (!settings.on_demand || questions_.contains(host)) return;
+  if (settings.on_demand) ask(host, *settings.on_demand);
+}
+
+void DemandGate::ask(const std::string& host, const acme::OnDemand& on_demand) {
+  if (questions_.contains(host)) return;
   while (!refusals_.empty() &&
          (refusals_.front().first <= parts_.loop.now_ms() || refusals_.size() >= kMostRefusals)) {
     refused_.erase(refusals_.front().second);
@@ -34,9 +38,10 @@ void DemandGate::take(const std::string& host, const acme::Settings& settings) {
   }
   if (refused_.contains(host)) return refuse(host, End::kRemembered);
   if (!may_ask()) return refuse(host, End::kBusy);
-  questions_[host] = app_.send("GET", settings.on_demand->ask + "?domain=" + host, "",
-                               [this, host, remember_ms = settings.on_demand->remember_ms](
-                                   const acme::Answer& answer) { on_answer(host, answer, remember_ms); });
+  questions_[host] = app_.send("GET", on_demand.ask + "?domain=" + host, "",
+                               [this, host, remember_ms = on_demand.remember_ms](const acme::Answer& answer) {
+                                 on_answer(host, answer, remember_ms);
+                               });
 }
 
 bool DemandGate::may_ask() {

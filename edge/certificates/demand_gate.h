@@ -34,6 +34,8 @@ class DemandGate {
   static bool may_come(const std::string& host, const acme::Settings& settings);
   // Sees to it that the handshakes get a certificate, or go on without one.
   void take(const std::string& host, const acme::Settings& settings);
+  // Asks the app, and has the certificate ordered if it agrees.
+  void ask(const std::string& host, const acme::OnDemand& on_demand);
   // From any thread.
   std::uint64_t count(std::size_t end) const { return counts_[end].load(std::memory_order_relaxed); }
 

@@ -8,11 +8,11 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::string_view kSecretsFile = "fleet.secrets";
-constexpr const char* kFleetRoute = "/v1/edges/self/certificates";
 constexpr std::size_t kMostRecordLineBytes = 256 * 1024;
 constexpr std::size_t kMostWishedHosts = 400;  // in one request
 constexpr std::size_t kMostFleetDemands = 64;
 constexpr std::size_t kStoredAtOnce = 16;  // files, each with its own sync
+constexpr std::size_t kForgottenAtOnce = 8;
 constexpr std::int64_t kStoreAgainMs = 10'000;
 constexpr std::int64_t kSweepMs = 60'000;
 
@@ -22,6 +22,7 @@ FleetOrders::FleetOrders(Parts parts, config::ControlLinkConfig link, std::uniqu
     : parts_(std::move(parts)),
       link_(std::move(link)),
       servers_(std::move(servers)),
+      forgotten_gate_(parts_, *this),
       follow_(parts_.loop, [this] { follow(); }),
       tell_(parts_.loop, [this] { tell_wishes(); }),
       store_(parts_.loop, [this] { store(); }),
@@ -41,6 +42,12 @@ void FleetOrders::use(std::shared_ptr<const acme::Settings> settings, bool prefe
   prefers_tls_ = prefers_tls;
   untold_ = settings_ == nullptr ? acme::Names() : settings_->names;
   tell_.arm(0);
+  if (settings_ == nullptr) {
+    roll_.reset();
+  } else if (roll_ == nullptr) {
+    roll_ = std::make_unique<NodeRoll>(
+        NodeRoll::Parts{parts_.loop, *servers_, link_, holding_, parts_.say, [this] { tell_.arm(0); }});
+  }
   // A configuration has come, so a node answers.
   if (stream_ == nullptr) follow_.arm(0);
 }
@@ -49,8 +56,8 @@ void FleetOrders::use(std::shared_ptr<const acme::Settings> settings, bool prefe
 
 void FleetOrders::follow() {
   http::ClientRequest request;
-  request.target =
-      std::string(kFleetRoute) + "?era=" + std::to_string(era_) + "&after=" + std::to_string(revision_);
+  request.target = std::string(NodeRoll::kRoute) + "?era=" + std::to_string(holding_.era) +
+                   "&after=" + std::to_string(holding_.revision);
   request.fields = servers_->fields();
   request.timeout_ms = link_.timeout_ms;
   request.silence_ms = link_.silence_ms;
@@ -88,18 +95,28 @@ Result<void> FleetOrders::take_line(std::string_view line) {
     if (object == nullptr) return fields.finish();
     Result<acme::Record> record = wire::parse_managed_certificate(*object, true);
     if (!record) return Failure(record.error());
+    if (roll_ != nullptr && !record->order.challenge.empty()) roll_->tell_soon();
+    logged_.insert(record->name);
     take_record(*std::move(record));
-    revision_ = revision;
+    holding_.revision = revision;
     tries_ = 0;
   } else if (event == "fleet") {
     if (auto taken = take_secrets(*json); !taken) return taken;
     const std::uint64_t era = fields.number("era");
-    const bool is_other_log = std::exchange(era_, era) != era;
-    if (is_other_log) revision_ = 0;
+    const bool is_other_log = std::exchange(holding_.era, era) != era;
+    if (is_other_log) {
+      holding_.revision = 0;
+      logged_.clear();
+      sweep_.arm(link_.report_interval_ms);
+    }
+    const std::string thumbprint = acme::text_in(*json, "thumbprint");
+    const bool is_other_account = std::exchange(holding_.thumbprint, thumbprint) != thumbprint;
     // Only a stream that lasts ends the pauses between attempts.
     const bool was_up = std::exchange(is_up_, true);
     if (was_up) tries_ = 0;
     if (is_other_log || !was_up) use(settings_, prefers_tls_);
+    if (is_other_account) tell_.arm(0);
+    if (roll_ != nullptr && (is_other_account || !was_up)) roll_->tell_soon();
   }
   return fields.finish();
 }
@@ -161,7 +178,7 @@ std::unique_ptr<Operation> FleetOrders::wish(const std::vector<std::string>& hos
                                              Told told) {
   http::ClientRequest request;
   request.method = "POST";
-  request.target = kFleetRoute;
+  request.target = NodeRoll::kRoute;
   request.fields = servers_->fields();
   http::append_field(request.fields, "Content-Type", "application/json");
   request.timeout_ms = link_.timeout_ms;
@@ -183,7 +200,7 @@ std::unique_ptr<Operation> FleetOrders::wish(const std::vector<std::string>& hos
 
 // A node takes a host when the version that names it is in force on all edges.
 void FleetOrders::tell_wishes() {
-  if (!is_up_ || telling_ != nullptr || untold_.empty()) return;
+  if (!may_wish() || telling_ != nullptr || untold_.empty()) return;
   std::vector<std::string> hosts;
   for (auto each = untold_.begin(); each != untold_.end() && hosts.size() < kMostWishedHosts; ++each)
     hosts.push_back(*each);
@@ -197,7 +214,7 @@ void FleetOrders::tell_wishes() {
 
 void FleetOrders::demand(const std::string& host, std::function<void()> refused) {
   if (demands_.contains(host)) return;
-  if (!is_up_ || demands_.size() == kMostFleetDemands) return refused();
+  if (!may_wish() || demands_.size() == kMostFleetDemands) return refused();
   demands_[host] = wish({host}, true, [this, host, refused = std::move(refused)](const acme::Names& taken) {
     if (taken.empty()) refused();
     demands_.erase(host);
@@ -225,10 +242,39 @@ void FleetOrders::sweep() {
   sweep_.arm(kSweepMs);
   if (settings_ == nullptr) return;
   parts_.folder.try_to_own();
-  for (const auto& [name, record] : parts_.held.all()) {
-    if (!acme::is_obsolete(*record, *settings_, parts_.loop.wall_ms())) continue;
+  const std::int64_t now_ms = parts_.loop.wall_ms();
+  // The clock was ahead, so the log may have what this edge has dropped.
+  if (now_ms < dropped_ms_) {
+    dropped_ms_ = 0;
+    holding_.revision = 0;
+    follow();
+  }
+  const HeldCertificates::Records all = parts_.held.all();
+  for (const auto& [name, record] : all) {
+    if (!grace_.may_drop(*record, *settings_, now_ms, parts_.loop.now_ms())) continue;
     parts_.folder.remove(name);
     parts_.held.remove(name);
+    logged_.erase(name);
+    dropped_ms_ = now_ms;
+  }
+  if (may_wish()) ask_for_forgotten(all);
+}
+
+// A log that was restored or lost lacks customers' hosts, and nobody would renew their certificates. They
+// take turns, so that those which the app refuses do not keep the others waiting.
+void FleetOrders::ask_for_forgotten(const HeldCertificates::Records& all) {
+  if (!settings_->on_demand) return;
+  const std::int64_t now_ms = parts_.loop.wall_ms();
+  std::size_t asked = 0;
+  for (auto each = all.upper_bound(std::exchange(asked_last_, "")); each != all.end(); ++each) {
+    const auto& [name, record] = *each;
+    if (logged_.contains(name) || settings_->names.contains(name) || record->chain.empty() ||
+        record->renew_ms > now_ms || !acme::is_wanted(*record, *settings_))
+      continue;
+    forgotten_gate_.ask(name, *settings_->on_demand);
+    if (++asked < kForgottenAtOnce) continue;
+    asked_last_ = name;
+    return;
   }
 }
 

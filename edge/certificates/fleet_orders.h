@@ -9,6 +9,8 @@
 
 #include "config/edge_config.h"
 #include "edge/certificates/certificate_source.h"
+#include "edge/certificates/demand_gate.h"
+#include "edge/certificates/node_roll.h"
 #include "edge/control/control_servers.h"
 
 namespace meridian::edge {
@@ -38,6 +40,8 @@ class FleetOrders final : public CertificateSource {
                                                 Told told);
   void store();
   void sweep();
+  void ask_for_forgotten(const HeldCertificates::Records& all);
+  bool may_wish() const { return is_up_ && roll_ != nullptr && roll_->may_ask(); }
 
   const Parts parts_;
   const config::ControlLinkConfig link_;
@@ -50,9 +54,9 @@ class FleetOrders final : public CertificateSource {
   std::unique_ptr<Operation> stream_;
   bool is_up_ = false;
   std::string rest_;  // the begin of the next line
-  std::uint64_t era_ = 0;
-  std::uint64_t revision_ = 0;  // of the last record in this era
-  std::string said_;            // the last complaint
+  NodeRoll::Holding holding_;
+  std::unique_ptr<NodeRoll> roll_;  // nullptr: the configuration has no `acme`
+  std::string said_;                // the last complaint
 
   acme::Names untold_;  // wanted hosts that the node has not taken yet
   std::unique_ptr<Operation> telling_;
@@ -61,6 +65,12 @@ class FleetOrders final : public CertificateSource {
   std::string secrets_;  // as the folder is to hold them
   bool are_secrets_stored_ = true;
   acme::Names unstored_;
+
+  acme::ExpiryGrace grace_;
+  std::int64_t dropped_ms_ = 0;  // when the edge last dropped a record
+  acme::Names logged_;           // the held records that the log of this era has sent
+  DemandGate forgotten_gate_;
+  std::string asked_last_;  // of those that it has not
 
   Timer follow_;
   Timer tell_;

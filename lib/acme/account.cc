@@ -13,19 +13,21 @@ namespace {
 // Of one call, for refused nonces and the like.
 constexpr unsigned kMostRepeats = 20;
 constexpr int kMostBindingKeyBytes = 1024;
+constexpr std::int64_t kSkewDayMs = 86'400'000;
 
 }  // namespace
 
 Account::Account(EventLoop& loop, Resolver& resolver, const Settings& settings, Authority authority,
                  AccountKey key)
-    : authority_(std::move(authority)),
+    : loop_(loop),
+      authority_(std::move(authority)),
       contact_(settings.contact),
       key_(std::move(key)),
       web_(loop, resolver, authority_.ca_file, settings.timeout_ms),
       soon_(loop, [this] { go_on(); }) {}
 
-Account::Ticket Account::new_order(std::string name, std::string replaces, Done done) {
-  return enqueue({Call::Kind::kOrder, std::move(name), std::move(replaces)}, std::move(done));
+Account::Ticket Account::new_order(std::string name, std::string replaces, std::int64_t due_ms, Done done) {
+  return enqueue({Call::Kind::kOrder, std::move(name), std::move(replaces), due_ms}, std::move(done));
 }
 
 Account::Ticket Account::post(std::string url, std::string payload, Done done) {
@@ -62,6 +64,20 @@ void Account::go_on() {
   if (nonce_.empty()) return send("HEAD", text_in(directory_, "newNonce"), "", &Account::on_nonce);
   if (url_.empty()) return find_account();
   if (call.kind == Call::Kind::kPost) return send_signed(call.subject, call.payload, &Account::on_answer);
+  send_order(call);
+}
+
+// Under such a clock the new certificate would be due at once too, until the authority's limits are used up.
+void Account::send_order(const Call& call) {
+  if (clock_offset_ms_) {
+    const std::int64_t its_ms = loop_.now_ms() + *clock_offset_ms_;
+    const std::int64_t days = (loop_.wall_ms() - its_ms) / kSkewDayMs;
+    if (days > 0 && call.due_ms > its_ms) {
+      // The next call reads the authority's clock again.
+      return finish(no_answer("the renewal is not due: the clock of this machine is " + std::to_string(days) +
+                              " d ahead of the authority's; set it"));
+    }
+  }
   send_signed(text_in(directory_, "newOrder"), order_payload(call), &Account::on_answer);
 }
 
@@ -72,6 +88,7 @@ void Account::send(std::string method, const std::string& url, std::string body,
     running_.reset();
     soon_.schedule();
     if (!answer.nonce.empty()) nonce_ = answer.nonce;
+    clock_offset_ms_ = answer.date_ms > 0 ? std::optional(answer.date_ms - loop_.now_ms()) : std::nullopt;
     if (!repeats(answer)) (this->*next)(answer);
   });
 }

@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "lib/acme/settings.h"
@@ -23,8 +24,9 @@ class Account {
   // Dropping it cancels the call.
   using Ticket = std::shared_ptr<Done>;
 
-  // `replaces`: the renewal_id() of the certificate so far; may be empty.
-  [[nodiscard]] Ticket new_order(std::string name, std::string replaces, Done done);
+  // `replaces`: the renewal_id() of the certificate so far; may be empty. Fails without an order if
+  // `due_ms` has come only because the clock of this machine is far ahead of the authority's.
+  [[nodiscard]] Ticket new_order(std::string name, std::string replaces, std::int64_t due_ms, Done done);
   // An empty payload only reads.
   [[nodiscard]] Ticket post(std::string url, std::string payload, Done done);
   // RFC 9773. Status 404: the authority suggests nothing.
@@ -40,6 +42,7 @@ class Account {
     enum class Kind : std::uint8_t { kOrder, kPost, kRenewalInfo } kind = Kind::kPost;
     std::string subject;  // the name, the url, or the id
     std::string payload;  // of an order: what it replaces
+    std::int64_t due_ms = 0;
     std::weak_ptr<Done> done = {};
     unsigned repeats = 0;
     bool was_cut = false;
@@ -50,6 +53,7 @@ class Account {
   void send(std::string method, const std::string& url, std::string body, Step next);
   void send_signed(const std::string& url, std::string_view payload, Step next);
   bool repeats(const Answer& answer);
+  void send_order(const Call& call);
   void on_directory(const Answer& answer);
   void on_nonce(const Answer& answer);
   void find_account();
@@ -59,6 +63,7 @@ class Account {
   std::string order_payload(const Call& call) const;
   [[nodiscard]] Result<std::string> registration() const;
 
+  EventLoop& loop_;
   const Authority authority_;
   const std::string contact_;
   const AccountKey key_;
@@ -66,8 +71,9 @@ class Account {
   wire::Json directory_;  // null: it has to be read
   std::string nonce_;
   std::string url_;
-  bool is_unknown_ = false;  // the authority has said that it does not know the key
-  std::deque<Call> calls_;   // the first one runs
+  std::optional<std::int64_t> clock_offset_ms_;  // the authority's last Date, less our steady clock
+  bool is_unknown_ = false;                      // the authority has said that it does not know the key
+  std::deque<Call> calls_;                       // the first one runs
   std::unique_ptr<Operation> running_;
   Soon soon_;
 };

@@ -1,15 +1,13 @@
 #include "lib/acme/keeper.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
-#include <vector>
 
 namespace meridian::acme {
 namespace {
 
 // The wall clock may jump, and timers do not.
-constexpr std::int64_t kMostSleepMs = 60'000;
+constexpr std::int64_t kHostSweepMs = 60'000;
 // RFC 9773 section 4.3.
 constexpr std::int64_t kUsualLookMs = 6 * kHourMs;
 constexpr std::int64_t kMostLookMs = 24 * kHourMs;
@@ -32,55 +30,88 @@ bool Keeper::use(std::shared_ptr<const Settings> settings) {
       settings->timeout_ms != settings_->timeout_ms)
     return false;
   settings_ = std::move(settings);
+  sweep_ms_ = 0;
   timer_.arm(0);
   return true;
 }
 
 void Keeper::add(Record record) {
   const std::string name = record.name;
-  if (hosts_.try_emplace(name, Host{std::move(record)}).second) timer_.arm(0);
+  if (!hosts_.try_emplace(name, Host{std::move(record)}).second) return;
+  enqueue(name);
+  timer_.arm(0);
 }
 
-void Keeper::consider() {
+void Keeper::dequeue(std::string_view name) {
+  const Host& host = hosts_.find(name)->second;
+  due_.erase({host.rank, name});
+  waiting_.erase({host.attempt_ms, name});
+  looks_.erase({host.look_ms, name});
+}
+
+void Keeper::enqueue(std::string_view name) {
+  dequeue(name);
+  auto& [key, host] = *hosts_.find(name);
+  const Record& record = host.record;
+  if (jobs_.contains(key) || !is_wanted(record, *settings_)) return;
   const std::int64_t now_ms = parts_.loop.wall_ms();
-  std::int64_t next_ms = now_ms + kMostSleepMs;
-  std::vector<const Record*> due;
-  for (auto each = hosts_.begin(); each != hosts_.end();) {
-    const Host& host = each->second;
-    const Record& record = host.record;
-    const bool is_idle = !jobs_.contains(record.name);
-    if (is_idle && is_obsolete(record, *settings_, now_ms)) {
-      parts_.ledger.remove(record.name);
-      each = hosts_.erase(each);
-      continue;
-    }
-    ++each;
-    if (!is_idle || !is_wanted(record, *settings_)) continue;
-    const std::int64_t at_ms = next_attempt(record, *settings_, now_ms).at_ms;
-    if (at_ms <= now_ms) {
-      due.push_back(&record);
-      continue;
-    }
-    next_ms = std::min(next_ms, at_ms);
-    if (!accounts_.contains(record.authority)) continue;
-    if (host.look_ms > now_ms) {
-      next_ms = std::min(next_ms, host.look_ms);
-    } else if (looking_ == nullptr) {
-      look(record);
-    }
+  host.attempt_ms = next_attempt(record, *settings_, now_ms).at_ms;
+  if (host.attempt_ms > now_ms) {
+    waiting_.emplace(host.attempt_ms, key);
+    if (accounts_.contains(record.authority)) looks_.emplace(host.look_ms, key);
+    return;
   }
   // Hosts that keep failing come last. First come those for which a client waits, then what ends first.
   // A round of the authorities ends before another host begins one.
-  const auto rank = [count = settings_->authorities.size()](const Record* record) {
-    return std::tuple(record->failures / count, record->failures % count == 0, record->not_after_ms,
-                      !record->is_on_demand);
-  };
-  const auto end =
-      due.begin() + static_cast<std::ptrdiff_t>(std::min(due.size(), kMostOrders - jobs_.size()));
-  std::partial_sort(due.begin(), end, due.end(),
-                    [&rank](const Record* a, const Record* b) { return rank(a) < rank(b); });
-  for (auto each = due.begin(); each != end; ++each) begin(**each, next_attempt(**each, *settings_, now_ms));
-  timer_.arm(next_ms - now_ms);
+  const std::size_t count = settings_->authorities.size();
+  host.rank = {record.failures / count, record.failures % count == 0, record.not_after_ms,
+               !record.is_on_demand};
+  due_.emplace(host.rank, key);
+}
+
+void Keeper::sweep() {
+  const std::int64_t steady_ms = parts_.loop.now_ms();
+  sweep_ms_ = steady_ms + kHostSweepMs;
+  for (auto each = hosts_.begin(); each != hosts_.end();) {
+    const auto host = each++;
+    const std::string& name = host->first;
+    if (jobs_.contains(name)) continue;
+    if (!grace_.may_drop(host->second.record, *settings_, parts_.loop.wall_ms(), steady_ms)) {
+      enqueue(name);
+      continue;
+    }
+    dequeue(name);
+    parts_.ledger.remove(name);
+    hosts_.erase(host);
+  }
+}
+
+void Keeper::consider() {
+  const std::int64_t steady_ms = parts_.loop.now_ms();
+  if (steady_ms >= sweep_ms_) sweep();
+  while (!waiting_.empty() && waiting_.begin()->first <= parts_.loop.wall_ms())
+    enqueue(waiting_.begin()->second);
+  while (!due_.empty() && jobs_.size() < kMostOrders) {
+    const std::string_view name = due_.begin()->second;
+    const Record& record = hosts_.find(name)->second.record;
+    const Attempt attempt = next_attempt(record, *settings_, parts_.loop.wall_ms());
+    // The clock may have been set back.
+    if (attempt.at_ms <= parts_.loop.wall_ms()) begin(record, attempt);
+    enqueue(name);
+  }
+  if (looking_ == nullptr && !looks_.empty() && looks_.begin()->first <= steady_ms)
+    look(hosts_.find(looks_.begin()->second)->second.record);
+  std::int64_t sleep_ms = sweep_ms_ - steady_ms;
+  if (!waiting_.empty()) sleep_ms = std::min(sleep_ms, waiting_.begin()->first - parts_.loop.wall_ms());
+  if (looking_ == nullptr && !looks_.empty())
+    sleep_ms = std::min(sleep_ms, looks_.begin()->first - steady_ms);
+  timer_.arm(std::max<std::int64_t>(sleep_ms, 0));
+}
+
+void Keeper::end_job(const std::string& name) {
+  jobs_.erase(name);
+  enqueue(name);
+  timer_.arm(0);
 }
 
 // The edge has asked the app before the first order. Only a refusal stops a renewal: customers keep their
@@ -103,7 +134,7 @@ void Keeper::order(const std::string& name) {
   Order::Parts parts{.loop = parts_.loop,
                      .account = *accounts_.at(job.authority),
                      .challenges = job.challenges,
-                     .spread_ms = parts_.spread_ms,
+                     .has_spread = [this](const Record& record) { return parts_.ledger.has_spread(record); },
                      .save = [this](const Record& record,
                                     std::function<void()> then) { save_step(record, std::move(then)); },
                      .issued = [this](const Record& record) { on_issued(record); },
@@ -140,8 +171,7 @@ void Keeper::on_issued(const Record& record) {
       parts_.say("cannot store the certificate of " + record.name + ": " + saved.error().context);
       hosts_.at(record.name).record.retry_ms = parts_.loop.wall_ms() + settings_->retry_ms;
     }
-    jobs_.erase(record.name);
-    timer_.arm(0);
+    end_job(record.name);
   });
 }
 
@@ -151,9 +181,11 @@ void Keeper::on_failed(const std::string& name, const Trouble& trouble) {
                          parts_.loop.random().u64());
   ++parts_.counts.failed;
   parts_.say("cannot obtain a certificate for " + record.name + ": " + record.error);
-  parts_.ledger.save(record, [](const Result<void>&) {});
-  jobs_.erase(record.name);
-  timer_.arm(0);
+  // The host keeps its place until the ledger has the failure, so that failures cannot flood a log.
+  const std::weak_ptr<Job> job = jobs_.at(record.name) = std::make_shared<Job>();
+  parts_.ledger.save(record, [this, job, host = record.name](const Result<void>&) {
+    if (!job.expired()) end_job(host);
+  });
 }
 
 void Keeper::look(const Record& record) {
@@ -171,22 +203,32 @@ void Keeper::look(const Record& record) {
 
 void Keeper::on_suggestion(const std::string& name, const Answer& answer) {
   Host& host = hosts_.at(name);
-  const std::int64_t now_ms = parts_.loop.wall_ms();
   const std::int64_t usual_ms = answer.is_passing() ? kHourMs : kUsualLookMs;
-  host.look_ms = now_ms + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
-                                     settings_->retry_ms, kMostLookMs);
+  dequeue(name);
+  host.look_ms =
+      parts_.loop.now_ms() + std::clamp(answer.retry_after_ms > 0 ? answer.retry_after_ms : usual_ms,
+                                        settings_->retry_ms, kMostLookMs);
   // Orders do not wait behind one such question for each host while the authority is away.
   if (answer.is_passing()) {
     for (auto& [other_name, other] : hosts_) {
-      if (other.record.authority == host.record.authority)
-        other.look_ms = std::max(other.look_ms, host.look_ms);
+      if (other.record.authority != host.record.authority || other.look_ms >= host.look_ms) continue;
+      dequeue(other_name);
+      other.look_ms = host.look_ms;
+      enqueue(other_name);
     }
   }
-  const std::optional<Window> window = answer.error.empty() ? parse_window(answer.json) : std::nullopt;
-  if (!window || jobs_.contains(name)) return;
-  const std::int64_t renew_ms = renewal_in(host.record, *window, parts_.loop.random().u64());
-  if (std::exchange(host.record.renew_ms, renew_ms) != renew_ms)
-    parts_.ledger.save(host.record, [](const Result<void>&) {});
+  if (jobs_.contains(name)) return;
+  Record record = host.record;
+  if (const std::optional<Window> window = answer.error.empty() ? parse_window(answer.json) : std::nullopt)
+    record.renew_ms = renewal_in(record, *window, parts_.loop.random().u64());
+  // A renewal that is not due has not failed: the clock was ahead, or the authority has moved its window.
+  if (record.order.url.empty() && record.renew_ms > parts_.loop.wall_ms()) {
+    record.error.clear();
+    record.failures = 0;
+    record.retry_ms = 0;
+  }
+  if (std::exchange(host.record, record) != record) parts_.ledger.save(record, [](const Result<void>&) {});
+  enqueue(name);
 }
 
 }  // namespace meridian::acme

@@ -5,7 +5,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <tuple>
+#include <utility>
 
 #include "lib/acme/account.h"
 #include "lib/acme/order.h"
@@ -20,6 +23,8 @@ class Ledger {
   using Done = std::function<void(const Result<void>&)>;
   virtual void save(const Record& record, Done done) = 0;
   virtual void remove(const std::string& name) = 0;
+  // Whether the edges can answer the challenge of this record, which has been saved.
+  virtual bool has_spread(const Record&) const { return true; }
 
  protected:
   ~Ledger() = default;
@@ -43,7 +48,6 @@ class Keeper {
     Ledger& ledger;
     OrderCounts& counts;
     std::function<void(const std::string&)> say;
-    std::int64_t spread_ms = 0;  // see Order
   };
   Keeper(Parts parts, std::shared_ptr<const Settings> settings, const AccountKey& key);
 
@@ -54,10 +58,16 @@ class Keeper {
   bool has(std::string_view name) const { return hosts_.contains(name); }
 
  private:
+  using Rank = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
+  // Its last three members are its keys in the queues.
   struct Host {
     Record record;
-    std::int64_t look_ms = 0;  // when to ask the authority for its suggestion
+    std::int64_t look_ms = 0;  // when to ask the authority for its suggestion, by the steady clock
+    std::int64_t attempt_ms = 0;
+    Rank rank = {};
   };
+  template <class Key>
+  using Queue = std::set<std::pair<Key, std::string_view>>;  // with the keys of hosts_
   struct Job {
     std::string authority;
     std::vector<std::string_view> challenges;
@@ -65,6 +75,10 @@ class Keeper {
     std::unique_ptr<Order> order;
   };
   void consider();
+  void sweep();
+  void enqueue(std::string_view name);
+  void dequeue(std::string_view name);
+  void end_job(const std::string& name);
   void begin(const Record& record, const Attempt& attempt);
   void order(const std::string& name);
   void save_step(const Record& record, std::function<void()> then);
@@ -79,6 +93,12 @@ class Keeper {
   Web app_;
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, std::shared_ptr<Job>, std::less<>> jobs_;
+  // A wanted host without a job is in one of the first two, so that no event costs a look at all hosts.
+  Queue<Rank> due_;
+  Queue<std::int64_t> waiting_;
+  Queue<std::int64_t> looks_;
+  std::int64_t sweep_ms_ = 0;  // when to look at all hosts, by the steady clock
+  ExpiryGrace grace_;
   Account::Ticket looking_;
   Timer timer_;
 };

@@ -8,6 +8,7 @@
 namespace meridian::acme {
 namespace {
 
+constexpr std::int64_t kSpreadLookMs = 50;
 constexpr std::int64_t kMostPollPauseMs = 5000;
 // Some authorities ask for a day, and are ready within a minute.
 constexpr std::int64_t kMostAskedPauseMs = 30'000;
@@ -31,11 +32,7 @@ Order::Order(Parts parts, Record record)
     : parts_(std::move(parts)),
       record_(std::move(record)),
       poll_(parts_.loop, [this] { read_order(); }),
-      spread_(parts_.loop,
-              [this] {
-                call_ =
-                    parts_.account.post(challenge_url_, "{}", [this](const Answer& sent) { on_sent(sent); });
-              }),
+      spread_(parts_.loop, [this] { send_proof(); }),
       deadline_(parts_.loop, [this] { give_up("the order has not ended within five minutes", true); }) {
   deadline_.arm(kMostMs);
   const std::string& directory = parts_.account.authority().directory;
@@ -44,7 +41,7 @@ Order::Order(Parts parts, Record record)
     return;
   }
   const std::string replaces = record_.authority == directory ? renewal_id(record_.chain) : "";
-  call_ = parts_.account.new_order(record_.name, replaces, then(&Order::on_placed));
+  call_ = parts_.account.new_order(record_.name, replaces, record_.renew_ms, then(&Order::on_placed));
 }
 
 Account::Done Order::then(Step next) {
@@ -118,7 +115,15 @@ void Order::prove(const wire::Json& challenge) {
   const std::string token = text_in(challenge, "token");
   if (!is_token(token)) return give_up("the token of the challenge is malformed");
   record_.order.challenge = token + "." + thumbprint_of(parts_.account.key());
-  parts_.save(record_, [this] { spread_.arm(parts_.spread_ms); });
+  parts_.save(record_, [this] { spread_.arm(0); });
+}
+
+void Order::send_proof() {
+  if (waited_ms_ < kMostSpreadMs && !parts_.has_spread(record_)) {
+    waited_ms_ += kSpreadLookMs;
+    return spread_.arm(kSpreadLookMs);
+  }
+  call_ = parts_.account.post(challenge_url_, "{}", [this](const Answer& sent) { on_sent(sent); });
 }
 
 void Order::finalize(const std::string& url) {

@@ -16,13 +16,15 @@ class Order {
  public:
   // The whole attempt.
   static constexpr std::int64_t kMostMs = 300'000;
+  // After so long the authority is asked to validate, whichever edge lacks the challenge.
+  static constexpr std::int64_t kMostSpreadMs = 20'000;
 
   struct Parts {
     EventLoop& loop;
     Account& account;
     std::vector<std::string_view> challenges;  // see Attempt
-    // How long a stored challenge needs to reach every edge.
-    std::int64_t spread_ms = 0;
+    // Whether every edge can answer the challenge of the stored record.
+    std::function<bool(const Record&)> has_spread;
     // Stores the record, and calls `then` unless the attempt has ended meanwhile.
     std::function<void(const Record&, std::function<void()> then)> save;
     // One of these is called once, and may destroy the order.
@@ -41,6 +43,7 @@ class Order {
   void on_order(const Answer& answer);
   void on_authorization(const Answer& answer);
   void prove(const wire::Json& challenge);
+  void send_proof();
   void finalize(const std::string& url);
   void on_sent(const Answer& answer);
   void on_certificate(const Answer& answer);
@@ -55,6 +58,7 @@ class Order {
   std::string refusal_;  // what the authority has said against the order, or against a step of it
   std::string challenge_url_;
   std::int64_t pause_ms_ = 50;
+  std::int64_t waited_ms_ = 0;  // for the edges
   Account::Ticket call_;
   Timer poll_;
   Timer spread_;

@@ -20,6 +20,10 @@ std::int64_t unless_beyond(std::int64_t time_ms, std::int64_t latest_ms) {
   return time_ms > latest_ms ? 0 : time_ms;
 }
 
+bool is_recent(const Record& record, std::int64_t now_ms) {
+  return record.since_ms > now_ms - kHourMs && record.since_ms <= now_ms + kHourMs;
+}
+
 std::int64_t paused_until(const Record& record, const Authority& authority, std::int64_t now_ms) {
   const auto found = record.paused.find(authority.directory);
   return found == record.paused.end() ? 0 : unless_beyond(found->second, now_ms + kLongestPauseMs);
@@ -45,20 +49,31 @@ Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::in
 }
 
 bool is_wanted(const Record& record, const Settings& settings) {
-  return settings.names.contains(record.name) ||
-         (record.is_on_demand && settings.on_demand && !settings.excepted.contains(record.name));
+  if (settings.names.contains(record.name)) return true;
+  return settings.on_demand && !settings.excepted.contains(record.name) &&
+         (record.is_on_demand || (!record.chain.empty() && !record.name.starts_with('*')));
 }
 
 bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms) {
   if (settings.names.contains(record.name)) return false;
   // A host without a certificate stays for as long as it counts against the budget.
-  return now_ms > (record.chain.empty() ? record.since_ms + kHourMs : record.not_after_ms);
+  return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
+}
+
+bool ExpiryGrace::may_drop(const Record& record, const Settings& settings, std::int64_t now_ms,
+                           std::int64_t steady_ms) {
+  const bool may = is_obsolete(record, settings, now_ms);
+  if (may && !record.chain.empty() &&
+      steady_ms - since_ms_.try_emplace(record.name, steady_ms).first->second < kGraceMs)
+    return false;
+  since_ms_.erase(record.name);
+  return may;
 }
 
 void DemandCount::add(const Record& record) {
   if (!record.is_on_demand) return;
   ++all_;
-  if (record.since_ms > now_ms_ - kHourMs) ++recent_;
+  if (is_recent(record, now_ms_)) ++recent_;
 }
 
 const Authority* find_authority(const Settings& settings, std::string_view directory) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,11 +24,23 @@ inline constexpr std::int64_t kHourMs = 3'600'000;
 // The record of a host that is wanted from now on.
 Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::int64_t now_ms);
 
-// Whether the host is to have a certificate.
+// Whether the host is to have a certificate. With `on_demand` the app decides about a host that has one, and
+// that the configuration no longer names.
 bool is_wanted(const Record& record, const Settings& settings);
 // Whether the record can be dropped. The certificate of a host that is gone stays until it expires, because
 // the host may come back.
 bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
+
+// Says when to drop an obsolete record. A clock that is ahead makes all certificates look expired, so these
+// stay until they have looked so for kGraceMs of the steady clock.
+class ExpiryGrace {
+ public:
+  static constexpr std::int64_t kGraceMs = 12 * kHourMs;
+  bool may_drop(const Record& record, const Settings& settings, std::int64_t now_ms, std::int64_t steady_ms);
+
+ private:
+  std::map<std::string, std::int64_t, std::less<>> since_ms_;
+};
 
 // Counts hosts against the limits of `on_demand`.
 class DemandCount {

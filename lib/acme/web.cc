@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/acme/messages.h"
+#include "lib/http/date.h"
 #include "lib/wire/managed_certificate.h"
 
 namespace meridian::acme {
@@ -107,6 +108,8 @@ std::unique_ptr<Operation> Web::send(std::string method, const std::string& url,
     self->answer.status = head.status;
     self->answer.location = field_of(head, "Location");
     self->answer.nonce = field_of(head, "Replay-Nonce");
+    self->answer.date_ms =
+        http::parse_http_date(field_of(head, "Date"), loop.wall_ms() / 1000).value_or(0) * 1000;
     self->answer.retry_after_ms = parse_retry_after(field_of(head, "Retry-After"), loop.wall_ms());
   };
   handlers.on_bytes = [self](std::string_view bytes) {

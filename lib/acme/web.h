@@ -19,6 +19,7 @@ struct Answer {
   wire::Json json;  // the body, if it is JSON
   std::string location;
   std::string nonce;
+  std::int64_t date_ms = 0;  // 0: the answer has no Date
   std::int64_t retry_after_ms = 0;
   bool was_cut = false;  // the server has closed the connection, perhaps because that was idle
 

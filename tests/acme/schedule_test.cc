@@ -104,6 +104,30 @@ TEST_F(AcmeSchedule, AHostThatIsGoneKeepsItsCertificateUntilItExpires) {
   EXPECT_TRUE(is_obsolete(record_, settings_, kBeginMs + 91 * kDayMs));
 }
 
+TEST_F(AcmeSchedule, TheAppDecidesAboutAHostThatIsNoLongerNamed) {
+  settings_.names.clear();
+  settings_.on_demand.emplace();
+  EXPECT_FALSE(is_wanted(record_, settings_));
+  record_.chain = "chain";
+  EXPECT_TRUE(is_wanted(record_, settings_));
+  settings_.excepted.insert(record_.name);
+  EXPECT_FALSE(is_wanted(record_, settings_));
+}
+
+TEST_F(AcmeSchedule, AClockThatJumpsAheadDropsNoCertificate) {
+  issue();
+  settings_.names.clear();
+  ExpiryGrace grace;
+  const auto may_drop = [&](std::int64_t days, std::int64_t steady_ms) {
+    return grace.may_drop(record_, settings_, kBeginMs + days * kDayMs, steady_ms);
+  };
+  EXPECT_FALSE(may_drop(365, 0));
+  EXPECT_FALSE(may_drop(365, ExpiryGrace::kGraceMs - 1));
+  EXPECT_FALSE(may_drop(1, ExpiryGrace::kGraceMs));
+  EXPECT_FALSE(may_drop(91, 100 * kDayMs));
+  EXPECT_TRUE(may_drop(91, 100 * kDayMs + ExpiryGrace::kGraceMs));
+}
+
 TEST_F(AcmeSchedule, PausesOfAClockThatWasAheadDoNotCount) {
   for (const char* authority : {"first", "second"})
     record_ = after_failure(record_, settings_, authority, {"no", true, kHourMs}, kBeginMs + 365 * kDayMs, 0);
@@ -116,6 +140,8 @@ TEST_F(AcmeSchedule, TheBudgetIsForAnHour) {
   count.add(new_record("old.test", true, false, kBeginMs - kHourMs));
   EXPECT_TRUE(count.has_room({"", 1, 2, 0}));
   EXPECT_FALSE(count.has_room({"", 1, 1, 0}));
+  count.add(new_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
+  EXPECT_TRUE(count.has_room({"", 1, 9, 0}));
   count.add(new_record("new.test", true, false, kBeginMs - 1));
   EXPECT_FALSE(count.has_room({"", 1, 9, 0}));
 }

@@ -119,6 +119,7 @@ class Front:
         self.looks = []  # the certificate ids that were asked for
         self.trouble = lambda path, payload: None  # may return an answer in Pebble's place
         self.trap = None
+        self.behind_s = 0  # how far its clock is behind
         self._thumbprints, self._offered = {}, {}
         self._server = self._serve()
         self.url = f"https://127.0.0.1:{self._server.server_port}"
@@ -142,7 +143,7 @@ class Front:
             def do_POST(self):
                 status, fields, body = front.answer(self, self.rfile.read(int(self.headers.get("Content-Length", 0))))
                 self.send_response_only(status)
-                for name, value in {**fields, "Content-Length": len(body)}.items():
+                for name, value in {**fields, "Date": self.date_time_string(int(time.time()) - front.behind_s), "Content-Length": len(body)}.items():
                     self.send_header(name, str(value))
                 self.end_headers()
                 self.wfile.write(b"" if self.command == "HEAD" else body)

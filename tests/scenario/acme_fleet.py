@@ -61,7 +61,7 @@ class AcmeFleet:
         status, text = self.ask_raw(method, path, body)
         return json.loads(text) if status // 100 == 2 else None
 
-    def join(self, plain=True):
+    def join(self, plain=True, more_ports=()):
         for name, address in self.addresses.items():
             token = self.folder / f"{name}.token"
             token.write_text(self.ask("POST", "/v1/edges", {"name": name, "region": "eu"})["token"])
@@ -69,7 +69,7 @@ class AcmeFleet:
             listen = [{"address": f"{address}:{self.pebble.tls_port}", "tls": {}}, {"address": f"{address}:{self.pebble.http_port}"}]
             self._write(name, {
                 "listen": listen if plain else listen[:1], "workers": 1, "region": "eu", "peers": {"self": name},
-                "control": {"servers": [f"https://127.0.0.1:{port}" for port in self.ports.values()], "data": str(self.folder / name),
+                "control": {"servers": [f"https://127.0.0.1:{port}" for port in (*self.ports.values(), *more_ports)], "data": str(self.folder / name),
                             "join_token": str(token), "retry": "200ms", "report_interval": "200ms"}})
             self.begin(name)
         self._until(lambda: all(edge["state"] == "up" for edge in self.ask("GET", "/v1/edges")["edges"]))
@@ -84,6 +84,16 @@ class AcmeFleet:
         version = self.ask("GET", "/v1/state")["config"]["version"]
         status, answer = self.ask_raw("POST", "/v1/config", {"document": json.dumps(document)}, {"If-Match": f'"{version}"'})
         assert status // 100 == 2, answer
+
+    def ask_as(self, edge, method, body=None):
+        """Calls the route of certificates with the edge's own certificate, and returns the first line of the answer."""
+        context = ssl.create_default_context(cafile=str(self.ca))
+        context.load_cert_chain(self.folder / edge / "identity.pem")
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.ports["node-1"], timeout=WAIT_S, context=context)) as connection:
+            connection.request(method, "/v1/edges/self/certificates", body and json.dumps(body))
+            response = connection.getresponse()
+            assert response.status == 200
+            return json.loads(response.readline())
 
     def certificates(self):
         return {each["host"]: each for each in (self.ask("GET", "/v1/certificates") or {"certificates": []})["certificates"]}

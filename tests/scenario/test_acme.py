@@ -153,6 +153,17 @@ def test_it_renews_when_the_authority_suggests_and_keeps_the_old_one_until_then(
     assert lone.serial("a.example.test") not in (first, None) and set(replaced) == {front.looks[0]} and front.issued == {"a.example.test": 2}
 
 
+def test_a_clock_that_is_far_ahead_causes_no_renewals(lone, front):
+    front.behind_s = 80 * 86400
+    lone.write(["a.example.test"]).begin().until_valid("a.example.test")
+    until(lambda: front.looks)
+    front.windows[front.looks[0]] = (time.time() - 7200, time.time() - 3600)
+    lone.edge.process.wait_for_error("the clock of this machine is .* ahead of the authority's")
+    front.windows[front.looks[0]] = (time.time() + 86400, time.time() + 90000)
+    lone.until_valid("a.example.test")
+    assert len(front.orders) == 1
+
+
 def test_the_second_authority_steps_in_with_its_binding(lone, fronts, tmp_path):
     fronts[0].trouble = lambda path, payload: (200, {}, b"<html>Sign in to this network</html>")
     (tmp_path / "eab.key").write_text(BINDING[1] + "\n")

@@ -1,6 +1,7 @@
 """A fleet gets its certificates from Pebble: one account, one order for each host, and no key where others can read it."""
 
 import json
+import re
 import signal
 import socket
 import subprocess
@@ -97,3 +98,68 @@ def test_edges_with_port_443_alone_and_a_customers_domain(fleet, front, pebble, 
     until_served(fleet, "one.fleet.test")
     assert fleet.serials("two.fleet.test") == {None}
     assert front.issued == {"tls.fleet.test": 1, "one.fleet.test": 1} and front.challenges[0] == ("tls.fleet.test", "tls-alpn-01")
+
+
+def change_json(file, change):
+    content = json.loads(file.read_text())
+    change(content)
+    file.write_text(json.dumps(content))
+
+
+def test_nothing_is_logged_until_every_node_has_said_that_it_knows_certificates(fleet, front, tmp_path):  # noqa: F811
+    with socket.socket() as stopped_node:
+        stopped_node.bind(("127.0.0.1", 0))
+        port = stopped_node.getsockname()[1]
+        fleet.addresses.pop("edge-2")
+        fleet.join(more_ports=[port])
+        fleet.apply(["held.fleet.test"], {"authorities": [front.config], "retry": "100ms"})
+        until(lambda: f":{port} has not said that it knows" in fleet.certificates().get("held.fleet.test", {}).get("error", ""))
+        assert not re.search(b"acme-account|certificate-wanted", fleet.ask_raw("GET", "/v1/log")[1])
+        fleet.kill("edge-1")
+    change_json(tmp_path / "edge-1.yaml", lambda config: config["control"]["servers"].pop())
+    fleet.begin("edge-1")
+    until_served(fleet, "held.fleet.test")
+
+
+def test_a_restored_log_a_slow_edge_and_a_revoked_one(fleet, front, pebble, app, start, tmp_path):  # noqa: F811
+    named, customer, late = "named.fleet.test", "customer.fleet.test", "late.fleet.test"
+    first = (fleet.addresses["edge-1"], pebble.tls_port)
+    app.say(f"/may?domain={customer}", Say(200))
+    for host in (customer, late):
+        pebble.point(host, first[0])
+    fleet.join()
+    fleet.apply([named, "*"], {"authorities": [front.config], "retry": "100ms", "on_demand": {"ask": f"{app.url}/may"}})
+    until_served(fleet, named)
+    serials = fleet.serials(named)
+    (tmp_path / "backup.db").write_bytes(fleet.ask_raw("GET", "/v1/backup")[1])
+    until(lambda: pebble.serial_at(first, customer))
+    old = pebble.serial_at(first, customer)
+    kept = tmp_path / "edge-1" / "certificates"
+    until(lambda: all((file := kept / f"{host}.json").exists() and "BEGIN CERTIFICATE" in file.read_text() for host in (named, customer)))
+
+    # The backup lacks the customer, whose certificate is due.
+    for name in list(fleet.running):
+        fleet.kill(name)
+    change_json(kept / f"{customer}.json", lambda record: record.update(renew_ms=1))
+    assert start("meridian-control", "--config", tmp_path / "node-1.yaml", "--restore", tmp_path / "backup.db").wait() == 0
+    fleet.begin("node-1")
+    until(lambda: fleet.certificates())
+    for name in fleet.addresses:
+        fleet.begin(name)
+    until_served(fleet, named, customer)
+    until(lambda: pebble.serial_at(first, customer) != old)
+    assert fleet.serials(named) == serials and front.issued == {named: 1, customer: 2} and len(front.registrations) == 1
+
+    # The authority validates when the last edge has the challenge.
+    fleet.kill("edge-2")
+    secrets = fleet.ask_as("edge-2", "GET")
+    has = {"era": secrets["era"], "revision": 0, "thumbprint": secrets["thumbprint"], "waits_for": "", "again_ms": 600_000}
+    fleet.ask_as("edge-2", "POST", {"has": has})
+    fleet.ask_as("edge-2", "POST", {"hosts": [late], "on_demand": True, "prefers_tls": True})
+    until(lambda: (file := kept / f"{late}.json").exists() and json.loads(file.read_text())["order"]["challenge"])
+    assert (late, "tls-alpn-01") not in front.challenges
+    fleet.ask_as("edge-2", "POST", {"has": {**has, "revision": 1000}})
+    until(lambda: fleet.certificates()[late]["state"] == "valid")
+
+    assert fleet.ask_raw("POST", "/v1/edges/edge-2/revoke")[0] // 100 == 2
+    until(lambda: secrets["ticket_secret"] not in (kept / "fleet.secrets").read_text())

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "edge/control/control_servers.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Tells every control node what this edge has got of the stream of certificates, so that the leader can wait
+// for it before an authority validates. The answers show whether all nodes know certificates: a node of the
+// first release does not, and would stop at their entries in the log. On one loop.
+class NodeRoll {
+ public:
+  static constexpr const char* kRoute = "/v1/edges/self/certificates";
+
+  struct Holding {
+    std::uint64_t era = 0;
+    std::uint64_t revision = 0;
+    std::string thumbprint;  // empty: the log has no account yet
+  };
+  struct Parts {
+    EventLoop& loop;
+    ControlServers& servers;
+    const config::ControlLinkConfig& link;
+    const Holding& holding;
+    std::function<void(const std::string&)> say;
+    std::function<void()> opened;  // may_ask() has become true
+  };
+  // Tells at once, and then regularly.
+  explicit NodeRoll(Parts parts);
+
+  // The leader may be waiting for what the edge has just got.
+  void tell_soon() { timer_.arm(0); }
+  // Whether the log may get entries about certificates: it has some, or every node has said that it can.
+  bool may_ask() const;
+
+ private:
+  struct Node {
+    std::unique_ptr<Operation> running;
+    bool wants_more = false;
+    bool understands = false;
+    std::string obstacle;  // a sentence, if it has answered otherwise or not at all
+  };
+  void tell(std::size_t index);
+  void on_answer(std::size_t index, const Result<http::ClientResponse>& answer);
+  std::string obstacle() const;
+
+  const Parts parts_;
+  const std::int64_t again_ms_;
+  std::vector<Node> nodes_;
+  Timer timer_;
+};
+
+}  // namespace meridian::edge
