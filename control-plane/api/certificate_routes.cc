@@ -29,7 +29,7 @@ CertificateLog::ByName hindered_hosts(const acme::Settings& settings, const std:
   for (const std::string& name : settings.names) {
     CertificateLog::Kept kept{0, acme::new_record(name, false, false, 0)};
     kept.record.error = acme::printable(obstacle);
-    hosts[name] = std::make_shared<const CertificateLog::Kept>(std::move(kept));
+    hosts.put(name, std::make_shared<const CertificateLog::Kept>(std::move(kept)));
   }
   return hosts;
 }
@@ -73,10 +73,11 @@ void CertificateRoutes::list(const ApiRequest& request) {
   writer.begin_object().key("certificates").begin_array();
   std::string last;
   std::size_t count = 0;
-  auto each = all.upper_bound(paging.after);
+  const auto* each = all.after(paging.after);
   // Errors may be long.
   constexpr std::size_t kMostPageBytes = 512 * 1024;
-  for (; each != all.end() && count < paging.limit && answer.body.size() < kMostPageBytes; ++each) {
+  for (; each != nullptr && count < paging.limit && answer.body.size() < kMostPageBytes;
+       each = all.after(last)) {
     last = each->first;
     const acme::Record& record = each->second->record;
     if (settings_ == nullptr || !acme::is_wanted(record, *settings_)) continue;
@@ -85,9 +86,9 @@ void CertificateRoutes::list(const ApiRequest& request) {
     ++count;
   }
   writer.end_array();
-  end_page(each != all.end(), last, writer);
+  end_page(each != nullptr, last, writer);
   answer.body += "\n";
-  if (each != all.end()) link_next("/v1/certificates", request.query, last, answer);
+  if (each != nullptr) link_next("/v1/certificates", request.query, last, answer);
   request.answer(answer);
 }
 
@@ -103,7 +104,7 @@ void CertificateRoutes::take_wish(const ApiRequest& request) {
   const CertificateLog& kept = log_.state()->certificates();
   acme::DemandCount count(loop_.wall_ms());
   if (wish->is_on_demand) {
-    for (const auto& [name, each] : kept.all()) count.add(each->record);
+    kept.all().for_each([&count](const std::string&, const auto& each) { count.add(each->record); });
   }
   CertificateLog::Wish fresh{{}, wish->is_on_demand, wish->prefers_tls};
   for (const std::string& host : wish->hosts) {

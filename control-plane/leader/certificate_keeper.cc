@@ -90,9 +90,9 @@ void CertificateKeeper::remove(const std::string& name) {
 
 bool CertificateKeeper::has_spread(const acme::Record& record) const {
   const State& state = *parts_.log.state();
-  const CertificateLog::ByName& all = state.certificates().all();
-  const auto kept = record.order.challenge.empty() ? all.end() : all.find(record.name);
-  return parts_.edges.all_have(state, kept == all.end() ? 0 : kept->second->revision, parts_.loop.now_ms());
+  const auto* const kept =
+      record.order.challenge.empty() ? nullptr : state.certificates().all().find(record.name);
+  return parts_.edges.all_have(state, kept == nullptr ? 0 : kept->second->revision, parts_.loop.now_ms());
 }
 
 void CertificateKeeper::append(std::string_view kind, std::string payload, Done done) {

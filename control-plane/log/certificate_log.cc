@@ -44,8 +44,8 @@ std::string CertificateLog::removed_payload(std::string_view name) {
 }
 
 const CertificateLog::Kept* CertificateLog::after(std::uint64_t revision) const {
-  const auto found = records_->by_revision.upper_bound(revision);
-  return found == records_->by_revision.end() ? nullptr : found->second.get();
+  const auto* const found = by_revision_.after(revision);
+  return found == nullptr ? nullptr : found->second.get();
 }
 
 bool CertificateLog::apply(const Entry& entry) {
@@ -93,19 +93,15 @@ bool CertificateLog::take_wish(const wire::Json& json, std::int64_t time_ms) {
 }
 
 void CertificateLog::keep(wire::ManagedCertificate record, std::uint64_t revision) {
-  drop(record.name);
+  if (const auto* const before = by_name_.find(record.name)) by_revision_.erase(before->second->revision);
   const auto kept = std::make_shared<const Kept>(Kept{revision, std::move(record)});
-  Records& records = records_.own();
-  records.by_name[kept->record.name] = kept;
-  records.by_revision[revision] = kept;
+  by_name_.put(kept->record.name, kept);
+  by_revision_.put(revision, kept);
 }
 
-void CertificateLog::drop(std::string_view name) {
-  Records& records = records_.own();
-  const auto found = records.by_name.find(name);
-  if (found == records.by_name.end()) return;
-  records.by_revision.erase(found->second->revision);
-  records.by_name.erase(found);
+void CertificateLog::drop(const std::string& name) {
+  by_revision_.erase(by_name_.find(name)->second->revision);
+  by_name_.erase(name);
 }
 
 void CertificateLog::write(wire::JsonWriter& to) const {
@@ -113,8 +109,9 @@ void CertificateLog::write(wire::JsonWriter& to) const {
   to.key("certificates").begin_object().key("revision").number(revision_);
   if (!thumbprint_.empty()) to.key("account").raw(account_payload(thumbprint_, account_key_));
   to.key("hosts").begin_array();
-  for (const auto& [revision, kept] : records_->by_revision)
+  by_revision_.for_each([&to](std::uint64_t revision, const auto& kept) {
     to.begin_array().number(revision).raw(wire::object_of(kept->record)).end_array();
+  });
   to.end_array().end_object();
 }
 

@@ -1,14 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "control-plane/log/entry.h"
-#include "control-plane/log/shared_value.h"
+#include "control-plane/log/shared_map.h"
 #include "lib/wire/json_fields.h"
 #include "lib/wire/managed_certificate.h"
 
@@ -45,8 +44,8 @@ class CertificateLog {
     std::uint64_t revision = 0;
     wire::ManagedCertificate record;
   };
-  using ByName = std::map<std::string, std::shared_ptr<const Kept>, std::less<>>;
-  const ByName& all() const { return records_->by_name; }
+  using ByName = SharedMap<std::string, std::shared_ptr<const Kept>>;
+  const ByName& all() const { return by_name_; }
   // The record with the least revision above this one; nullptr: there is none.
   const Kept* after(std::uint64_t revision) const;
 
@@ -58,19 +57,16 @@ class CertificateLog {
   void read(wire::JsonFields& state);
 
  private:
-  struct Records {
-    ByName by_name;
-    std::map<std::uint64_t, std::shared_ptr<const Kept>> by_revision;
-  };
   bool take_account(const wire::Json& json);
   bool take_wish(const wire::Json& json, std::int64_t time_ms);
   void keep(wire::ManagedCertificate record, std::uint64_t revision);
-  void drop(std::string_view name);
+  void drop(const std::string& name);
 
   std::string thumbprint_;
   std::string account_key_;
   std::uint64_t revision_ = 0;
-  SharedValue<Records> records_;
+  ByName by_name_;
+  SharedMap<std::uint64_t, std::shared_ptr<const Kept>> by_revision_;
 };
 
 }  // namespace meridian::control
