@@ -17,7 +17,7 @@ inline double seconds_of(clockid_t clock) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
-// Of all threads of this process, user and system.
+// The CPU time of all threads of this process, user and system.
 inline double cpu_ns() { return seconds_of(CLOCK_PROCESS_CPUTIME_ID) * 1e9; }
 
 inline std::size_t resident_bytes() {
@@ -28,7 +28,7 @@ inline std::size_t resident_bytes() {
   return resident * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 }
 
-// What this share of the values does not exceed, 0 of none; they are put in another order.
+// The quantile of the values at this share; 0 if there are none. Reorders the values.
 template <class Value>
 Value quantile(std::vector<Value>& values, double share) {
   if (values.empty()) return {};

@@ -9,8 +9,8 @@
 #include "config/edge_config.h"
 #include "lib/net/address.h"
 
-// What edges and BIRD agree on. An edge tells BIRD how to announce an address by the device that holds it. So
-// nothing has to speak to BIRD, and the kernel withdraws what a dead process announced.
+// The convention between edges and BIRD. An edge tells BIRD how to announce an address by the device that
+// holds it. So nothing has to speak to BIRD, and the kernel withdraws what a dead process announced.
 namespace meridian::config {
 
 enum class Preference : std::uint8_t {

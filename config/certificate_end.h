@@ -7,9 +7,9 @@
 
 namespace meridian::config {
 
-// What an operator should know of the time in which a certificate is valid: it "expired on ...", "is not
+// A warning for operators about a certificate's validity period: it "expired on ...", "is not
 // valid before ...", or "expires on ...", that is, within 14 days or a fifth of its life, whichever is
-// shorter. Empty: nothing.
+// shorter. Empty: no warning.
 std::string trouble_of(const Validity& validity, std::int64_t now_ms);
 
 }  // namespace meridian::config

@@ -21,7 +21,7 @@ bool shows_cluster_certificate(const EdgeConfig& config);
 // other. Also sets the defaults that depend on other values (a site's name).
 void complete_and_check(EdgeConfig& config, Problems& problems);
 
-// What operators should read about memcached servers whose weight is too small to get any keys; empty: there
+// A warning for operators about memcached servers whose weight is too small to get any keys; empty: there
 // are none.
 std::string warning_about_weights(const EdgeConfig& config);
 

@@ -47,7 +47,7 @@ void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, co
 // Whether the files that a site names must exist on this machine.
 enum class Files : std::uint8_t { kHere, kElsewhere };
 void check_sites(EdgeConfig& config, Files files, Problems& problems);
-// What a site and each of its rules are checked for. `stars`: how many "*" the rule's paths have.
+// The checks for a site and for each of its rules. `stars`: how many "*" the rule's paths have.
 void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
                 std::size_t stars, Problems& problems);
 // `https` and `client_certificate`.

@@ -16,7 +16,7 @@ namespace meridian::config {
 
 using Keys = std::map<std::string, std::string>;
 
-// Of the keys that a rule sets, also where it sets them to their defaults.
+// The values of the keys that a rule sets, also where it sets them to their defaults.
 Keys values_of(const SiteSettings& settings);
 
 namespace detail {

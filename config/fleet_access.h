@@ -6,7 +6,7 @@
 #include "config/edge_config.h"
 #include "lib/base/result.h"
 
-// What `require` in a fleet's document means for one edge.
+// The meaning of `require` in a fleet's document for one edge.
 namespace meridian::config {
 
 // Checks that this machine has the files of keys and users that the sites name. `config` was made of

@@ -25,7 +25,7 @@ struct FleetChange {
                      // "acme", "rollout" or "steering"
   std::string name;  // of the site or region
   ChangeKind kind = ChangeKind::kChanged;
-  // Of a changed part; of an added part only the keys that differ from their defaults.
+  // The keys of a changed part; for an added part, only the keys that differ from their defaults.
   std::vector<KeyChange> keys;
 };
 

@@ -25,7 +25,7 @@ struct DnsObserveConfig : ObserveConfig {
 void check_observe(const ObserveConfig& config, bool has_secret, Problems& problems);
 // The addresses of the neighbours. The configuration must have been checked.
 std::vector<SocketAddress> neighbours_of(const ObserveConfig& config);
-// Its name, or that of the machine.
+// The observer's name, or that of the machine.
 std::string observer_name(const ObserveConfig& config);
 
 }  // namespace meridian::config

@@ -48,7 +48,7 @@ class RegionHosts {
   std::vector<std::size_t> lengths_;  // of their names, the longest first, each once
 };
 
-// What follows the region in the names that the site has for this host; "": it has none.
+// The suffix after the region in the names that the site has for this host; "": it has none.
 std::string region_host_tail(const SiteConfig& site, const HostPattern& host);
 
 }  // namespace meridian::config

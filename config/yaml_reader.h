@@ -45,7 +45,7 @@ struct ReadState {
   // Top-level keys that belong in another kind of file, and the message for them.
   std::span<const std::string_view> elsewhere = {};
   std::string_view where = {};
-  // What the sites begin with, once it is read.
+  // The initial settings of every site, once they have been read.
   std::shared_ptr<const SiteSettings> site_defaults = {};
 };
 
@@ -247,7 +247,7 @@ Result<Root> read_config(std::string_view text, const std::string& name, Check&&
   return config;
 }
 
-// What `load(text, path)` makes of a file.
+// Reads a file and returns the result of `load(text, path)`.
 template <class Load>
 auto load_file(const std::string& path, Load&& load) -> decltype(load(std::string_view(), path)) {
   const Result<std::string> text = read_file(path);

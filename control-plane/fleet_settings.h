@@ -13,7 +13,7 @@
 
 namespace meridian::control {
 
-// What the leader's duties need of the fleet's document.
+// The parts of the fleet's document that the leader's duties need.
 struct FleetSettings {
   std::uint64_t version = 0;
   std::optional<HealthOrders> health;  // nothing: the document has no such block

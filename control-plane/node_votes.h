@@ -33,7 +33,7 @@ class NodeVotes final : private LogObserver {
   NodeVotes& operator=(const NodeVotes&) = delete;
 
   void use(const std::optional<HealthOrders>& orders) { control::use(orders, parts_.reach, *observer_); }
-  // What this node and its neighbours find.
+  // Reports the observations of this node and its neighbours.
   void report(stats::Scrape& scrape) const;
   std::vector<Witness> witnesses() { return witnesses_of(*observer_); }
 

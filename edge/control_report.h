@@ -24,10 +24,10 @@ std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port);
 // Adds the counts of the workers so far to a report. Any thread.
 void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to);
 
-// What the workers have counted so far of their clients, by area; areas without any are left out. Any thread.
+// The workers' counts of their clients so far, by area; areas without any are left out. Any thread.
 std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic);
 
-// What the workers have counted so far for each site that has numbers of its own, and for the others
+// The workers' counts so far for each site that has numbers of its own, and for the others
 // together. `span_ms` is 0. Any thread.
 std::vector<wire::SiteTraffic> site_totals(const SeriesBook& book);
 

@@ -23,8 +23,8 @@ std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& conf
 
 SniContext::Options sni_options(const config::ListenTlsConfig& tls);
 
-// What a listener for clients offers for these sites. `previous` may be nullptr. Fails for a default
-// certificate that cannot be used; other files may be broken.
+// The TLS settings that a listener for clients offers for these sites. `previous` may be nullptr. Fails for a
+// default certificate that cannot be used; other files may be broken.
 [[nodiscard]] Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig& tls,
                                                                 std::shared_ptr<const SiteTable> sites,
                                                                 const SniOffer* previous);
@@ -35,12 +35,12 @@ SniContext::Options sni_options(const config::ListenTlsConfig& tls);
 // The certificate that ends first, of those that are not broken; nullptr: there is none.
 const ServerCertificate* first_to_end(const CertificateIndex& files);
 
-// What an operator should know of a listener's certificate (config::trouble_of()). Empty: nothing.
+// A warning for operators about a listener's certificate (config::trouble_of()). Empty: no warning.
 std::string certificate_warning(const SocketAddress& listener, const std::string& file,
                                 const Validity& validity, std::int64_t now_ms);
 
-// The same for all files of a listener, and for those that are broken. Of very many, only the first are
-// named.
+// The same for all files of a listener, and for those that are broken. If there are very many, only the first
+// are named.
 std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
                                               std::int64_t now_ms);
 

@@ -23,15 +23,15 @@ struct Listening {
   SocketAddress wanted;  // as configured: the port may be 0
   config::ListenConfig config;
   std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one for each worker
-  // Of a listener for clients that has TLS.
+  // Set for a client listener that has TLS.
   std::shared_ptr<SniContext> sni;
   std::shared_ptr<const SniOffer> offer;
-  // Of the listener for other edges.
+  // Set for the listener for other edges.
   std::shared_ptr<TlsServerContext> edge_tls;
   std::string client_ca_file;
 
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
-  // Nullptr: it has no TLS.
+  // Returns nullptr if the listener has no TLS.
   const TlsServerContext::Handshakes* handshakes() const;
   // The certificate that ends first, of those in files or from the cluster.
   struct Ending {
@@ -41,7 +41,7 @@ struct Listening {
   Ending first_ending() const;
 };
 
-// The listening sockets of an edge: of its configuration's listeners, and of the one for other edges. Of the
+// The listening sockets of an edge: of its configuration's listeners, and of the one for other edges. On the
 // main thread; a set is immutable once it is in use, and its sockets close when nobody holds it any more.
 class Listeners {
  public:
@@ -55,20 +55,20 @@ class Listeners {
     Set set;
     std::string ticket_secret;
   };
-  // What the configuration of `sites` wants, each address with a socket for each worker. Addresses that are
-  // in use already have none yet: use() hands them on.
+  // Opens the listeners that `sites` configures, each address with a socket for each worker. Addresses that
+  // are in use already have none yet: use() hands them on.
   [[nodiscard]] Result<Opened> open(const std::shared_ptr<const SiteTable>& sites,
                                     InheritedSockets& inherited) const;
   // Puts the set in the place of the current one, which is returned.
   Set use(Opened next);
-  // The same with an empty set. What the store knows of files stays, for the connections that are left.
+  // The same with an empty set. The store keeps its data on files, for the remaining connections.
   Set give_up() { return std::exchange(current_, std::make_shared<std::vector<Listening>>()); }
   const Set& current() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
   std::vector<SocketAddress> addresses() const;
 
  private:
-  // Nullptr: nothing listens there now.
+  // Returns nullptr if nothing listens there now.
   const Listening* current_at(const SocketAddress& wanted) const;
   [[nodiscard]] Result<void> open_for_clients(Listening& entry,
                                               const std::shared_ptr<const SiteTable>& sites) const;

@@ -26,7 +26,7 @@ class OriginProber {
   OriginProber(const OriginProber&) = delete;
   OriginProber& operator=(const OriginProber&) = delete;
 
-  // What probes have found; for the sites' groups of origins.
+  // The results of the probes, for the sites' groups of origins.
   const std::shared_ptr<upstream::HealthBoard>& board() const { return board_; }
   // The configuration in force, once its groups have been made.
   void use(const config::EdgeConfig& config);

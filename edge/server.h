@@ -99,7 +99,7 @@ class Server {
   }
   // Takes from a process that drains what it still has to say. After it was told that this one serves.
   void follow(Predecessor& predecessor);
-  // For a successor. Nullptr: there is no SSD tier.
+  // For a successor. Returns nullptr if there is no SSD tier.
   SsdHandover* ssd_handover() const { return handover_.get(); }
   // How long copying memory to the SSD tier may take.
   std::int64_t most_copy_ms() const { return config().drain_timeout_ms / 4 * 3; }
@@ -134,7 +134,7 @@ class Server {
   const MissRatioCurve& miss_ratio() const { return *miss_ratio_; }
   AccessLog& log() { return *log_; }
   const geo::Keeper& places() const { return *places_; }
-  // Of a configuration that has an SSD tier; else null.
+  // Returns nullptr unless the configuration has an SSD tier.
   SsdKeeper* ssd() const { return ssd_.get(); }
   const PurgeSweep& sweep() const { return *sweep_; }
   const NameLookups& lookups() const { return lookups_; }

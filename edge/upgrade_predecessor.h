@@ -30,10 +30,10 @@ class Predecessor final : public FdHandler {
   bool answers() const { return answers_; }
 
   // --- before the loop runs; these wait for the answer, or for the end of the other process ---
-  // Whether it has released its SSD tier. It may take the tier back until follow() says that this process may
-  // write.
+  // Whether the predecessor has released its SSD tier. That process may take the tier back until follow()
+  // says that this process may write.
   bool release_ssd();
-  // It goes on with the tier. The tier must be closed here.
+  // The predecessor goes on with the tier. The tier must be closed here.
   void return_ssd();
   // Calls `removed` for each key that it has removed since it released the tier.
   void take_removals(const Removed& removed);

@@ -4,7 +4,7 @@
 
 namespace meridian::edge {
 
-// What a process and its successor say to each other during an upgrade (upgrade.h), each in a packet of its
+// The messages between a process and its successor during an upgrade (upgrade.h), each in a packet of its
 // own that begins with this byte. Programs of different releases talk like this, so a word never changes its
 // meaning, and a process ignores those that it does not know. The first releases know only kServes, and give
 // their successor a pipe, which cannot answer.

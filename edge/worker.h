@@ -42,7 +42,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   void use_sites(std::shared_ptr<const SiteTable> table) { context_.sites().use(std::move(table)); }
   void use_places(std::shared_ptr<const geo::Locator> locator) { context_.places().use(std::move(locator)); }
   void use_regions(std::shared_ptr<const SteeredRegions> regions) { context_.use(std::move(regions)); }
-  // What is spoken at a listener. At most one of the two kinds of TLS is set.
+  // The protocols of a listener. At most one of the two kinds of TLS is set.
   struct Protocols {
     std::shared_ptr<SniContext> sni;
     std::shared_ptr<TlsServerContext> edge_tls;
@@ -78,7 +78,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   void clear();
 
   Store& store() { return context_.store(); }
-  // Of the fetches that run; see RunningFetches.
+  // The least began_seq() of the running fetches; see RunningFetches.
   std::uint64_t least_running_seq() { return context_.fetches().least_began_seq(); }
 
  private:

@@ -11,7 +11,7 @@
 
 namespace meridian::bench {
 
-// Whom the programs of a run talk to, and as whom.
+// The control plane that the programs of a run talk to, and their credentials.
 struct Target {
   std::string url;
   std::string token;
@@ -37,7 +37,7 @@ class Edges {
   void until_events(std::size_t count);
 
   const Ledger& ledger() const { return ledger_; }
-  // Of the first edge's snapshot.
+  // The size of the first edge's snapshot.
   std::size_t snapshot_bytes() const { return snapshot_bytes_; }
 
  private:
@@ -60,7 +60,7 @@ class Edges {
   std::size_t started_ = 0;
   std::size_t connected_ = 0;
   std::size_t snapshot_bytes_ = 0;
-  // What a run() of the loop is to end with.
+  // The condition that ends a run() of the loop.
   std::function<bool()> is_done_ = [] { return false; };
 };
 

@@ -12,7 +12,7 @@ namespace meridian::bench {
 
 std::int64_t mono_ns();
 
-// What the edges of one run have applied, and what they have verified. Each edge counts for itself that an
+// The events that the edges of one run have applied and verified. Each edge counts for itself that an
 // event follows what it has, and what the chain is then; the parse and the hash of a line whose bytes another
 // edge has had already, behind the same event, are not done again, so that a thousand edges fit on one
 // processor beside the control plane. On the edges' thread.

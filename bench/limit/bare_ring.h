@@ -58,7 +58,7 @@ class BareRing {
     queued_ = 0;
   }
 
-  // Calls `done(tag, result)` for each answer that is there. It may ask for more.
+  // Calls `done(tag, result)` for each answer that is there. `done` may ask for more.
   template <class Done>
   void take_all(Done&& done) {
     unsigned head = *word(params_.cq_off.head);

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-// What the bench's own small programs share: sockets on loopback and a command line of `--name value` pairs.
+// Shared code of the bench's small programs: sockets on loopback and a command line of `--name value` pairs.
 // They use nothing of lib/, because they are what the edge is measured against.
 namespace meridian::bench {
 

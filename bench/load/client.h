@@ -22,7 +22,7 @@ struct Tally {
   bool over = false;                        // no new request is begun
 };
 
-// What all connections of a load have in common.
+// The settings and state that all connections of a load share.
 struct Load {
   std::uint16_t port = 0;
   int epoll_fd = -1;

@@ -13,7 +13,7 @@ std::unique_ptr<Cache> make_belady(const Trace& trace, const Rules& rules, std::
 // The same with sizes: what takes the most bytes for the longest time until it is asked for goes first, of 64
 // objects drawn at random.
 std::unique_ptr<Cache> make_belady_size(const Trace& trace, const Rules& rules, std::uint64_t capacity);
-// What no policy can pass, with sizes: each ratio by itself, so that none reaches both. To turn a repeated
+// An upper bound on all policies, with sizes, for each ratio alone: none reaches both. To turn a repeated
 // request into a hit costs its bytes for the time since the last one; the cheapest are taken until all of the
 // cache's bytes for all of the time are spent (PFOO-L: Berger, Beckmann, Harchol-Balter, SIGMETRICS 2018).
 Ratios upper_bound(const Trace& trace, const Rules& rules, std::uint64_t capacity);

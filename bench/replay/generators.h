@@ -6,7 +6,7 @@
 
 namespace meridian::replay {
 
-// What a made-up stream of requests is made of. Shares are of requests.
+// The composition of a synthetic stream of requests. Shares are of requests.
 struct Mix {
   std::string_view name;
   std::string_view about;

@@ -4,7 +4,7 @@
 
 namespace meridian::replay {
 
-// When what a cache holds goes stale. What is found after its lifetime is a miss, and fresh again: the edge
+// The expiry times of cached objects. An object found after its lifetime is a miss, and fresh again: the edge
 // asks the origin and puts the answer where the old one was.
 class Lifetimes {
  public:

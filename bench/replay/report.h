@@ -26,7 +26,7 @@ struct Bars {
   double requests_points = 0;
   double bytes_points = 0;
 };
-// What `file` (bench/bars.json) says of this program.
+// Reads the bars that `file` (bench/bars.json) sets for this program.
 [[nodiscard]] Result<Bars> read_bars(const std::string& file);
 // A line for each row in which ours is further behind than the bars allow.
 std::vector<std::string> misses(const std::vector<Row>& rows, const Bars& bars);

@@ -22,7 +22,7 @@ class TraceReader {
   [[nodiscard]] Result<void> read_file(const std::string& path);
   std::uint64_t bad_lines() const { return bad_lines_; }
   std::uint64_t skipped_lines() const { return skipped_lines_; }
-  // What was read, in the order of time: a log is in the order in which answers ended.
+  // The requests that were read, sorted by time: a log is in the order in which answers ended.
   Trace finish(std::string name);
 
   static constexpr std::size_t kMostLineBytes = 1 << 20;

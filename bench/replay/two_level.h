@@ -11,12 +11,12 @@
 namespace meridian::replay {
 
 // RAM before SSD, without bytes: the edge's own eviction, admission, reinsertion and promotion policies, and
-// a log of segments of which the oldest is given up when room is needed. What RAM evicts is offered to SSD,
-// as is what is too large for RAM; what SSD serves again soon is promoted. Not thread-safe.
+// a log of segments of which the oldest is given up when room is needed. SSD is offered the objects that RAM
+// evicts or cannot fit; one that SSD serves again soon is promoted. Not thread-safe.
 class TwoLevel {
  public:
-  // Of a record in a segment that is given up: how often it was read, its bytes, the share of the segment
-  // that is kept already, and how scarce writes are (ssd::ReinsertionPolicy).
+  // Whether to keep a record of a reclaimed segment, given how often it was read, its bytes, the share of the
+  // segment that is kept already, and how scarce writes are (ssd::ReinsertionPolicy).
   using Keep = std::function<bool(unsigned uses, std::uint64_t bytes, double share, double scarcity)>;
   struct Options {
     std::uint64_t ram_bytes = 0;
@@ -26,8 +26,8 @@ class TwoLevel {
     std::unique_ptr<EvictionPolicy> eviction;
     std::unique_ptr<AdmissionPolicy> admission;
     std::uint64_t write_budget = 0;  // bytes a day; 0: none
-    // What SSD serves again before it has served this share of RAM's bytes in between is promoted; as a
-    // worker of the edge does it (edge/store/store.cc).
+    // An object is promoted if SSD serves it again before serving this share of RAM's bytes in between, as in
+    // a worker of the edge (edge/store/store.cc).
     double promotion_window = 0.25;
     Keep keep;
   };

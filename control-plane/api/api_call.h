@@ -48,7 +48,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   const std::string& body() const { return *body_; }
   // The body for work beside the loop, which may outlast the call.
   std::shared_ptr<const std::string> shared_body() const { return body_; }
-  // Nullptr: the connection is plain.
+  // Returns nullptr if the connection is plain.
   const TlsInfo* tls() const { return exchange_->tls(); }
   const SocketAddress& peer() const { return exchange_->peer(); }
   std::string from() const { return exchange_->peer().ip(); }

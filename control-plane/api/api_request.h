@@ -38,8 +38,8 @@ struct ApiRequest {
   void answer(const ApiAnswer& answer) const { call->answer(answer); }
 };
 
-// What a token may do in a browser that has signed in with it: no more than an operator. So nobody who gets
-// hold of a session can make a token that outlives it.
+// The rights of a token in a browser that has signed in with it: no more than an operator's. So nobody who
+// gets hold of a session can make a token that outlives it.
 Token in_session(Token token);
 
 // A command in the caller's name. The log refuses it when the caller's token or certificate has been revoked.

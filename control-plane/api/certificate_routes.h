@@ -30,7 +30,7 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   CertificateRoutes(const CertificateRoutes&) = delete;
   CertificateRoutes& operator=(const CertificateRoutes&) = delete;
 
-  // Nullptr: the fleet's document has no `acme`.
+  // `settings` is nullptr if the fleet's document has no `acme`.
   void use(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;

@@ -62,8 +62,8 @@ struct CheckedConfig {
                                                                   const AddressRules* origins,
                                                                   const Membership::Edges& edges);
 
-// What a document would change, and on which edges in which order, as JSON: {"version", "changes": [...],
-// "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
+// The changes that a document would make, and on which edges in which order, as JSON: {"version", "changes":
+// [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
 std::string plan_text(const ConfigHistory& history, const config::FleetConfig& document,
                       const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
 

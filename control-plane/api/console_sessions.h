@@ -15,7 +15,7 @@ namespace meridian::control {
 
 // Signs browsers in. A session is a cookie that names a token and says until when, with a code that needs a
 // key. So no node remembers sessions: a restart ends none, and nodes with the same key take each other's.
-// Whoever holds one may do what its token may, until it ends or the token is revoked. A node remembers only
+// A session has the rights of its token until it ends or the token is revoked. A node remembers only
 // those that were ended at it before their time.
 //
 // A link signs in once. Only the node that has made it knows it. On the API's loop.

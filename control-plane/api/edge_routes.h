@@ -30,7 +30,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
     // Called with sentences for the operator.
     std::function<void(const std::string&)> say = nullptr;
     BlockingThread* thread = nullptr;  // see FleetRegions
-    // What the answer to an edge's report says; "": nothing. See lib/live/question.h.
+    // The questions to send in the answer to an edge's report; "": none. See lib/live/question.h.
     std::function<std::string(const std::string& edge)> questions = nullptr;
   };
   struct Counts {

@@ -46,7 +46,7 @@ double weight_of(const Finding& finding);
 inline constexpr double kUrgent = 60;
 void write(const Finding& finding, wire::JsonWriter& to);
 
-// What findings are made of.
+// The inputs from which findings are computed.
 struct FleetSight {
   const State& state;
   bool is_current = false;  // this node takes commands
@@ -56,15 +56,15 @@ struct FleetSight {
   const SiteHistory& sites;
   std::int64_t now_ms = 0;
 };
-// What the fleet goes by of a region; nullptr: it was never lost, or nobody observes it, and what was true of
-// it may no longer be.
+// The verdict in force on a region; nullptr: it was never lost, or nobody observes it, and the verdict may be
+// out of date.
 const KeptVerdict* verdict_on(const std::string& region, const RegionSum& sum, const State& state,
                               bool has_health);
 // Worst first, and without `since_ms`.
 std::vector<Finding> findings_of(const FleetSight& sight);
 
 // When each finding began. One that comes back within a minute goes on: a number near its limit is no news
-// each time. What is there at the first look began before it.
+// each time. A finding that is present at the first check began before it.
 class FindingTimes {
  public:
   static constexpr std::int64_t kGapMs = 60'000;

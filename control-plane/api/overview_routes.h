@@ -60,7 +60,7 @@ class OverviewRoutes final : public RouteHandler {
   ApiAnswer made_;
   std::uint64_t made_seq_ = 0;
   std::int64_t made_ms_ = 0;
-  // What the newest version of the fleet's document says, as JSON. Read once, however many consoles ask.
+  // The sites in the newest version of the fleet's document, as JSON. Read once, however many consoles ask.
   std::shared_ptr<const std::string> sites_;
   std::uint64_t sites_version_ = 0;
   WorkQueue reads_{20};

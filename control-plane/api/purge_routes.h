@@ -11,7 +11,7 @@
 
 namespace meridian::control {
 
-// What a purge says, as the payloads of its entries.
+// A purge, encoded as the payloads of its log entries.
 struct PurgePayloads {
   wire::PurgeMode mode = wire::PurgeMode::kHard;
   std::size_t targets = 0;

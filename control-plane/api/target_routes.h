@@ -16,8 +16,8 @@ struct MetricsTarget {
   std::string address;  // host:port
   bool operator==(const MetricsTarget&) const = default;
 };
-// What an edge says of it, as others can use it: an edge that listens on every address is where its reports
-// come from. Nothing: the edge does not say it, or listens on a loopback address of another machine.
+// An edge's metrics address, as others can reach it: an edge that listens on every address is where its
+// reports come from. Nothing: the edge reports none, or listens on a loopback address of another machine.
 std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from);
 
 // Lists the edges for Prometheus (https://prometheus.io/docs/prometheus/latest/http_sd/). On the log's loop.

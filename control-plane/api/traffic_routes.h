@@ -5,8 +5,8 @@
 
 namespace meridian::control {
 
-// What the sites serve, as edges tell this node: all of them now, and one over the last hour. On the log's
-// loop.
+// The traffic of the sites, as edges report it to this node: all sites now, and one site over the last hour.
+// On the log's loop.
 class TrafficRoutes final : public RouteHandler {
  public:
   explicit TrafficRoutes(const SiteHistory& history) : history_(history) {}

@@ -150,11 +150,11 @@ int exit_status_of(const Error& error);
 inline constexpr ErrorCode kNotEverywhere = ErrorCode::kCancelled;  // not every edge has applied it in time
 inline constexpr ErrorCode kNotProven =
     ErrorCode::kNotFound;  // not every edge has proven that it is in force
-// Of a drill: its users felt more than the budget allows.
+// Whether a drill failed because the impact on its users exceeded the budget.
 inline bool is_over_budget(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kClient;
 }
-// Of a drill that was not made, because nobody has said that it is meant.
+// Whether a drill did not run because nobody confirmed it.
 inline bool is_only_forecast(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kOperator;
 }

@@ -10,7 +10,7 @@
 
 namespace meridian::cli {
 
-// What follows if a region of a fleet drains, once all of its clients have moved.
+// The effect of draining a region of a fleet, once all of its clients have moved.
 struct DrainForecast {
   struct Region {
     std::string name;

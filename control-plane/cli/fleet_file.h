@@ -12,7 +12,7 @@ namespace meridian::cli {
 
 // `file`: "-" stands for standard input.
 [[nodiscard]] Result<std::string> read_document(const std::string& file);
-// What messages call the file.
+// The name of the file in messages.
 std::string name_of_document(const std::string& file);
 // Errors name the file.
 [[nodiscard]] Result<config::FleetConfig> load_fleet(const std::string& text, const std::string& file);

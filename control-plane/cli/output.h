@@ -11,7 +11,7 @@ namespace meridian::cli {
 
 // Prints to standard output, and flushes it.
 void print(const std::string& text);
-// Whether everything printed so far has arrived. What goes on without an end stops when it does not: `head`
+// Whether everything printed so far has arrived. A command with endless output stops when it has not: `head`
 // closes a pipe when it has enough.
 bool has_printed_all();
 // An error if a file has not got all of it, as on a full disk. The reader of a pipe may go when he likes.

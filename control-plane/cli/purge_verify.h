@@ -43,7 +43,7 @@ struct Look {
   std::string why = {};  // why the answer is no proof
 };
 
-// What an answer proves. `fill`: the edge's statement about its age; nothing: there is none.
+// Judges what an answer proves. `fill`: the edge's statement about its age; nothing: there is none.
 Served judge(const PurgeToVerify& purge, const std::optional<wire::HopFill>& fill);
 
 // Asks those of `edges` (members of GET /v1/edges) that have joined, several at once, on a loop of its own.

@@ -13,7 +13,7 @@ namespace meridian::cli {
 // `meridian drill region NAME`.
 void add_drill(CLI::App& app, Options& options);
 [[nodiscard]] Result<void> run_drill(const Options& options);
-// Of the fleet of the user's login: says who would move, and goes on if that is meant.
+// Drills the fleet of the user's login: prints which clients would move, and goes on if confirmed.
 [[nodiscard]] Result<drill::Outcome> drill_fleet(const Options& options, const drill::OpenFleet& open_fleet,
                                                  bool has_colours);
 

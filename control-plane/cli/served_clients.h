@@ -10,7 +10,7 @@
 
 namespace meridian::cli {
 
-// What a region does for the clients that are looked at.
+// The service that a region gives to the selected clients.
 struct ServedClients {
   double load = 0;  // requests/s of all clients
   double clients = 0;
@@ -23,7 +23,7 @@ struct ServedClients {
 std::vector<ServedClients> served(const steering::Map& map, const control::steering::World& world,
                                   std::optional<steering::Map::ClassId> only);
 
-// Those with most clients first.
+// The countries with most clients first.
 std::string countries_text(const std::map<std::string, double>& countries);
 
 }  // namespace meridian::cli

@@ -20,8 +20,8 @@ std::string random_key();
 // See wire::percent_encoded().
 inline std::string encoded(std::string_view text) { return wire::percent_encoded(text); }
 
-// Sends requests to a control plane, one after the other, and blocks until each is answered. Of several nodes
-// it asks the first that is ready, and another one when that goes away. For the command line.
+// Sends requests to a control plane, one after the other, and blocks until each is answered. Asks the first
+// node that is ready, and another one when that goes away. For the command line.
 class Session {
  public:
   // `certificate_name`: for https, the name in the servers' certificates; empty: that of each host.

@@ -8,7 +8,7 @@
 
 namespace meridian::cli {
 
-// What an edge has stored for a URL, in words.
+// The copy that an edge has stored for a URL, in words.
 struct StoredCopy {
   std::string edge;
   std::string copy;

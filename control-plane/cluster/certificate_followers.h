@@ -10,7 +10,7 @@
 
 namespace meridian::control {
 
-// What the edges that follow the stream of certificates have got of it. They tell every node, while the
+// The progress of the edges that follow the stream of certificates. They report it to every node, while the
 // fleet's document has `acme`. In memory only; `now_ms` is a steady clock. On one thread.
 class CertificateFollowers {
  public:

@@ -9,7 +9,7 @@
 
 namespace meridian::control {
 
-// What the cluster key does for the TLS of the fleet's clients: seals the keys of certificates and of the
+// Uses the cluster key for the TLS of the fleet's clients: seals the keys of certificates and of the
 // ACME account, and yields the secret of session tickets. Immutable.
 class CertificateSecrets {
  public:

@@ -25,7 +25,7 @@ class ClusterAuthority {
   static constexpr std::int64_t kLifeMs = 10LL * 365 * 86'400'000;
   static constexpr std::int64_t kBackdateMs = 3'600'000;
 
-  // Makes the next authority, with its key encrypted. It is signed by itself and by the current authority.
+  // Makes the next authority, with its key encrypted. The new and the current authority both sign it.
   [[nodiscard]] Result<Authority> make_next(const Membership& members, std::int64_t now_ms);
 
   struct Issued {

@@ -10,7 +10,7 @@
 namespace meridian::control {
 
 // The version that a rollback restores by default: the one that was in force before the current
-// one, or before the one that is being rolled out. Nullptr: there is none.
+// one, or before the one that is being rolled out. Returns nullptr if there is none.
 const ConfigVersion* version_before(const ConfigHistory& history);
 
 // The entry of a new version, with its whole text; append_config() cuts it.

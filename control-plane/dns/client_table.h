@@ -50,7 +50,7 @@ class ClientTable {
   void index_v6();
   Found find_v6(std::uint64_t network) const;
 
-  // Of each /16: an answer and its scope, or the number of a block with one for each /24.
+  // For each /16: an answer and its scope, or the number of a block with one for each /24.
   std::vector<std::uint32_t> v4_;
   std::vector<std::uint16_t> v4_blocks_;
   std::size_t v4_networks_ = 0;

@@ -34,7 +34,7 @@ class FleetStream {
     std::function<void(const std::vector<std::string>&)> draining;
     // The text of the leader's map (lib/steering), whenever it changes; nullptr: the log has none.
     std::function<void(const std::shared_ptr<const std::string>&)> map;
-    // Those that take part in observing, whenever an edge changes.
+    // The edges that take part in observing, whenever an edge changes.
     std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
   };
   using Say = std::function<void(const std::string&)>;

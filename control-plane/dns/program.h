@@ -33,7 +33,7 @@ class Program {
   EventLoop& loop() { return *loop_; }
   // Serves until the loop is stopped.
   void run();
-  // Reads the document and the secret again. What cannot be read stays as it was.
+  // Reads the document and the secret again. If one cannot be read, its old value stays.
   void reload();
 
  private:

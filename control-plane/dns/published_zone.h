@@ -10,7 +10,7 @@
 
 namespace meridian::name_server {
 
-// What all threads answer from.
+// The data that all threads answer from.
 struct Served {
   std::shared_ptr<const Zone> zone;  // nullptr: there is none yet
   std::shared_ptr<const dns::ServerCookies> cookies;
@@ -22,7 +22,7 @@ class PublishedZone {
   // On one thread.
   void publish(Served served) EXCLUDES(mutex_);
 
-  // For one thread. What current() returned stays until the next call.
+  // For one thread. The result of current() stays valid until the next call.
   class Reader {
    public:
     explicit Reader(const PublishedZone& from) : from_(from) {}

@@ -23,7 +23,7 @@ class RegionVotes {
   struct Parts {
     EventLoop& loop;
     std::function<bool()> hears_leader;
-    // What to go by, whenever it changes.
+    // Called with the verdicts in force whenever they change.
     std::function<void(std::vector<wire::Verdict>)> changed;
     std::function<void(const std::string&)> say;
   };
@@ -35,7 +35,7 @@ class RegionVotes {
   void use(const config::FleetConfig& fleet);
   void use_edges(std::vector<probe::ObservedEdge> edges) { observer_->use_edges(std::move(edges)); }
   void use_leaders(std::vector<wire::Verdict> verdicts);
-  // What to go by.
+  // The verdicts in force.
   std::vector<wire::Verdict> verdicts() const;
   void report(stats::Scrape& scrape) const;
 

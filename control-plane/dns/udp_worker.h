@@ -29,8 +29,8 @@ class UdpWorker {
   const SocketAddress& address() const { return address_; }  // with the port that the kernel chose
   // How many queries the kernel has dropped because they came faster than they were read. Any thread.
   std::uint64_t dropped() const;
-  // Whether the thread has worked, or looked for queries in vain, since this was last asked. It looks at
-  // least once a second. Any thread.
+  // Whether the thread has worked, or looked for queries in vain, since this was last asked. The thread looks
+  // at least once a second. Any thread.
   bool has_turned() { return has_turned_.exchange(false, std::memory_order_relaxed); }
 
  private:

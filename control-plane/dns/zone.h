@@ -34,7 +34,7 @@ struct SteeredAddresses {
 // All answers of the zone that the node serves, made when the map changes. Immutable.
 class Zone {
  public:
-  // Of its servers and their addresses, and of the answer to "any type".
+  // The TTL of the zone's servers and their addresses, and of the answer to "any type".
   static constexpr std::uint32_t kServerTtl_s = 3600;
 
   struct Server {
@@ -55,7 +55,7 @@ class Zone {
     std::vector<SteeredAddresses> steered;
     std::vector<Site> sites;
   };
-  // What is known of one name; nothing at all for a name that others are below.
+  // The records of one name; none for a name that others are below.
   struct Entry {
     std::vector<std::pair<std::uint16_t, dns::Answer>> answers;  // by type
     std::optional<dns::Answer> alias;                            // answers every type
@@ -78,7 +78,7 @@ class Zone {
   }
   // Says that a name or a type does not exist. Made for the zone's own name; see dns::Reply::moved.
   const dns::Answer& negative() const { return negative_; }
-  // What every name that exists answers to "any type" (RFC 8482).
+  // The answer of every existing name to "any type" (RFC 8482).
   const dns::Answer& any_type() const { return any_type_; }
 
  private:

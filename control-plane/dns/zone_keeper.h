@@ -45,7 +45,7 @@ class ZoneKeeper {
   void begin();
 
  private:
-  // What a zone is made from. The map that was made before is an input, so that few clients move.
+  // The inputs of a zone. The previous map is one of them, so that few clients move.
   struct Sources {
     std::shared_ptr<const config::ZoneDocument> document;
     std::shared_ptr<const geo::Locator> locator;

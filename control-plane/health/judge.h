@@ -11,8 +11,8 @@
 
 namespace meridian::control {
 
-// Decides when a count of votes becomes a verdict. A region that is down is so at once. What makes it better,
-// or concerns only some places, must have lasted for a while; after each relapse that takes longer, so that a
+// Decides when a count of votes becomes a verdict. A region that is down is so at once. An improvement, or a
+// change that concerns only some places, must last for a while, and longer after each relapse, so that a
 // region which comes and goes stays away. The verdicts in force are in the log, and this class keeps only
 // since when something else would be right. The caller gives the time, by a monotonic clock. Pure.
 class Judge {

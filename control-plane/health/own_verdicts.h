@@ -32,10 +32,10 @@ class OwnVerdicts {
   // True: something has changed. Regions that are not among these are forgotten.
   bool count(std::span<const Witness> witnesses, std::span<const std::string> regions, std::int64_t now_ms);
 
-  // Those on regions that are dead, or were, without those that the leader has overruled.
+  // The verdicts on regions that are dead, or were, without those that the leader has overruled.
   std::vector<wire::Verdict> all() const;
-  // What to go by: the leader's verdicts with these. While the leader can be heard, a region is dead if
-  // either says so; without it, the votes alone bring a region back.
+  // The verdicts in force: the leader's, merged with these. While the leader can be heard, a region is dead
+  // if either says so; without it, the votes alone bring a region back.
   std::vector<wire::Verdict> with(std::span<const wire::Verdict> leaders, bool is_leader_heard) const;
 
  private:

@@ -28,8 +28,8 @@ struct Count {
 // down when most voices say so, and these are at least two. A single voice, as in a fleet of two regions,
 // does not decide while its edges try in vain to reach something outside the two. One whose edges have not
 // tried, as in an idle standby region, decides; one without edges must have reached something. An observer
-// that reaches fewer than half of the other regions which are known to live is lost itself, and abstains.
-// What observers in a region that is dead for the fleet find ill or dead counts only where nobody else votes:
+// that reaches fewer than half of the other regions which are known to live is lost itself, and abstains. An
+// "ill" or "dead" from observers in a region that is dead for the fleet counts only where nobody else votes:
 // when it was cut off and returns, they need some time to find the others alive. Pure; lives no longer than
 // the witnesses.
 class Poll {

@@ -31,7 +31,7 @@ class CertificateKeeper final : private LogObserver, private acme::Ledger {
   CertificateKeeper(const CertificateKeeper&) = delete;
   CertificateKeeper& operator=(const CertificateKeeper&) = delete;
 
-  // Nullptr: the fleet's document has no `acme`.
+  // `settings` is nullptr if the fleet's document has no `acme`.
   void use(std::shared_ptr<const acme::Settings> settings);
   const acme::OrderCounts& counts() const { return counts_; }
 

@@ -51,7 +51,7 @@ class HealthController final : private ReportObserver {
   // The rules of the fleet's document. Nothing: regions are not observed, and nothing is written.
   void use(const std::optional<health::Rules>& rules);
   bool is_on() const { return rules_.has_value(); }
-  // Those that edges belong to, by name.
+  // The regions that edges belong to, by name.
   std::vector<RegionHealth> regions() const;
   // Verdicts that this node has written as the leader, by wire::RegionState.
   const std::array<std::uint64_t, 3>& written() const { return written_; }

@@ -44,7 +44,7 @@ class ConfigHistory {
   const wire::FleetConfig& fleet() const { return fleet_; }
   // Oldest first.
   const std::vector<std::shared_ptr<const ConfigVersion>>& versions() const { return versions_; }
-  // Nullptr: there was no such version, or it is no longer kept.
+  // Returns nullptr if there was no such version, or it is no longer kept.
   const ConfigVersion* version(std::uint64_t number) const;
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 

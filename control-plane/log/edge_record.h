@@ -56,7 +56,7 @@ inline constexpr std::size_t kMostSerials = 2;
 // Stands in paths for the edge that the certificate names, and so cannot be the name of an edge.
 inline constexpr std::string_view kSelf = "self";
 
-// What is wrong with an edge as an operator has declared it; "" when nothing is.
+// The problem with an edge as an operator has declared it; "" if there is none.
 std::string problem_with(const EdgeRecord& edge);
 
 // Writes the members of a record, without its token and version, to an open object.

@@ -53,11 +53,11 @@ class State {
 
   std::uint64_t seq() const { return seq_; }
   std::uint64_t epoch() const { return epoch_; }
-  // The node that took the lease of this epoch. It may have ended since.
+  // The node that took the lease of this epoch. The lease may have ended since.
   const std::string& leader() const { return leader_; }
 
   const std::map<std::string, Token, std::less<>>& tokens() const { return *tokens_; }
-  // Nullptr: there is no such token, or it was revoked.
+  // Returns nullptr if there is no such token, or it was revoked.
   const Token* token(std::string_view id) const;
   bool has_admin() const { return admins() > 0; }
   // Whether this is the only admin token, which cannot be revoked.
@@ -83,7 +83,7 @@ class State {
   // The edges, the authorities that sign for them, and the purges that edges had to widen.
   const Membership& members() const { return members_; }
 
-  // What the fleet goes by: which regions are ill, dead, or lost to some places.
+  // The verdicts in force: which regions are ill, dead, or lost to some places.
   const Verdicts& verdicts() const { return verdicts_; }
   // The leader's map of whom each region serves, and the regions that drain.
   const SteeringLog& steering() const { return steering_; }
@@ -95,8 +95,8 @@ class State {
   // Applies the next entry. When a reason is returned, the state is unchanged. kDuplicate is no failure.
   [[nodiscard]] std::optional<NotApplied> apply(const Entry& entry);
   // The payload of an entry of kind "era", which begins the era after `was`. The reason for it: an edge has
-  // followed the era `seen`, perhaps a later one, up to entry `seq`, which this log does not have. Of several
-  // such entries after the same era only the first counts.
+  // followed the era `seen`, perhaps a later one, up to entry `seq`, which this log does not have. Only the
+  // first such entry after the same era counts.
   static std::string era_after(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
   // The digest by which a command of this kind and payload is recognised.
   static std::uint64_t digest_of(std::string_view kind, std::string_view payload);

@@ -57,8 +57,8 @@ enum class Freshness : std::uint8_t {
   kLocal,   // may be behind; works while any server answers
 };
 
-// What a store without room is told of: two sentences without their ends. They name no place, because whoever
-// sends commands reads them.
+// The message about a full store: two sentences without their ends. They name no place, because every sender
+// of commands reads them.
 struct NoRoom {
   std::string_view what;
   std::string_view remedy;

@@ -11,7 +11,7 @@
 
 namespace meridian::control {
 
-// What the holder of a token may do. Each role includes the ones before it.
+// The rights of a token's holder. Each role includes the ones before it.
 enum class Role : std::uint8_t {
   kViewer,    // may read everything
   kPurger,    // may also purge, perhaps only some sites

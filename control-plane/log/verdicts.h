@@ -30,7 +30,7 @@ class Verdicts {
 
   bool empty() const { return regions_->empty(); }
   const std::map<std::string, KeptVerdict, std::less<>>& regions() const { return *regions_; }
-  // Nullptr: it was never lost.
+  // Returns nullptr if the region was never lost.
   const KeptVerdict* find(std::string_view region) const;
 
   // False: the payload is malformed.

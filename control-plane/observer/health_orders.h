@@ -12,7 +12,7 @@
 
 namespace meridian::control {
 
-// What a fleet's document tells control nodes and name servers about observing.
+// The settings in a fleet's document by which control nodes and name servers observe regions.
 struct HealthOrders {
   health::Rules rules;
   std::map<std::string, std::vector<SocketAddress>> region_addresses;  // see config::observed_addresses()

@@ -8,7 +8,7 @@
 #include "control-plane/health/witness.h"
 #include "lib/probe/node_observer.h"
 
-// What meridian-control and meridian-dns share as observers of regions.
+// Code that meridian-control and meridian-dns share as observers of regions.
 namespace meridian::control {
 
 // `program`: its name. `secret_file`: of the neighbours, if the configuration has some.

@@ -82,7 +82,7 @@ class RolloutCore {
   const std::int64_t silent_ms_;
   ErrorRates rates_;
   std::optional<std::int64_t> listens_since_ms_;
-  // Of the stage that was looked at last.
+  // The state of the stage that was checked last.
   std::uint64_t version_ = 0;
   std::uint64_t stage_ = 0;
   bool was_halted_ = false;

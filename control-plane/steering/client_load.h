@@ -14,7 +14,7 @@
 namespace meridian::control::steering {
 
 // How many requests come from each area, and how long the way from there to each region is, by what edges
-// have counted. It takes the place of what is estimated from the people of an area.
+// have counted. These counts replace the estimate from an area's population.
 //
 // A load that grows counts after some minutes, and one that falls is remembered for days: a map that fits the
 // busiest hour needs no change in a quiet night. In the first day of counting, the estimate counts too, less

@@ -38,8 +38,8 @@ bool serve_alike(const Map& a, const Map& b);
 // regions and classes of a new document.
 Map without_dead(const Map& before, const Snapshot& now);
 
-// The region that somebody has named by hand for some clients (geo::Place::region). Nullptr: there is none
-// such, it may not serve the sites of this fence, or it is out or drains; then the map decides.
+// The region that somebody has named by hand for some clients (geo::Place::region). Returns nullptr if there
+// is none, it may not serve the sites of this fence, or it is out or drains; then the map decides.
 const Region* region_by_hand(const Snapshot& now, const Fence& fence, std::string_view name);
 
 // An error with figures if the other regions lack the room for the clients of this one.

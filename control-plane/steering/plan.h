@@ -31,7 +31,7 @@ class Plan {
   std::vector<std::vector<Share>> shares() const;
 
  private:
-  // What regions do for a class of sites.
+  // The rules by which regions serve a class of sites.
   struct Rules {
     std::vector<bool> is_open;
     std::vector<unsigned> takes;  // so many parts of an area at most

@@ -5,7 +5,7 @@
 
 #include "control-plane/steering/snapshot.h"
 
-// What befalls regions after the document that names them. Pure functions.
+// Events that change regions after the document that names them. Pure functions.
 namespace meridian::control::steering {
 
 // A region that the snapshot does not have is passed over.

@@ -11,7 +11,7 @@
 #include "lib/steering/map.h"
 #include "lib/wire/verdict.h"
 
-// What the map of next.h is made from. Plain values.
+// The inputs of the map of next.h. Plain values.
 namespace meridian::control::steering {
 
 using meridian::steering::Fence;

@@ -9,8 +9,8 @@ struct sqlite3;
 
 namespace meridian::control {
 
-// Copies a database to a new file, some pages at a time, by SQLite's online backup. What the same connection
-// writes in between gets into the copy, too. Blocking; on the thread of that connection.
+// Copies a database to a new file, some pages at a time, by SQLite's online backup. Writes of the same
+// connection in between get into the copy, too. Blocking; on the thread of that connection.
 class SqliteCopy {
  public:
   // `source` has to outlive the copying. Replaces what a killed process has left at `path`.

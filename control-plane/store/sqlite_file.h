@@ -17,7 +17,7 @@ struct SqliteOptions {
   std::string vfs = {};         // name of an SQLite VFS; empty: the default one
   bool may_create = true;       // whether to create a missing file
   int checkpoint_pages = 1000;  // size of the write-ahead log from which on it is checkpointed
-  // A copy that nobody uses. It can only be read, and stays as it is, whatever lies beside it.
+  // A copy that nobody uses. The file is read-only, and stays as it is, whatever lies beside it.
   bool is_copy = false;
 };
 

@@ -24,7 +24,7 @@ struct Folders {
   std::string cluster_key() const { return state + "/cluster.key"; }
   std::string viewer_token() const { return state + "/viewer.token"; }
   std::string join_token(const Service& edge) const { return of(edge) + ".token"; }
-  // Of the first node, which makes it.
+  // The authority's file at the first node, which creates it.
   std::string authority(const Layout& layout) const;
   std::string admin_token(const Layout& layout) const;
 };
@@ -41,7 +41,7 @@ std::vector<std::string> command_of(const Layout& layout, const Service& service
 
 // The fleet's document.
 std::string fleet_document(const Layout& layout);
-// What resolvers know instead of the root of the DNS: the site's own name, and who serves the zone.
+// The zone that resolvers use instead of the root of the DNS: the site's own name, and its zone's servers.
 std::string root_zone(const Layout& layout);
 
 }  // namespace meridian::lab

@@ -6,7 +6,7 @@
 #include "config/world_config.h"
 #include "deploy/lab/link.h"
 
-// What a world consists of, as a pure function of its file.
+// The parts of a world, as a pure function of its file.
 namespace meridian::lab {
 
 // The site that the world serves: under its own name, and under the one that meridian-dns gives it.

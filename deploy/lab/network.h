@@ -15,9 +15,9 @@ std::string v6_address(std::size_t place, unsigned host);
 std::string v4_network(std::size_t place);  // 198.18.3.0/24
 std::string v6_network(std::size_t place);  // 2001:db8:3::/48
 
-// An unnamed network namespace: a region, or a place with clients. It exists as long as the lab or a program
-// in it runs, and leaves nothing behind. All of its addresses are local, so that any number of programs can
-// listen there. Packets to other networks leave through a TUN device, which the lab reads.
+// An unnamed network namespace: a region, or a place with clients. The namespace exists as long as the lab or
+// a program in it runs, and leaves nothing behind. All of its addresses are local, so that any number of
+// programs can listen there. Packets to other networks leave through a TUN device, which the lab reads.
 class Network {
  public:
   // One for each name, with places that count from 0. Requires root.
@@ -29,7 +29,7 @@ class Network {
   const std::string& name() const { return name_; }
   std::size_t place() const { return place_; }
   int tun_fd() const { return tun_fd_; }
-  // Whether it has IPv6 addresses. It has none where the kernel has no IPv6.
+  // Whether the network has IPv6 addresses: false where the kernel has no IPv6.
   bool has_v6() const { return has_v6_; }
   // The file for `nsenter --net=FILE COMMAND`, which runs a command in the network.
   std::string entrance() const;

@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-// What the lab reads and changes in IPv4 and IPv6 packets. Pure functions.
+// The fields of IPv4 and IPv6 packets that the lab reads and changes. Pure functions.
 namespace meridian::lab {
 
 // The address that a packet goes to: 4 or 16 bytes; "" if the packet has none.

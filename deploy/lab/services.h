@@ -22,7 +22,7 @@ class Services {
   // Writes the configuration and starts the program.
   [[nodiscard]] Result<void> start(const Service& service);
   [[nodiscard]] Result<void> start_all(Job job);
-  // Those of a network that do not run.
+  // Starts the services of a network that do not run.
   [[nodiscard]] Result<void> start_missing(std::size_t place);
   void kill_all(std::size_t place);
   void kill(const Service& service);
@@ -34,7 +34,7 @@ class Services {
   [[nodiscard]] Result<std::vector<std::string>> meridian(const Service& beside,
                                                           std::vector<std::vector<std::string>> commands);
 
-  // What to tell about programs that have ended by themselves since the last call, with the end of their
+  // A message about programs that have ended by themselves since the last call, with the end of their
   // logs; "" if there are none.
   std::string take_deaths();
   // Writes DIR/world.json.

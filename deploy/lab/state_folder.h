@@ -15,7 +15,7 @@ std::string control_socket(const std::string& folder);
 // and one that a running lab uses.
 [[nodiscard]] Result<void> prepare_state_folder(const std::string& folder);
 
-// Whoever reads the file meanwhile gets the old text or the new one, whole.
+// A concurrent reader of the file gets the old text or the new one, whole.
 [[nodiscard]] Result<void> write_file(const std::string& path, std::string_view text);
 
 }  // namespace meridian::lab

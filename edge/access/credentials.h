@@ -27,7 +27,7 @@ struct Applicant {
   std::uint64_t remember_bytes = 0;
 };
 
-// What the credentials of a request have left for the rest of its way. Names are views of the configuration.
+// The result of checking a request's credentials, for its later steps. Names are views of the configuration.
 struct Admission {
   // Consumed: neither the key nor the origin's request has them.
   std::vector<std::string_view> parameters;
@@ -64,7 +64,7 @@ class Credentials {
  private:
   // Begins the name of a credential in the memory.
   void begin_name(const KeySource& source, char format);
-  // What is remembered under that name, else what `verify` makes of the source's content.
+  // The result that is cached under that name, else the result of `verify` on the source's content.
   template <class Verify>
   tl::expected<const Verified*, AccessRefusal> recall(const KeySource& source, stats::Credential credential,
                                                       const Applicant& applicant, const Verify& verify);

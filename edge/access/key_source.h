@@ -26,7 +26,7 @@ class KeySource {
   struct Place {
     Kind kind = Kind::kKeyFile;
     std::string name;  // path or URL
-    // Of a URL.
+    // Settings for a URL.
     std::string ca_file = {};
     std::int64_t refresh_ms = 0;
     std::shared_ptr<const AddressRules> reach = {};  // nullptr: any address
@@ -42,7 +42,7 @@ class KeySource {
   explicit KeySource(Place place) : place_(std::move(place)) {}
 
   const Place& place() const { return place_; }
-  // Of the content, without a lock; 0: there is none.
+  // The version of the content, without a lock; 0: there is none.
   std::uint64_t version() const { return version_.load(std::memory_order_relaxed); }
   // nullptr: there is none, and nobody has access.
   std::shared_ptr<const Content> content() const EXCLUDES(mutex_);
@@ -51,7 +51,7 @@ class KeySource {
 
   // A file that is missing or broken leaves no content. Blocks.
   void read_file() EXCLUDES(mutex_);
-  // Of the file when it was read.
+  // The stamp of the file when it was read.
   FileStamp stamp() const EXCLUDES(mutex_);
   // A fetch that has failed leaves the content as it is, if `may_keep`.
   void take_fetched(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);

@@ -9,11 +9,11 @@
 
 namespace meridian::edge {
 
-// What apps may take a path for. The origin gets a path as the client wrote it, and servers differ: some
-// decode
-// "%2F" or take "\" for "/", merge slashes, drop ";parameters", ignore case, or drop dots and spaces at the
-// end of a name. A requirement applies if any of these readings matches. The memory is used again by the next
-// path.
+// The ways in which apps may read a path. The origin gets a path as the client wrote it,
+// and servers differ: some decode "%2F" or take "\" for "/", merge slashes, drop
+// ";parameters", ignore case, or drop dots and spaces at the end of a name. A
+// requirement applies if any of these readings matches. The memory is used again by the
+// next path.
 class PathReadings {
  public:
   // `path`: without the query; it must outlive the use of all(). False: a reading has a segment "." or "..",

@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// What a signature, token or password has proved. Whether that is enough is decided anew for each request.
+// The facts that a signature, token or password has proved. Each request checks anew if they suffice.
 struct Verified {
   signing::Grant grant = {};
   std::shared_ptr<const wire::Json> claims = {};

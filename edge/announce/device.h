@@ -25,7 +25,7 @@ class Device {
   [[nodiscard]] Result<void> add(const std::vector<DeviceAddress>& wanted);
   // Removes all others.
   [[nodiscard]] Result<void> keep_only(const std::vector<DeviceAddress>& wanted);
-  // What the kernel says now: other programs may have changed it. Empty if the device is gone or down.
+  // The kernel's current list, which other programs may have changed. Empty if the device is gone or down.
   std::vector<DeviceAddress> addresses() const;
 
  private:

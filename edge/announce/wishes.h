@@ -11,7 +11,7 @@
 
 namespace meridian::edge {
 
-// What the control plane tells that matters for announcements.
+// The state from the control plane that matters for announcements.
 struct FleetNews {
   bool is_drained = false;                                 // this edge, by `meridian edge drain`
   bool region_drains = false;                              // its whole region, by `meridian region drain`

@@ -14,8 +14,8 @@
 namespace meridian::edge {
 
 // The folder in which an edge keeps its managed certificates: one file for each host, with its key and the
-// state of its order. Only the owner can read them, and each is replaced whole. Of the processes that use the
-// folder, such as the two of an upgrade, the one that holds the lock writes. Blocks; on one thread.
+// state of its order. Only the owner can read them, and each is replaced whole. If several processes use the
+// folder, as in an upgrade, only the holder of the lock writes. Blocks; on one thread.
 class CertificateFolder {
  public:
   // Creates the folder if it is missing.

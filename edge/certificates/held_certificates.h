@@ -26,7 +26,7 @@ class HeldCertificates {
   explicit HeldCertificates(std::shared_ptr<CertificateStore> store) : store_(std::move(store)) {}
 
   CertificateStore& store() const { return *store_; }
-  // Nullptr: the configuration has no `acme`.
+  // `settings` is nullptr if the configuration has no `acme`.
   void use(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
   void use_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
   // Returns whether the record differs from the one so far.

@@ -20,7 +20,7 @@
 
 namespace meridian::edge {
 
-// Receives what the control plane sends besides purges: configuration, membership, authorities. It is called
+// Receives what the control plane sends besides purges: configuration, membership, authorities. Called
 // with everything that is known at the start, and again when this process takes over the state from another
 // one. Receiving the same data twice must do no harm. On the thread that calls ControlState.
 class ControlSubscriber {
@@ -42,8 +42,8 @@ wire::JsonLimits member_limits();
 // works again, the missing events are requested again.
 //
 // Only the process that holds the folder's lock writes. Another process (the old or the new one during an
-// upgrade) reads the folder, follows the nodes itself and acknowledges nothing. It trusts no stored object,
-// because the other process may have acknowledged purges that this one has not seen yet.
+// upgrade) reads the folder, follows the nodes itself and acknowledges nothing. Such a process trusts no
+// stored object, because the lock's holder may have acknowledged purges that this one has not seen yet.
 //
 // Blocking on the disk; one thread at a time. Owns the files, not the sink and the subscribers, which outlive
 // it.

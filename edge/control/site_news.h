@@ -10,8 +10,8 @@
 
 namespace meridian::edge {
 
-// What a node of the control plane has not been told yet of the sites' requests. Reports that are lost lose
-// nothing: the numbers come again, with what was counted since. On the loop of the reports.
+// The sites' request counts that a control node has not received yet. A lost report loses no counts: the
+// numbers come again, with what was counted since. On the loop of the reports.
 class SiteNews {
  public:
   // How often the sites are looked at.

@@ -25,7 +25,7 @@ class AnswerKinds {
     kPerson,     // whom the app may know, so that the response may be his alone
     kOtherSite,  // a script of another site, which may read the response only if that permits it
   };
-  // What requests of one kind have in common besides their askers. `key`: the cache key.
+  // The part of a request's kind that does not depend on its asker. `key`: the cache key.
   static std::uint64_t group_of(std::string_view key);
   static std::uint64_t kind_of(std::uint64_t group, Asker asker) {
     return group + static_cast<std::uint64_t>(asker) * kStep;

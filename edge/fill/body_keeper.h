@@ -33,7 +33,7 @@ class BodyKeeper {
   bool fits(std::uint64_t body_bytes) const { return body_bytes <= most_bytes(); }
   // Stores the response under `key`; `is_partial`: it is a 206.
   void begin(std::string key, bool is_partial);
-  // What comes of whole slices goes to an object that holds them; the response itself is not stored. False:
+  // Whole slices that arrive go to an object that holds them; the response itself is not stored. False:
   // it has no strong validator, or no tier has room, and it is stored as before. `asked` is the request.
   bool begin_slices(FillHead& head, const http::RequestHead& asked);
   // False: no tier takes a body of its length after all, and it is not stored.
@@ -46,12 +46,12 @@ class BodyKeeper {
   bool lags() const { return ssd_ && ssd_->lags(); }
   // The body is whole: stores it. False: not yet, the disk lags.
   bool finish();
-  // The body will not be whole, for this reason. What has come is kept, where slices of it can be fetched
-  // later.
+  // The body will not be whole, for this reason. The bytes received so far are kept, where slices of the body
+  // can be fetched later.
   void break_off(http::NotStored reason);
   // The fetch is over.
   void close();
-  // What is not stored may be shared none the less: slow readers take memory while there is room.
+  // A response that is not stored may still be shared: slow readers take memory while there is room.
   void share_unstored(LagRoom::For readers);
 
  private:

@@ -27,7 +27,7 @@ class EarlyFetch final : private FetchAsker {
     kNotOurs,  // another edge of this region owns it, or the site's responses are not fetched early
   };
   static constexpr std::size_t kOutcomes = 5;
-  // `done` takes kStored or kGone, once, never inside start(). It must not destroy this.
+  // `done` takes kStored or kGone, once, never inside start(). `done` must not destroy this.
   using Done = std::function<void(Outcome)>;
   EarlyFetch(LoopContext& context, Done done) : context_(context), done_(std::move(done)) {}
   ~EarlyFetch();
@@ -37,7 +37,7 @@ class EarlyFetch final : private FetchAsker {
   enum class Keys : std::uint8_t { kOwn, kAny };
   // Once. `holder`: the number of the other edge. `keys`: whether this edge must own the key.
   Outcome start(const wire::HotObject& object, std::uint16_t holder, Keys keys = Keys::kOwn);
-  // Of the body, as far as they have come.
+  // The bytes of the body that have arrived so far.
   std::uint64_t bytes() const { return fill_ ? fill_->produced_bytes() : 0; }
 
  private:

@@ -37,8 +37,8 @@ struct FetchPlan {
   bool validate_range = false;
   // Field lines that stand in for the client's Range and If-Range, perhaps none.
   std::optional<std::string> own_range = {};
-  // It brings the rest of a response to clients that were too slow for a shared fetch of it: they share it
-  // although it is not stored.
+  // The fetch brings the rest of a response to clients that were too slow for a shared fetch of it: they
+  // share it although it is not stored.
   bool is_rest = false;
   // The client's own conditionals are sent after all: the answer is not expected to be one for others.
   bool client_validates = false;
@@ -58,8 +58,8 @@ struct FetchPlan {
   }
 };
 
-// What the parts of one fetch share: where it runs, what it is for, which answer has come, and whether purges
-// and invalidations let that answer be stored.
+// The state that the parts of one fetch share: where it runs, what it is for, which answer has come, and
+// whether purges and invalidations let that answer be stored.
 struct FetchScope {
   FetchScope(LoopContext& loop_context, std::shared_ptr<const SiteView> site_view, std::size_t site_at,
              FetchPlan&& fetch_plan, std::shared_ptr<Fill> its_fill);

@@ -25,7 +25,7 @@ class FillReader;
 // The head of a response and what was decided about it: all that is needed before the first byte of the body.
 struct FillHead {
   int status = 0;
-  std::string phrase;        // the origin's own reason phrase; empty: the usual one. It is not stored
+  std::string phrase;        // the origin's own reason phrase; empty: the usual one. Not stored
   std::string block;         // field lines for clients, without framing, Age and Cache-Status
   std::string stored_block;  // what is stored instead, when some fields may not be (no-cache="x"); else empty
   EdgeFields own;            // fields for the edge alone, stored beside those for clients
@@ -48,7 +48,7 @@ struct FillHead {
 // worker, and takes no lock; the producer must hold the fill while it calls it.
 class Fill : public std::enable_shared_from_this<Fill> {
  public:
-  // What a reader should do.
+  // The next action of a reader.
   enum class Verdict : std::uint8_t {
     kPending,  // no head yet
     kStream,   // the head is there, the body is coming or whole
@@ -128,7 +128,7 @@ class Fill : public std::enable_shared_from_this<Fill> {
   void set_backing(Ref<const RefCounted> body, std::uint64_t readable);
   // The whole body, for storing. Only after finish() on a retaining fill, or before anything was dropped.
   std::vector<Slice> take_body();
-  // What was made of the whole body for storing; before finish().
+  // Sets the object that was made of the whole body for storing; before finish().
   void set_kept_object(Ref<const Object> object);
 
   // --- for readers ---

@@ -60,7 +60,7 @@ class FillTable {
     generations_[hash % kGenerations].fetch_add(1, std::memory_order_acq_rel);
   }
 
-  // What may be expected of fills that have no head yet.
+  // The kinds of answer to expect from fills that have no head yet.
   AnswerKinds& kinds() { return kinds_; }
   HintTable& hints() { return hints_; }
 

@@ -7,8 +7,8 @@
 
 namespace meridian::edge {
 
-// The memory that a shared body takes which is not stored any more, because some of its readers are slower
-// than others. It counts with the bodies on their way into the cache (FillMemory).
+// The memory that a shared body, no longer stored, takes because some of its readers are slower than others.
+// This memory counts with the bodies on their way into the cache (FillMemory).
 class LagRoom {
  public:
   enum class For : std::uint8_t {
@@ -23,7 +23,7 @@ class LagRoom {
   LagRoom(const LagRoom&) = delete;
   LagRoom& operator=(const LagRoom&) = delete;
 
-  // Of what may be used for bodies on their way into the cache.
+  // The share (one in so many) of the memory for bodies on their way into the cache.
   static constexpr std::uint64_t kShare = 2;
 
   // The body takes so much now.

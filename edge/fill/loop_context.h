@@ -62,7 +62,7 @@ struct Shared {
   HeldCertificates* certificates = nullptr;  // answers challenges; nullptr: nobody does
 };
 
-// The state that the requests, fetches and recalls of one loop share. Of that loop only.
+// The state that the requests, fetches and recalls of one loop share. On that loop only.
 class LoopContext {
  public:
   // `fetch_ended`: see RunningFetches.

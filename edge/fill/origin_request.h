@@ -60,7 +60,7 @@ class OriginRequest {
 
   const FetchScope& scope_;
   ClientRequest request_;
-  // What request_ views once keep() was called.
+  // The copy that request_ views once keep() was called.
   std::optional<http::OwnedRequest> kept_;
   std::string kept_id_;
   HopFetch* hops_ = nullptr;  // the running fetch, when it asks other edges

@@ -18,7 +18,7 @@
 
 namespace meridian::edge {
 
-// What drains: another region, or one edge of this region.
+// The place that drains: another region, or one edge of this region.
 struct DrainedPlace {
   std::string region = {};
   std::string edge = {};  // empty: the whole region

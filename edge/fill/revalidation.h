@@ -18,8 +18,8 @@ class Revalidation {
   Revalidation(const Revalidation&) = delete;
   Revalidation& operator=(const Revalidation&) = delete;
 
-  // A purge may have come since the response was looked up. What it has made stale is about to be renewed,
-  // which the purges are told.
+  // A purge may have come since the response was looked up. If one has made it stale, tells the purges that
+  // it is about to be renewed.
   Judgement note_purges();
   // The same; and what a purge has killed is not asked about.
   void check_purges();

@@ -26,7 +26,7 @@ class RunningFetch {
   std::size_t place_ = 0;  // among those that run
 };
 
-// Owns the fetches that run on one loop. Of that loop only.
+// Owns the fetches that run on one loop. On that loop only.
 class RunningFetches {
  public:
   // `ended` is called at the end of each turn in which a fetch has ended.

@@ -43,7 +43,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   // FillProducer
   void on_readers_changed() override;
 
-  // What has not come yet.
+  // The span that has not arrived yet.
   Span rest() const { return {span_.begin + scope_.fill->produced_bytes(), span_.end}; }
   void append_range(std::string& lines) const;
   SliceAnswer judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,

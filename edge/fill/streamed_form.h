@@ -22,7 +22,7 @@ class StreamedForm;
 using SharedForms = std::map<std::pair<const Fill*, coding::Coding>, StreamedForm*>;
 
 // A body in one coding, compressed piece by piece while it streams. Several requests may share it: the one
-// that is ahead supplies the plain bytes, and all send the same pieces. Of one loop.
+// that is ahead supplies the plain bytes, and all send the same pieces. On one loop.
 class StreamedForm : public std::enable_shared_from_this<StreamedForm> {
  public:
   // `encoder` comes from `pool`, and goes back there.

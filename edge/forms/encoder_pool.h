@@ -20,7 +20,7 @@ namespace meridian::edge {
 
 // The encoders of the responses that one worker compresses while they stream, and the thread on which they
 // work: the pieces of a few responses would hold the loop for milliseconds. The thread starts with the first
-// piece. Of that worker's loop only.
+// piece. On that worker's loop only.
 class EncoderPool {
  public:
   explicit EncoderPool(EventLoop& loop);
@@ -29,7 +29,7 @@ class EncoderPool {
   EncoderPool& operator=(const EncoderPool&) = delete;
 
   using Encoder = std::shared_ptr<coding::StreamEncoder>;
-  // Nullptr: `most` are in use.
+  // Returns nullptr if `most` encoders are in use.
   Encoder take(coding::Coding coding, std::size_t most);
   // The encoder may still be at work: the thread takes pieces in their order.
   void give_back(coding::Coding coding, Encoder encoder);

@@ -49,7 +49,7 @@ class FormMaker {
   };
   Lane& lane_of(coding::Effort effort) REQUIRES(mutex_) { return lanes_[static_cast<std::size_t>(effort)]; }
   void run(coding::Effort effort);
-  // Waits for a job and marks it as running. Nullptr: the threads end.
+  // Waits for a job and marks it as running. Returns nullptr when the threads end.
   Job* take(coding::Effort effort);
   void end(const Job& job, const Ref<const Object>& form);
 

@@ -38,7 +38,7 @@ struct FormOrder {
   Ref<const Object> old_copy = {};  // for a delta: a response whose body may be the dictionary
 };
 
-// Makes forms and stores them. Calls take too long for an event loop. Of one thread.
+// Makes forms and stores them. Calls take too long for an event loop. On one thread.
 class FormWriter {
  public:
   // `pages` may be nullptr. `count` is called for each form that is encoded or decoded.

@@ -14,8 +14,8 @@
 
 namespace meridian::edge::limits {
 
-// What all workers share of overload: the settings, and how much of its memory and descriptors the process
-// uses. Measures on the main thread's loop.
+// The overload state that all workers share: the settings, and how much of its memory and descriptors the
+// process uses. Measures on the main thread's loop.
 class OverloadGauge {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread

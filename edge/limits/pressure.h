@@ -4,7 +4,7 @@
 
 namespace meridian::edge::limits {
 
-// What a worker does against overload now. Each step begins only when the one before it is taken in full.
+// A worker's current steps against overload. Each step begins only when the one before it is taken in full.
 struct Pressure {
   // Refusing a hit saves little, so some are always served.
   static constexpr double kMostHits = 0.9;

@@ -17,7 +17,7 @@
 
 namespace meridian::edge::limits {
 
-// What the rate limits of an edge have counted, here and in its region. A thread of its own tells the other
+// The counts of an edge's rate limits, here and in its region. A thread of its own tells the other
 // edges, so that neither a request nor a reload delays that. The thread begins with the first limit across a
 // region. Created, configured and destroyed on the main thread.
 class RateCounts {
@@ -51,7 +51,7 @@ class RateCounts {
   RegionRoll roll_;
   std::atomic<bool> has_peers_{false};
   std::atomic<std::uint64_t> dropped_{0};
-  // Of the thread.
+  // Used by the thread.
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::map<std::string, std::unique_ptr<CountSender>> senders_;

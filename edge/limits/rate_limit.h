@@ -21,7 +21,7 @@ class RateLimit {
 
   // When a request meets the limit: at once, when its claims are verified, or before the origin is asked.
   enum class Stage : std::uint8_t { kRequest, kVerified, kFetch };
-  // What is known of a request.
+  // The facts about a request that a limit can use.
   struct Subject {
     const SocketAddress& client;
     const http::FieldList& fields;

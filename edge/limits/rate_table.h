@@ -41,9 +41,9 @@ class RateTable {
   // A request that was counted does not count after all.
   void give_back(const Ask& ask, std::int64_t now_ms);
 
-  // What another edge has let pass.
+  // Adds the requests that another edge has let pass.
   void add(const wire::LimitCount& count, double share, std::int64_t now_ms);
-  // What the other edges have not been told yet. Must be called regularly while keys are shared.
+  // The counts not yet sent to the other edges. Must be called regularly while keys are shared.
   std::vector<wire::LimitCount> take_untold();
 
  private:

@@ -47,7 +47,7 @@ class RegionRoll {
     std::int64_t silent_from_ms = 0;
     bool is_leaving = false;
     bool is_excused = false;
-    // Of the last messages. During an upgrade two processes send under one name.
+    // The ids of the last messages. During an upgrade two processes send under one name.
     std::array<std::uint64_t, 16> ids = {};
     std::size_t messages = 0;
   };

@@ -48,7 +48,7 @@ class HopFetch final : public upstream::Fetch {
            std::shared_ptr<upstream::Group> origin, upstream::FetchHandler& handler);
   ~HopFetch() override;
 
-  // From on_head() on: what the edge that has answered says of its answer. Nullptr: the origin has answered.
+  // From on_head() on: the answering edge's statement about its answer; nullptr if the origin answered.
   struct Answer {
     wire::HopFill fill;
     bool is_from_here = false;  // from an edge of this region
@@ -67,7 +67,7 @@ class HopFetch final : public upstream::Fetch {
 
  private:
   friend class HopAttempt;
-  // Of one attempt.
+  // The events of one attempt.
   void on_sign(HopAttempt& attempt);
   void on_attempt_head(HopAttempt& attempt, const http::ResponseHead& head,
                        std::optional<std::uint64_t> length, bool no_body);

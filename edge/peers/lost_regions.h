@@ -13,7 +13,7 @@
 
 namespace meridian::edge {
 
-// What the fleet's verdicts say of a region, for those who ask its edges. Any thread.
+// The fleet's verdict on a region, for callers that ask its edges. Any thread.
 class RegionSight {
  public:
   // How long a region that is back takes to get all of its keys again: its caches are old or empty.

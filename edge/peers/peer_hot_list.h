@@ -19,7 +19,7 @@ namespace meridian::edge {
 // (wire::HotObject). An edge that does not answer is asked again a few times. On one loop.
 class PeerHotList final : private upstream::FetchHandler {
  public:
-  // Of a longer list the first `most_bytes` are taken. `done` is called once, never inside the constructor,
+  // Reads at most the first `most_bytes` of the list. `done` is called once, never inside the constructor,
   // and must not destroy this.
   PeerHotList(std::shared_ptr<PeerView> peers, std::uint16_t edge, std::size_t most_bytes,
               std::function<void()> done);

@@ -27,7 +27,7 @@ struct OtherEdge {
   SocketAddress address;
   std::shared_ptr<upstream::SharedGroup> group;  // of one target: breaker, slots
   std::shared_ptr<LatencySketch> latency;        // until its first sign of life
-  // Of its region, if that is another one; nullptr: there are no verdicts.
+  // The verdict on the peer's region, if that is another one; nullptr: there are no verdicts.
   std::shared_ptr<const RegionSight> sight = {};
   // When it gave up its keys, since it drains; see wire::RingMember.
   std::int64_t until_ms = 0;

@@ -21,8 +21,8 @@ class LocalPurges {
     index_.note_applied(seq);
     return seq;
   }
-  // Whether another process of this edge may serve as well. What it purges is not known here, so that nothing
-  // is used that its origin has not confirmed.
+  // Whether another process of this edge may serve as well. Its purges are not known here, so nothing
+  // is used that the origin has not confirmed.
   void share(bool on) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     is_shared_ = on;

@@ -31,7 +31,7 @@ struct SelectedNames {
   std::vector<std::string> names;
   bool operator==(const SelectedNames&) const = default;
 };
-// Of a list of tags: "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b", ".*".
+// Reads an expression for a list of tags: "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b", ".*".
 std::optional<SelectedNames> select_tags(std::string_view expression);
 // "^(www\.example\.test|example\.test)$", ".*".
 std::optional<SelectedNames> select_hosts(std::string_view expression);

@@ -96,7 +96,7 @@ class PurgeIndex {
   PurgeIndex& operator=(const PurgeIndex&) = delete;
 
   // --- for who follows the log
-  // They are in force, but not said to be applied yet.
+  // Puts the purges in force, but does not report them as applied yet.
   void apply(std::span<const SeqPurge> purges) EXCLUDES(writers_);
   void apply(std::uint64_t seq, const wire::Purge& purge, std::int64_t time_s) EXCLUDES(writers_);
   // Applies a purge that cannot be read: it counts as a hard purge of everything.

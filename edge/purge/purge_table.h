@@ -81,7 +81,7 @@ class PurgeTable {
   }
 
   // --- for the writer ---
-  // What the key has (zeros: it is new) becomes what `change` makes of it. No key is 0.
+  // Lets `change` edit the words of the key (zeros: the key is new). No key is 0.
   void update(Key key, const std::function<void(Words&)>& change);
   // Drops the entries for which `keep` returns false.
   void sweep(const std::function<bool(const Words&)>& keep);

@@ -44,7 +44,7 @@ class BodyOutlet {
   static constexpr std::size_t kSharedBytes = http::Exchange::kHighWater;
   // The same of one that goes out in chunks, which cannot be taken back.
   static constexpr std::size_t kChunkedBytes = 16 * 1024;
-  // Of one that is held for this client alone.
+  // The same limit for a body that is held for this client alone.
   static constexpr std::size_t kOwnBytes = 4 * 1024;
   // Whether more may be queued, as no more than `most_bytes` wait. False: the body goes on with Step::kBody
   // once there is room.

@@ -41,7 +41,7 @@ class BodyPlan {
   // Everything becomes one range up to `end`, of which all in front of `next` has been emitted. Other plans
   // stay as they are.
   void stand_at(std::uint64_t next, std::uint64_t end);
-  // What is left now speaks of a source in which it lies so many bytes further on.
+  // From now on the rest of the plan refers to a source in which it lies so many bytes further on.
   void move(std::uint64_t by);
   // True when the next part lies before `offset`: the source must be read again from next_offset().
   bool must_rewind(std::uint64_t offset) const { return !done_ && !everything() && next_offset() < offset; }

@@ -21,9 +21,9 @@ struct TrustedNetworks {
   bool is_listed(const SocketAddress& address) const;
 };
 
-// The address that a client speaks from whose connection is `peer`'s: X-Forwarded-For is read from its end,
-// the nearest hop, as far as each hop is one that we trust, for only a trusted hop's word on the one before
-// it counts. What is no address ends the walk.
+// The address of the client behind a connection from `peer`. Reads X-Forwarded-For from its end, the nearest
+// hop, as long as each hop is trusted, because only a trusted hop's word on the one before it counts. An
+// entry that is not an address ends the walk.
 SocketAddress client_behind(const http::FieldList& request, const SocketAddress& peer,
                             const TrustedNetworks& trusted);
 

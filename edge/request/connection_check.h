@@ -13,7 +13,7 @@
 
 namespace meridian::edge {
 
-// What a site demands of the connection that a client's request came by: `https.only` and
+// Checks a site's requirements for the connection that a client's request came by: `https.only` and
 // `client_certificate`. Made for one request.
 class ConnectionCheck {
  public:

@@ -21,7 +21,7 @@ struct ErrorPage {
 ErrorPage make_error_page(int status, const Error& error, const std::string& request_id,
                           const http::FieldList& request, const Site* site);
 
-// What a client is told. Addresses and other particulars of an origin are for the log alone.
+// The message for the client. Addresses and other particulars of an origin are for the log alone.
 std::string message_of(const Error& error);
 
 // The value of Allow for a 405.

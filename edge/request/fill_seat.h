@@ -11,8 +11,8 @@
 
 namespace meridian::edge {
 
-// A reader's place at a fill, from join() to leave(). It leads the fill that it has begun itself, and follows
-// the one of another request.
+// A reader's place at a fill, from join() to leave(). The reader leads the fill that it has begun itself, and
+// follows the one of another request.
 class FillSeat {
  public:
   FillSeat(LoopContext& context, FillReader& reader) : context_(context), reader_(reader) {}
@@ -36,7 +36,7 @@ class FillSeat {
   Fill& fill() const { return *fill_; }
   Fill::View view() const { return fill_->view(); }
   std::uint64_t offset() const { return cursor_.offset; }
-  // Of all in front of that, when the fill has gone on without this reader; see Fill::Cursor.
+  // The digest of all bytes before offset(), when the fill has gone on without this reader; see Fill::Cursor.
   const std::optional<std::uint64_t>& digest() const { return cursor_.digest; }
   // See Fill::read(), whose producer is woken where it waits for room.
   std::size_t read(Slice* to, std::size_t max, Fill::View& view) {

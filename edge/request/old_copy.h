@@ -15,7 +15,7 @@ namespace meridian::edge {
 
 // Finds the stored response that a client offers as the dictionary of a delta: in RAM, in a cold tier, or at
 // the edge of this region that owns it. Never asks the origin. The response may be stale, but not purged.
-// Whoever uses it compares its digest. Destroying this ends the search.
+// The caller compares its digest. Destroying this ends the search.
 class OldCopy final : private RecallAsker {
  public:
   OldCopy(LoopContext& context, const RequestState& state) : context_(context), state_(state) {}

@@ -7,7 +7,7 @@
 namespace meridian::edge {
 
 // Sends clients that DNS has brought to another region than theirs to an edge of their own, by a redirect to
-// the name that the site has there (config/region_hosts.h). What comes to such a name is always answered, so
+// the name that the site has there (config/region_hosts.h). A request for such a name is always answered, so
 // that nobody is sent twice, whatever the edges think of where the client belongs.
 class RegionRedirect final {
  public:

@@ -38,7 +38,7 @@ class RequestPool {
   void flush_log();
   // Looks at the requests that end from now on for operators who ask this.
   void answer(const live::OpenQuestions& questions);
-  // What they have said since the last call.
+  // The answers to those questions since the last call.
   std::vector<live::PartialAnswer> take_answers();
 
   // --- for requests ---

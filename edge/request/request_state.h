@@ -103,7 +103,7 @@ struct RequestState {
   AnswerKinds::Asker asker() const {
     return may_be_personal() ? AnswerKinds::Asker::kPerson : AnswerKinds::Asker::kStranger;
   }
-  // What the site only takes for public is not for requests that tell who asks.
+  // A response that the site only assumes to be public is not for requests that identify their user.
   bool may_have(const ObjectMeta& meta) const {
     return (meta.flags & http::kStoredGuessed) == 0 ||
            (!may_be_personal() && !http::has_token(head().fields));

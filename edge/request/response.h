@@ -50,7 +50,7 @@ class Response {
   Step send_redirect(int status, std::string_view location);
   // To the region where the client belongs.
   Step send_to_region();
-  // Of an OPTIONS that was to come no further than this edge (RFC 9110 section 7.6.2).
+  // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
   Step send_options();
   Step send_text(int status, std::string_view type, std::string_view body);
   // The field lines of a 101, with the site's `response_headers` and HSTS.

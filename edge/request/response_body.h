@@ -38,7 +38,7 @@ class ResponseBody {
   void on_drained() { is_resting_ = false; }
   // The client has taken nothing for `still_ms`: memory that is held for it alone goes to others.
   void on_stalled(std::int64_t still_ms);
-  // Of a fill that is whole: the block of its trailer fields.
+  // The block of trailer fields of a complete fill.
   const std::string& trailers() const { return trailers_; }
   void reset();
 

@@ -20,7 +20,7 @@ namespace meridian::edge {
 // The rest of a response whose source this client had to leave: a shared fetch for which it was too slow, or
 // a body that was held for it alone while it took nothing. When the client goes on, the rest comes from the
 // store; else from a fetch that such clients share, by a range, or, where the origin sends the whole again,
-// by skipping what the client has. It is only sent when it belongs to the same body.
+// by skipping what the client has. The rest is sent only if it belongs to the same body.
 class RestOfBody {
  public:
   // `seat`: at the fill that the response comes from.
@@ -74,7 +74,7 @@ class RestOfBody {
   FillSeat& seat_;
   BodyOutlet& outlet_;
   Phase phase_ = Phase::kNone;
-  // Of the response that the client has got:
+  // Data of the response that the client has got:
   std::string sent_;  // its fields
   int status_ = 0;    // 200 where it was a part
   std::string validator_;

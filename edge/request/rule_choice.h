@@ -22,8 +22,8 @@ class RuleChoice final : private RuleSubject {
   Step apply();
   // Whether the rule's `when` and `unless` let it apply to the request.
   bool is_fulfilled(const config::RuleConfig& rule) const { return holds(rule, *this); }
-  // What rules for other spellings of the path ask of the client's certificate. Nothing: rules decide
-  // that by the path, and apps may take this one for any other.
+  // The demands that rules for other spellings of the path make on the client's certificate. Nothing: rules
+  // decide that by the path, and apps may take this one for any other.
   std::optional<RuleSet::CertificateDemand> certificate_demand();
   void reset() {
     if (host_.empty() && !client_.valid()) return;

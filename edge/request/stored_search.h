@@ -28,7 +28,7 @@ class StoredSearch final : public FillReader, public RecallAsker {
   // Notes the tier that the request's object came from, for Cache-Status, metrics and the log.
   void note_source_tier();
 
-  // Whether a recall is under way. It goes on with Step::kBody where the head is out already.
+  // Whether a recall is under way. The request goes on with Step::kBody where the head is out already.
   bool is_waiting() const { return recall_ != nullptr || joined_.is_taken(); }
   // The request is over, or does not wait any more.
   void leave();

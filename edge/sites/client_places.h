@@ -19,7 +19,7 @@ class ClientPlaces {
   void use(std::shared_ptr<const geo::Locator> locator);
   // Valid until the next call.
   const geo::Place& find(SocketAddress client) { return known(client).place; }
-  // The area of that place. It costs some calculation, which is done once for each client too.
+  // The area of that place. The calculation has a cost, so it too runs once for each client.
   geo::AreaId area(SocketAddress client);
 
  private:

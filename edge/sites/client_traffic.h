@@ -9,9 +9,9 @@
 
 namespace meridian::edge {
 
-// Counts where in the world the clients of one loop are, and how long the way to them is, for steering. It
-// takes a sample: one request in 64, and one new connection in 64, on average. Belongs to that loop; another
-// thread reads the sums.
+// Counts where in the world the clients of one loop are, and how long the way to them is, for steering.
+// Samples one request in 64, and one new connection in 64, on average. Belongs to that loop; another thread
+// reads the sums.
 class ClientTraffic {
  public:
   static constexpr std::uint64_t kSampled = 64;

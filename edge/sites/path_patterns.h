@@ -44,7 +44,7 @@ class PathPatterns {
     bool empty() const { return filed_.empty(); }
 
    private:
-    // Of the bytes between two lengths, counted from this side.
+    // Mixes into `hash` the bytes between two lengths, counted from this side.
     static std::uint64_t mix(std::uint64_t hash, std::string_view text, std::size_t from, std::size_t to);
     // Calls `take` with the hash of the text's part of each length, from one length to the next.
     template <class Take>

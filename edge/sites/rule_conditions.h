@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// What the conditions of rules ask about a request.
+// The properties of a request that the conditions of rules test.
 class RuleSubject {
  public:
   virtual const http::RequestHead& head() const = 0;

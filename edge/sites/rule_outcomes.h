@@ -24,7 +24,7 @@ class RuleOutcomes {
   RuleOutcomes(std::shared_ptr<const AddressRules> reach, const RuleOutcomes* previous,
                std::shared_ptr<upstream::HealthBoard> health);
 
-  // What the sites of the table have read.
+  // The files that the sites of the table have read.
   SiteFiles& files() { return files_; }
   // Makes the origins that rules of this site name, and reads their files, so that what is wrong with them is
   // found at the start.

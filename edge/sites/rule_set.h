@@ -22,10 +22,10 @@ class RuleSet {
   struct Match {
     std::vector<std::uint32_t> rules;
     // By other rules for this path the origin is asked something else, or something else is stored, for
-    // reasons that the cache key does not show. What is stored is then only for requests with the same
+    // reasons that the cache key does not show. A stored response is then only for requests with the same
     // selector().
     bool is_selective = false;
-    // They change how the query enters the cache key.
+    // The rules change how the query enters the cache key.
     bool changes_query = false;
   };
   // `path`: that of the cache key, without the query. Fills `match`, whose memory is used again.
@@ -45,7 +45,7 @@ class RuleSet {
                                              const RuleSubject& subject, const Match& match,
                                              std::vector<std::uint32_t>& scratch) const;
 
-  // What rules ask of a client's certificate for these readings of a path, beyond the rules of `match`.
+  // The demands of rules on a client's certificate for these readings of a path, beyond the rules of `match`.
   struct CertificateDemand {
     bool is_required = false;
     std::span<const std::string> names;  // empty: any

@@ -41,7 +41,7 @@ struct Site {
   std::shared_ptr<const RuleSet> rules;      // nullptr: none, or this is a site as its rules make it
   std::shared_ptr<const SiteAccess> access;  // nullptr: neither the site nor a rule requires anything
   std::vector<limits::RateLimit> limits;
-  // Of a site as its rules make it; see RuleSet::Match.
+  // Set for a site as its rules make it; see RuleSet::Match.
   std::shared_ptr<const RuleSet> made_by;
   std::optional<std::string> selector;
   std::string rule_choice;                  // see RuleSet::choice()

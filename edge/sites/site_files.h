@@ -14,7 +14,7 @@
 
 namespace meridian::edge {
 
-// What the sites of one table have read from disk, each file and each folder once. When a rule applies for
+// The files and folders that the sites of one table have read from disk, each once. When a rule applies for
 // the first time, a request waits for the site that it makes, and that needs no disk any more. Any thread.
 class SiteFiles {
  public:
@@ -25,7 +25,7 @@ class SiteFiles {
   std::uint64_t hash_of(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
   // NNN.html and Nxx.html in the folder. A file that cannot be read is an error: the operator meant it.
   [[nodiscard]] Result<Pages> error_pages(const std::string& folder) EXCLUDES(mutex_);
-  // Nullptr: `ca_file` is not set.
+  // Returns nullptr if `ca_file` is not set.
   [[nodiscard]] Result<std::shared_ptr<const ClientAuthority>> client_authority(const std::string& ca_file,
                                                                                 const std::string& crl_file)
       EXCLUDES(mutex_);

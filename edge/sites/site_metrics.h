@@ -12,9 +12,9 @@
 
 namespace meridian::edge {
 
-// Tells a scrape of the sites and their origins. What origins count is added up here: a reload may make an
-// origin's state anew or move its site to another series, and no number that was shown may go back then. On
-// the main thread.
+// Reports the metrics of the sites and their origins. The origins' counts are added up here: a reload may
+// make an origin's state anew or move its site to another series, and no number that was shown may go back
+// then. On the main thread.
 class SiteMetrics {
  public:
   // The sites in force from now on.

@@ -20,7 +20,7 @@
 
 namespace meridian::edge {
 
-// What one loop counts for a series. Only that loop writes; any thread reads.
+// The counters of one loop for a series. Only that loop writes; any thread reads.
 struct alignas(64) SiteCells {
   using Requests = stats::Labels<stats::CacheResult, stats::StatusClass>;
   std::array<stats::Cell, Requests::kCells> requests;
@@ -62,10 +62,10 @@ class SiteSeries {
   bool is_shared() const { return is_shared_; }
   // The same for each call of a loop. They live as long as the series.
   SiteCells& cells_of(const EventLoop& loop) EXCLUDES(mutex_);
-  // What the loops have counted. Any thread.
+  // The sums of all loops' counters. Any thread.
   SiteSums sums() const EXCLUDES(mutex_);
   void report(stats::Scrape& to) const EXCLUDES(mutex_);
-  // Of the origin that is shown as `target`. On the main thread.
+  // The totals of the origin that is shown as `target`. On the main thread.
   const std::shared_ptr<OriginTotals>& origin(const std::string& target);
 
  private:

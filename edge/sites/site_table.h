@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// What a table needs besides the configuration. Each may be nullptr.
+// The parts that a table needs besides the configuration. Each may be nullptr.
 struct TableParts {
   std::shared_ptr<const PeerCredentials> credentials = {};  // as PeerTable takes them
   // Where origins with `health_check` find out which of them are down; nullptr: nobody probes them.

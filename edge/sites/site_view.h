@@ -36,7 +36,7 @@ struct SiteUse {
 // change its rules under way.
 struct SiteView {
   std::shared_ptr<const SiteTable> table;
-  // Those of the table, then those that rules have made of them. Uses stay where they are.
+  // The sites of the table, then those that rules have made of them. Uses stay where they are.
   std::vector<std::unique_ptr<const SiteUse>> sites;
   // By site: where what its rules have made of it stands above, by the rules that applied.
   struct Outcomes {
@@ -49,7 +49,7 @@ struct SiteView {
   std::shared_ptr<PeerView> peers;  // nullptr: there are no other edges
 };
 
-// The view that one loop uses now. Of that loop only.
+// The view that one loop uses now. On that loop only.
 class CurrentSites {
  public:
   CurrentSites(EventLoop& loop, Resolver& resolver) : loop_(loop), resolver_(resolver) {}

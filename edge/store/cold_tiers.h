@@ -41,9 +41,9 @@ class ColdTiers {
   PurgeIndex* purges() const { return purges_; }
   // The configuration has one, which is not open yet. Before the workers run.
   void expect_ssd() { expects_ssd_ = true; }
-  // Once; the workers come for it by Store::use_ssd(). What was removed while it was not there is removed
-  // first. False: more was removed than this class remembers, so the tier is not used; the caller must open
-  // it again with an empty file.
+  // Once; the workers come for it by Store::use_ssd(). First removes the keys that were removed while the
+  // tier was not open. False: more was removed than this class remembers, so the tier is not used; the caller
+  // must open it again with an empty file.
   [[nodiscard]] bool set_ssd(std::unique_ptr<SsdTier> ssd) EXCLUDES(missed_mutex_);
 
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }
@@ -69,7 +69,7 @@ class ColdTiers {
   // Takes an object that RAM has evicted; see RamTier::Options::on_evict.
   void take_evicted(const RamTier& ram, const RamTier::Evicted& evicted);
 
-  // Of 8 bytes each.
+  // Each missed removal takes 8 bytes.
   static constexpr std::size_t kMostMissed = 1 << 20;
 
  private:

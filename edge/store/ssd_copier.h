@@ -46,7 +46,7 @@ class SsdCopier {
   SsdCopier& operator=(const SsdCopier&) = delete;
 
   // Copies what is missing within that time. `done` is called once, never inside this call. Nothing is copied
-  // afterwards, unless resume() or drain() is called. Whoever asks while this runs is told at the same end.
+  // afterwards, unless resume() or drain() is called. A call during a drain ends with that drain.
   void drain(std::int64_t most_ms, std::function<void()> done);
   // Copies in the background again: the process goes on after all.
   void resume();

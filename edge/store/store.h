@@ -43,9 +43,9 @@ class DetachedBody final : public RefCounted {
   const bool on_ssd_;
 };
 
-// All tiers as one worker uses them. RAM answers at once; what is behind it is recalled, see recall(). What
-// is stored goes to RAM, from there to SSD when it is evicted, and to memcached when it is hot and small. On
-// the worker's loop.
+// All tiers as one worker uses them. RAM answers at once; the other tiers answer through recall(). A stored
+// object goes to RAM, from there to SSD when it is evicted, and to memcached when it is hot and small. On the
+// worker's loop.
 class Store {
  public:
   // RAM alone.
@@ -76,7 +76,7 @@ class Store {
   bool holds(const Object& object) const { return ram_.holds(object); }
   // Markers and lists of variants.
   void put(Ref<const Object> object) { ram_.put(std::move(object)); }
-  // A response; see RamTier::put_if. What other tiers have of its key is out of date from then on.
+  // A response; see RamTier::put_if. Copies of its key in other tiers are out of date from then on.
   bool put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid);
   // `stale` with a newer head, for replace(). Empty: the head is too large.
   Ref<Object> freshened(const Object& stale, const ObjectMeta& meta, std::string_view head) const;
@@ -107,8 +107,8 @@ class Store {
   bool has_body(const Object& object) const;
   // Whether the disk is so slow that a body on it would come late, if at all.
   bool disk_hangs() const { return ssd_ && ssd_->hangs(); }
-  // Its chunk with this number; on a busy disk it waits its turn. Empty without data when it cannot be had.
-  // Called once, perhaps inside.
+  // Reads the body's chunk with this number; on a busy disk the read waits its turn. Empty without data when
+  // it cannot be had. Called once, perhaps inside.
   SsdRead read_body(const SsdLarge& large, std::uint64_t chunk, SsdReader::OnChunk done);
   // Counts a request for such an object. One that RAM could hold is brought there whole at the second
   // request.

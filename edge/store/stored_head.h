@@ -19,7 +19,7 @@ struct EdgeFields {
   std::string lines = {};  // our own targeted field
   std::string tags = {};   // what purges know the response by: TagWords
   bool more_tags = false;  // and it had more than that
-  // Of what another edge has handed on: what that had applied, and judged it by. Else 0.
+  // For a response from another edge: the last event that it had applied and judged the response by. Else 0.
   std::uint64_t vouched_seq = 0;
 
   TagWords tag_words() const { return {tags, more_tags}; }
@@ -36,8 +36,8 @@ struct EdgeFieldsView {
 };
 
 // Takes the Date line out of `head` when it is the time of the response or a few seconds before, and the last
-// line when it is our own Via, and notes both in the flags of `meta`. What is left stays in order; `own` is
-// kept behind it.
+// line when it is our own Via, and notes both in the flags of `meta`. The other lines stay in order; `own` is
+// kept behind them.
 std::string pack_head(std::string_view head, const EdgeFields& own, std::string_view via_name,
                       ObjectMeta& meta);
 // For heads that are kept as they are: of a part, of a marker.

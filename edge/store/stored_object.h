@@ -86,8 +86,8 @@ Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::st
 // stored.
 bool may_still_use(const Object& object, const http::StorePolicy& policy);
 
-// Makes `names` the newest Vary of this key and `variant` its newest variant. Of more than `max` variants the
-// oldest are removed; returns how many.
+// Makes `names` the newest Vary of this key and `variant` its newest variant. Removes the oldest variants
+// beyond `max`; returns how many.
 struct AddVariant {
   std::size_t max = 1;
   std::uint32_t site = 0;

@@ -16,8 +16,8 @@ namespace meridian::edge {
 bool has_item(std::string_view items, std::string_view item);
 
 // Says which variants a resource has, by its list: the body of an object with their keys, each ended by a
-// NUL. A short list is read through each time. Of the last few long ones it knows the order by hash, so that
-// a hit costs the same however many variants there are. Of one worker.
+// NUL. A short list is read through each time. The last few long ones are indexed by hash, so that
+// a hit costs the same however many variants there are. One per worker.
 class VariantLists {
  public:
   // `hash`: that of the variant's key.

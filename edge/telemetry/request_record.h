@@ -26,7 +26,7 @@ struct RequestOutcome {
   std::string_view limit;  // the name of a rate limit that the request is beyond
   std::int64_t first_byte_ms = 0;
   std::string error;  // what failed, in a sentence
-  // Of an error page that this edge has made: whose fault it was.
+  // The side at fault, for an error page that this edge has made.
   std::optional<stats::Side> fault = {};
   std::optional<stats::GrpcCode> grpc = {};  // how a call of gRPC has ended
   // Why the client has not got the best coding that it accepts.
@@ -47,7 +47,7 @@ struct RequestRecord {
   std::int64_t wall_ms = 0;
   std::int64_t duration_ms = 0;
   bool completed = false;  // the whole response was sent
-  // It was chosen at random, as one of so many. 0: it stands for itself alone.
+  // The request was sampled at random, as one of so many. 0: it stands for itself alone.
   std::int64_t weight = 0;
   // In place of the request's own, which may hold credentials.
   std::optional<std::string> clean_target = {};

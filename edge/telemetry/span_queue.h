@@ -33,11 +33,11 @@ class SpanQueue {
 
   std::uint64_t sent() const { return sent_.load(std::memory_order_relaxed); }
   std::uint64_t lost() const { return lost_.load(std::memory_order_relaxed); }
-  // Of the spans that wait or are being sent.
+  // The size of the spans that wait or are being sent.
   std::uint64_t held_bytes() const EXCLUDES(mutex_);
 
  private:
-  // What a span takes besides its text.
+  // The bytes that a span takes besides its text.
   static constexpr std::uint64_t kOverhead = 64;
 
   const std::uint64_t most_bytes_;

@@ -12,9 +12,9 @@
 
 namespace meridian::edge {
 
-// Sends spans to the collector, one batch after the other, by OTLP over HTTP. What the collector does not
-// take for now is sent again, after a pause, and is lost after a minute; what it refuses is lost at once. On
-// one loop, which serves no requests.
+// Sends spans to the collector, one batch after the other, by OTLP over HTTP. A batch that the collector
+// cannot take now is sent again, after a pause, and is lost after a minute; a refused batch is lost at once.
+// On one loop, which serves no requests.
 class SpanSender {
  public:
   // Spans gather for so long before they are sent.

@@ -20,7 +20,7 @@ namespace meridian::edge {
 // Why a request is traced.
 enum class TracedFor : std::uint8_t { kRatio, kParent, kError, kSlow };
 
-// What this edge has to say of one request in a trace: a span for the request, and one for each attempt to
+// This edge's part of the trace of one request: a span for the request, and one for each attempt to
 // get the response elsewhere. Where the trace is sampled, spans are written as they end. Otherwise the
 // attempts are kept until the end of the request, which may be worth a trace after all. On one loop; shared
 // with the fetches of the request, which may outlive it.

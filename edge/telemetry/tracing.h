@@ -18,8 +18,8 @@
 
 namespace meridian::edge {
 
-// What the workers share for traces, and the thread that sends spans to the collector. Created and destroyed
-// on the main thread, before and after the workers; otherwise any thread.
+// The tracing state that the workers share, and the thread that sends spans to the collector. Created and
+// destroyed on the main thread, before and after the workers; otherwise any thread.
 class Tracing {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread

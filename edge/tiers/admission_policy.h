@@ -14,7 +14,7 @@ namespace meridian {
 class AdmissionPolicy {
  public:
   // An object that could be written: it left RAM for want of room, or it came from the origin and is too
-  // large for RAM. It is offered once for each time that it came from further away than this tier.
+  // large for RAM. The object is offered once for each time that it came from further away than this tier.
   struct Offer {
     std::uint64_t hash = 0;   // hash_of_key(key)
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead

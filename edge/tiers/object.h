@@ -75,7 +75,7 @@ class Object final : public RefCounted {
   Ref<Object> with(const ObjectMeta& meta, std::string_view head) const;
   // Marks that a cold tier also has the object, so that it need not be written there again. Any thread.
   void mark_cold_copy() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
-  // What the tier has is out of date.
+  // The cold tier's copy is out of date.
   void forget_cold_copy() const { head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed); }
   bool has_cold_copy() const { return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0; }
   // Marks a copy of an object that another edge owns: cold tiers do not store it. Call this before the object

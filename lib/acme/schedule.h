@@ -10,8 +10,8 @@
 #include "lib/acme/settings.h"
 #include "lib/wire/managed_certificate.h"
 
-// What to order when, where and how, as pure functions. Times are milliseconds since the Unix epoch; `chance`
-// is a random number.
+// Decides which certificates to order when, where and how, as pure functions. Times are milliseconds since
+// the Unix epoch; `chance` is a random number.
 namespace meridian::acme {
 
 using Record = wire::ManagedCertificate;
@@ -55,7 +55,7 @@ class DemandCount {
   std::size_t all_ = 0;
 };
 
-// Nullptr: the settings do not name it.
+// Returns nullptr if the settings do not name the authority.
 const Authority* find_authority(const Settings& settings, std::string_view directory);
 
 struct Attempt {

@@ -17,7 +17,7 @@ class RunningHash {
   RunningHash(const RunningHash&) = delete;
   RunningHash& operator=(const RunningHash&) = delete;
   void add(std::string_view bytes);
-  // Of all that was added.
+  // The hash of all bytes added so far.
   std::uint64_t value() const;
 
  private:

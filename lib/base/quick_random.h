@@ -7,8 +7,8 @@
 
 namespace meridian {
 
-// Numbers for ids and choices, which need to be different, not secret: no system call for each. Of one
-// thread.
+// Numbers for ids and choices, which need to be different, not secret: no system call for each. For use on
+// one thread.
 class QuickRandom {
  public:
   static constexpr std::size_t kDigits = 16;
@@ -35,7 +35,7 @@ class QuickRandom {
 
  private:
   QuickRandom(std::uint64_t a, std::uint64_t b) : state_{a, b} {}
-  // Of the low halves of eight bytes: all at once, by arithmetic within each byte.
+  // Writes the low halves of eight bytes as hex digits: all at once, by arithmetic within each byte.
   static void write_eight(std::uint64_t bits, char* to) {
     constexpr std::uint64_t kEach = 0x0101010101010101U;
     bits &= 0x0f * kEach;

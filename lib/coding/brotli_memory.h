@@ -6,7 +6,7 @@
 namespace meridian::coding {
 
 // Keeps the memory of one brotli encoder for the next. The library cannot reset an encoder, and fresh memory
-// costs more than compressing a small body. Of one thread; must outlive the encoders that use it.
+// costs more than compressing a small body. On one thread; must outlive the encoders that use it.
 class BrotliMemory {
  public:
   // `most_bytes`: of memory that no encoder uses.

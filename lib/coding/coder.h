@@ -17,7 +17,7 @@ enum class Effort : std::uint8_t {
 };
 
 // Compresses and decompresses whole bodies, and keeps the libraries' states between calls. Calls take too
-// long for an event loop. The same input gives the same bytes. Of one thread.
+// long for an event loop. The same input gives the same bytes. On one thread.
 class Coder {
  public:
   Coder();

@@ -9,7 +9,7 @@
 namespace meridian::coding {
 
 // Compresses one body after the other, each piece by piece, with a fast level and a small window. Keeps its
-// memory from body to body. Of one thread at a time.
+// memory from body to body. On one thread at a time.
 class StreamEncoder {
  public:
   // `coding` is kGzip, kBrotli or kZstd.

@@ -18,8 +18,8 @@ struct Answer {
   std::uint16_t additional = 0;  // without that of EDNS
   // Where `records` points to earlier names (RFC 1035 section 4.1.4). A longer question moves these names.
   std::vector<std::uint16_t> pointers;
-  // Of an answer that has only addresses of one kind: so many at its beginning take turns in coming first, as
-  // some clients never try another one.
+  // For an answer that has only addresses of one kind: this many at its beginning take turns in coming first,
+  // as some clients never try another one.
   std::uint16_t taking_turns = 0;
 };
 
@@ -43,7 +43,7 @@ class AnswerBuilder {
   std::map<std::string, std::size_t, std::less<>> places_;  // of names in the message
 };
 
-// What a reply says besides the question.
+// The content of a reply besides the question.
 struct Reply {
   Rcode rcode = Rcode::kNoError;
   bool is_authoritative = false;

@@ -11,7 +11,7 @@
 
 namespace meridian::geo {
 
-// What an MMDB file says. All of it is read and checked at once; nothing refers to the file afterwards.
+// The content of an MMDB file, read and checked at once; nothing refers to the file afterwards.
 struct Database {
   std::shared_ptr<const Layer> layer;  // nullptr: nothing has been read
   std::string type;                    // in the file's own words, such as "DBIP-Country-Lite"
@@ -20,7 +20,7 @@ struct Database {
 };
 
 // Countries, continents, coordinates and AS numbers are read, with the field names of GeoIP2
-// (`country.iso_code`) and flat ones (`country_code`). What a file lacks is unknown.
+// (`country.iso_code`) and flat ones (`country_code`). A field that a file lacks is unknown.
 [[nodiscard]] Result<Database> read_database(const std::string& path, std::uint64_t most_bytes);
 // The same for a file's bytes.
 [[nodiscard]] Result<Database> parse_database(std::string_view bytes);

@@ -10,8 +10,8 @@
 
 namespace meridian::geo {
 
-// What one source knows of every address: a database file, or what somebody has said by hand. Immutable once
-// it is shared.
+// One source's data on every address: a database file, or entries that were configured by hand. Immutable
+// once it is shared.
 struct Layer {
   std::vector<Place> places = {Place()};  // the values of the ranges are indices here; 0: unknown
   Ranges<V4> v4;
@@ -23,7 +23,7 @@ struct PlacedNetwork {
   Cidr network;
   Place place;
 };
-// Of networks that lie within each other the narrowest one counts, and of equal ones the last.
+// Among nested networks the narrowest one counts, and among equal ones the last.
 std::shared_ptr<const Layer> layer_by_hand(const std::vector<PlacedNetwork>& networks);
 
 }  // namespace meridian::geo

@@ -25,7 +25,7 @@ struct Probe {
   std::string why = {};  // there was no answer
 };
 
-// What one observer thinks of one region. Failures need not come in a row: `fall` of the last 2 x fall - 1
+// One observer's view of one region. Failures need not come in a row: `fall` of the last 2 x fall - 1
 // probes are enough, because a region that fails every other request is ill too. Pure; plain value.
 class Mind {
  public:

@@ -16,8 +16,8 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-// Who of a group observes which region: at most kMost for each, from as many other regions as possible, so
-// that probes do not grow with the fleet. Chosen by hash: whoever knows the same members comes to the same
+// The observers of each region, from one group: at most kMost, from as many other regions as possible, so
+// that probes do not grow with the fleet. Chosen by hash: the same members always give the same
 // choice, and a small change of the group changes little. In each region the same few members do all the
 // observing. So an observer sees several regions, and can tell whether one of them is lost or the observer
 // itself is. The edges are one group; control nodes and name servers that are neighbours are another one.

@@ -17,9 +17,9 @@ inline constexpr std::int64_t kMaxDeltaSeconds = std::int64_t{1} << 31;
 // delta-seconds: digits only, saturating; nullopt for anything else.
 std::optional<std::int64_t> parse_delta_seconds(std::string_view text);
 
-// Directives of a request or response. Unknown ones are skipped. Of a repeated directive with seconds the
-// first counts (RFC 9111 section 4.2.1); seconds that are no number count as 0 in a response (stale,
-// section 4.2.1).
+// Directives of a request or response. Unknown ones are skipped. If a directive with seconds is repeated, the
+// first counts (RFC 9111 section 4.2.1); seconds that are no number count as 0 in a response (stale, section
+// 4.2.1).
 struct CacheControl {
   bool no_store = false;
   bool no_cache = false;    // without field names, or with invalid names

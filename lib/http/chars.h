@@ -33,7 +33,7 @@ inline int hex_value(char c) {
   const char lower = to_lower(c);
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
-// Whatever can stand in a request target: no control characters, no space, and not the fragment's '#'. Bytes
+// Bytes allowed in a request target: no control characters, no space, and not the fragment's '#'. Bytes
 // beyond ASCII are no part of a URI, and yet clients send them.
 inline bool is_target_char(char c) {
   const auto u = static_cast<unsigned char>(c);

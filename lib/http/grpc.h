@@ -17,7 +17,7 @@ using GrpcCode = stats::GrpcCode;
 inline constexpr std::string_view kGrpcType = "application/grpc";
 inline constexpr std::string_view kGrpcTimeoutField = "grpc-timeout";
 
-// Of the value of Content-Type. gRPC-Web is ordinary HTTP, and has another type.
+// `type` is the value of Content-Type. gRPC-Web is ordinary HTTP, and has another type.
 bool is_grpc_type(std::string_view type);
 // A POST over HTTP/2 with that type.
 bool is_grpc_call(const RequestHead& request);

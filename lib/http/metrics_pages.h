@@ -14,7 +14,7 @@
 
 namespace meridian::http {
 
-// What a client wants of /metrics, by its Accept and Accept-Encoding (RFC 9110 section 12.5).
+// The format of /metrics that a client wants, by its Accept and Accept-Encoding (RFC 9110 section 12.5).
 struct MetricsKind {
   stats::TextFormat format = stats::TextFormat::kPrometheus;
   bool has_gzip = false;

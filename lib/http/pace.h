@@ -15,13 +15,13 @@ class Pace {
     waits_ = true;
   }
   bool waits() const { return waits_; }
-  // It owes nothing.
+  // The client owes no bytes now.
   void rest(std::int64_t now_ms) {
     if (waits_) waited_ms_ += now_ms - since_ms_;
     waits_ = false;
   }
-  // It has moved so many bytes. False: in `span_ms` or more of waiting it has moved less than `least_bytes` a
-  // second.
+  // The client has moved so many bytes. False: in `span_ms` or more of waiting it has moved less than
+  // `least_bytes` a second.
   [[nodiscard]] bool moved(std::size_t bytes, std::int64_t now_ms, std::uint64_t least_bytes,
                            std::int64_t span_ms) {
     bytes_ += bytes;

@@ -28,7 +28,7 @@ struct Page {
 // 405; `allowed` as the header Allow has it.
 Page with_allow(Page page, std::string_view allowed);
 
-// A listener for the operators of a program. It answers each request at once, and no answer is stored. Bodies
+// A listener for the operators of a program. Answers each request at once, and no answer is stored. Bodies
 // of requests are not read. On one loop; the registry outlives it.
 class PageServer final : ConnectionHost {
  public:

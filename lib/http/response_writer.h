@@ -33,7 +33,7 @@ class ResponseWriter {
   // Everything that this response put into the queue.
   std::uint64_t bytes() const { return bytes_; }
   void add_bytes(std::uint64_t bytes) { bytes_ += bytes; }
-  // Of these, everything up to the end of the head.
+  // The part of bytes() up to the end of the head.
   std::uint64_t head_bytes() const { return head_bytes_; }
 
  private:

@@ -131,7 +131,7 @@ class Exchange {
 
   // Bytes that went to the client for this exchange, head included; for the log.
   virtual std::uint64_t bytes_sent() const = 0;
-  // Of these, the bytes of the body, with its framing.
+  // The part of bytes_sent() that is the body, with its framing.
   virtual std::uint64_t body_bytes_sent() const = 0;
   // Bytes received and used on the connection since the last call; for metrics.
   virtual std::uint64_t take_bytes_received() { return 0; }
@@ -142,7 +142,7 @@ class Exchange {
   ~Exchange() = default;
 };
 
-// Describes a refused request, for metrics and logs. It has no exchange.
+// Describes a refused request, for metrics and logs. Such a request has no exchange.
 struct BadRequest {
   int status = 400;
   std::string_view reason;  // a stable token: "cl-with-te", "obs-fold", ...

@@ -20,7 +20,7 @@ enum class NotStored : std::uint8_t {
 std::string_view token_of(NotStored reason);
 std::string_view explanation_of(NotStored reason);
 
-// What to do with a response that sets a cookie. RFC 9111 section 7.3 allows storing it. But many frameworks
+// The policy for a response that sets a cookie. RFC 9111 section 7.3 allows storing it. But many frameworks
 // add a session cookie to every response, even to static files with a long lifetime: if the cache stored
 // that, all visitors would get one visitor's session.
 enum class SetCookiePolicy : std::uint8_t {

@@ -21,9 +21,9 @@
 //
 // The origin receives path and query byte for byte as the client sent them (RFC 9110 section 7.7), because
 // applications sign them and build links of them. So the responses to two spellings may differ, and each
-// spelling keeps its own: otherwise one client could choose the response that all others get. What a policy
-// takes out of a query the origin does not get either, and sorted parameters come to it in that order, for
-// the same reason.
+// spelling keeps its own: otherwise one client could choose the response that all others get. The origin does
+// not get the parameters that a policy removes from a query, and sorted parameters come to it in that order,
+// for the same reason.
 namespace meridian::http {
 
 struct UriPolicy {

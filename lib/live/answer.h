@@ -9,7 +9,7 @@
 #include "lib/live/line_sample.h"
 #include "lib/live/top_keys.h"
 
-// What an edge answers to one question of a node (question.h): `POST /v1/edges/self/answers/{id}`. Pure
+// An edge's answer to one question of a node (question.h): `POST /v1/edges/self/answers/{id}`. Pure
 // functions.
 //
 //   {"requests":230,"lines":[{"weight":3,"line":{"time":"...","status":502,...}}, ...]}

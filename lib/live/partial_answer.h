@@ -13,15 +13,15 @@
 
 namespace meridian::live {
 
-// What the requests of one worker, or of several, say to one question.
+// The answer to one question from the requests of one worker, or of several.
 struct PartialAnswer {
   PartialAnswer(const Question& question, std::uint64_t seed)
       : id(question.id), lines(static_cast<std::size_t>(question.top ? 0 : question.most), seed) {}
 
   std::string id;  // of the question
-  // Of the requests since the last part.
+  // A sample of the requests since the last part.
   LineSample lines;
-  // Of a top: all since the question came.
+  // For a top: all requests since the question came.
   std::uint64_t requests = 0;
   std::vector<KeyCount> top;
 };

@@ -8,7 +8,7 @@
 
 struct evp_pkey_st;
 
-// What ACME (lib/acme) needs of OpenSSL. Keys and certificates are PEM text. Any thread.
+// The OpenSSL operations that ACME (lib/acme) needs. Keys and certificates are PEM text. Any thread.
 namespace meridian::acme {
 
 // The key of an account, on the curve P-256.

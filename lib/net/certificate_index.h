@@ -38,7 +38,7 @@ class CertificateIndex {
   const Certificates& all() const { return all_; }
   // A sentence for each file that is broken now, and whose earlier certificate stays in use.
   const std::vector<std::string>& kept_troubles() const { return kept_troubles_; }
-  // Those that name the host, then those with a wildcard for it.
+  // The certificates that name the host, then those with a wildcard for it.
   Certificates find(std::string_view host) const;
 
  private:

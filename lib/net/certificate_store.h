@@ -19,9 +19,9 @@ class EventLoop;
 class ServerCertificate;
 class TicketKeys;
 
-// What all TLS listeners for clients share: the certificates that the edge obtains by itself (managed ones),
-// the certificates of running challenges, and the secret of session tickets. From any thread. Host names are
-// in lower case and have no dot at the end.
+// The state that all TLS listeners for clients share: the certificates that the edge obtains by itself
+// (managed ones), the certificates of running challenges, and the secret of session tickets. From any thread.
+// Host names are in lower case and have no dot at the end.
 class CertificateStore {
  public:
   // Handshakes that may wait for certificates at one time, and for how long each may.
@@ -47,10 +47,10 @@ class CertificateStore {
   void remove_challenge(const std::string& host);
 
   // Certificates on demand. The hook is called on a worker's thread, without a lock, for a host that some
-  // site has (a wildcard or "*" counts) and no certificate covers; it must not block. It returns false to
-  // refuse at once. After true, handshakes for that host wait until put() brings a certificate for it, until
-  // give_up(), or for kMostWaitMs. While one waits, further handshakes for the host join it without another
-  // call.
+  // site has (a wildcard or "*" counts) and no certificate covers; it must not block. The hook returns false
+  // to refuse at once. After true, handshakes for that host wait until put() brings a certificate for it,
+  // until give_up(), or for kMostWaitMs. While one waits, further handshakes for the host join it without
+  // another call.
   using Demand = std::function<bool(const std::string& host)>;
   void set_demand(Demand demand);
   // No certificate will come for now: the handshakes that wait for the host go on without one.
@@ -60,11 +60,11 @@ class CertificateStore {
   // Empty: this process uses random keys.
   void set_ticket_secret(std::string secret);
 
-  // What the configuration in force says. Its secret, unless it is empty, goes before that of
+  // Sets the files of the configuration in force. Its secret, unless it is empty, goes before that of
   // set_ticket_secret().
   void use_files(std::vector<std::shared_ptr<const CertificateIndex>> files, std::string ticket_secret);
 
-  // The rest is for handshakes. Nullptr: there is none.
+  // The rest is for handshakes. Returns nullptr if there is none.
   std::shared_ptr<ServerCertificate> managed(const std::string& host) const;
   // For clients that name no host.
   std::shared_ptr<ServerCertificate> any_managed() const;

@@ -9,10 +9,10 @@
 
 namespace meridian {
 
-// What is needed to choose among certificates.
+// The data that is needed to choose among certificates.
 struct CertificateSummary {
-  // Of the first certificate, in lower case: its DNS names, or its common name if it has no alternative
-  // names.
+  // The names of the first certificate, in lower case: its DNS names, or its common name if it has no
+  // alternative names.
   std::vector<std::string> names;
   Validity validity;  // the time in which every certificate of the chain is valid
 };

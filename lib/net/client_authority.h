@@ -35,7 +35,7 @@ class ClientAuthority {
   std::string digest_;
 };
 
-// What the client of one connection answered when it was asked for a certificate. On the connection's loop.
+// The answer of one connection's client to the request for a certificate. On the connection's loop.
 class ShownCertificate {
  public:
   enum class Verdict : std::uint8_t {
@@ -52,7 +52,7 @@ class ShownCertificate {
   bool exists() const { return !der_base64_.empty(); }
   // Verifies again only for another authority than the last one.
   Verdict judge(const ClientAuthority& authority, std::int64_t wall_ms) const;
-  // Its common name, and the DNS names, e-mail addresses and URIs among its alternative names.
+  // The certificate's common name, and the DNS names, e-mail addresses and URIs among its alternative names.
   const std::vector<std::string>& names() const { return names_; }
   // As in RFC 4514, in printable ASCII.
   const std::string& subject() const { return subject_; }

@@ -105,7 +105,7 @@ class EventLoop {
 
   // Small messages of a turn are sent together from now on; see BatchedSend.
   void batch_sends();
-  // Nullptr: each connection sends by itself.
+  // Returns nullptr if each connection sends by itself.
   SendBatch* send_batch() const { return send_batch_.get(); }
   // Bodies from this size on are sent by sendfile(), smaller ones are copied. See measure_least_file_bytes().
   static constexpr std::size_t kLeastFileBytes = 16 * 1024;

@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-// What differs after a file was changed, replaced, created or removed.
+// The attributes that differ after a file was changed, replaced, created or removed.
 struct FileStamp {
   std::int64_t changed_ns = 0;
   std::uint64_t inode = 0;

@@ -8,8 +8,8 @@
 
 namespace meridian {
 
-// What a resolver uses of resolv.conf(5). The file's "timeout", "attempts" and "rotate" have no effect: the
-// resolver's own deadline counts, and the order of the servers always holds.
+// The settings of resolv.conf(5) that a resolver uses. The file's "timeout", "attempts" and "rotate" have no
+// effect: the resolver's own deadline counts, and the order of the servers always holds.
 struct ResolvConf {
   // The limits of resolv.conf(5), and one for search domains.
   static constexpr std::size_t kServers = 3;

@@ -12,8 +12,8 @@ namespace meridian {
 
 class SendBatch;
 
-// What one connection has to send at the end of the loop's turn, together with all others. For messages of up
-// to some 64 KiB: larger ones are better written at once. On its loop's thread.
+// The data that one connection sends at the end of the loop's turn, together with all others. For messages of
+// up to some 64 KiB: larger ones are better written at once. On its loop's thread.
 class BatchedSend : private SoonLink {
  public:
   // Two pieces that follow each other, as a head and its body. The second may be empty.
@@ -23,9 +23,9 @@ class BatchedSend : private SoonLink {
   };
   class Owner {
    public:
-    // What to send, asked for when it is sent. It must stay in place until on_sent().
+    // The message, asked for when it is sent. Its bytes must stay in place until on_sent().
     virtual Message to_send() = 0;
-    // What Stream::write() would have returned. May destroy the owner.
+    // `result` is what Stream::write() would have returned. May destroy the owner.
     virtual void on_sent(const IoResult& result) = 0;
 
    protected:

@@ -35,10 +35,10 @@ class ServerCertificate {
   State state() const { return state_.load(std::memory_order_acquire); }
   // Decodes the texts, unless that has happened. True: this call has found them broken.
   bool load();
-  // Of a broken one: a sentence for operators.
+  // For a broken certificate: a sentence for operators.
   const std::string& trouble() const { return trouble_; }
 
-  // Of a loaded one. A connection can offer one certificate for each type of key.
+  // The key type of a loaded certificate. A connection can offer one certificate for each type of key.
   int key_type() const;
   bool offer(ssl_st* connection) const;
 

@@ -20,9 +20,9 @@ struct ssl_ctx_st;
 
 namespace meridian {
 
-// What a listener offers under one configuration. Immutable.
+// The TLS settings that a listener offers under one configuration. Immutable.
 struct SniOffer {
-  // What the site of a host wants of the handshake.
+  // The handshake settings of a host's site.
   struct Host {
     std::shared_ptr<const ClientAuthority>
         client_authority;  // nullptr: clients are not asked for certificates

@@ -56,7 +56,7 @@ struct TlsInfo {
   std::string_view client_serial;    // hex, small letters, without leading zeros
   std::int64_t client_until_ms = 0;  // expiry, since the Unix epoch
   // On a server of SniContext, in place of the fields above: what the client answered when it was asked for a
-  // certificate. Nullptr: it was not asked.
+  // certificate. Null if the client was not asked.
   const ShownCertificate* shown = nullptr;
 };
 

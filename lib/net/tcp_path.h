@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-// What the kernel knows of the path of a TCP connection. Each call costs a system call.
+// The kernel's data on the path of a TCP connection. Each call costs a system call.
 namespace meridian {
 
 // The smoothed round-trip time; 0: not known, or `socket` is no TCP socket.

@@ -52,7 +52,7 @@ class TicketKeys {
   std::optional<Key> current_ GUARDED_BY(mutex_);
   std::optional<Key> previous_ GUARDED_BY(mutex_);
   std::string secret_ GUARDED_BY(mutex_);
-  // Of the period before, this one and the next, in which a holder with a fast clock may be already.
+  // The keys of the previous, current and next period; a holder with a fast clock may be in the next.
   std::vector<Key> derived_ GUARDED_BY(mutex_);
   std::int64_t period_ GUARDED_BY(mutex_) = 0;
 };

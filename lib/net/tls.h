@@ -54,8 +54,8 @@ class TlsServerContext {
   [[nodiscard]] virtual Result<void> replace(const TlsServerOptions& options) = 0;
   // The time in which every certificate of the chain is valid. Zeros: there is no certificate yet.
   virtual Validity certificate_validity() = 0;
-  // For lib/net: a connection's state, to be freed by the caller. The context must outlive it. Nullptr: out
-  // of memory, or no certificate yet.
+  // For lib/net: a connection's state, to be freed by the caller. The context must outlive it. Returns
+  // nullptr if memory is short, or there is no certificate yet.
   virtual ssl_st* new_connection() = 0;
 
   // Handshakes on all workers since the context was made.

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-// What OpenSSL calls during the handshakes of servers.
+// The functions that OpenSSL calls during the handshakes of servers.
 namespace meridian {
 
 // `names`: an std::vector<unsigned char> from alpn_wire_form(). Our order of preference decides; with no name

@@ -10,8 +10,8 @@
 #include "lib/health/observers.h"
 #include "lib/wire/verdict.h"
 
-// What control nodes and name servers tell each other of the regions, as datagrams. Pure, except for random
-// numbers.
+// The datagrams in which control nodes and name servers tell each other about the regions. Pure, except for
+// random numbers.
 namespace meridian::probe {
 
 struct NeighbourMessage {

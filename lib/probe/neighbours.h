@@ -61,7 +61,7 @@ class Neighbours final : FdHandler {
     SocketAddress address;
     NeighbourMessage last;
     std::int64_t heard_ms = 0;
-    // What it finds of each region, and when it said so: messages may have a part of the regions only.
+    // The neighbour's observation of each region, and its time: a message may cover only some regions.
     std::map<std::string, std::pair<wire::Observation, std::int64_t>> regions;
     std::string trouble;  // as it was last told
     bool is_self = false;

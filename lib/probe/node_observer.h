@@ -36,7 +36,7 @@ class NodeObserver {
   void use(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
   void use_edges(std::vector<ObservedEdge> edges) { thread_.use_edges(std::move(edges)); }
 
-  // What each node finds.
+  // The observations of one node.
   struct Voice {
     health::Member member;
     wire::Sight sight;

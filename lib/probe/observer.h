@@ -16,7 +16,7 @@
 
 namespace meridian::probe {
 
-// What an observer needs to know.
+// The inputs of an observer.
 struct ObserverOrders {
   health::Rules rules;
   std::shared_ptr<const AddressRules> reach;                           // which addresses edges may have
@@ -29,8 +29,8 @@ struct ObserverOrders {
 
 // Watches the regions that this program has to observe (lib/health/observers.h). A control node or name
 // server also watches its own region: its voice does not count there, but shows that the region's silence is
-// no cut way. It says nothing of a region that it has never reached, as a firewall may stand between. On one
-// loop.
+// no cut way. An observer says nothing of a region that it has never reached, as a firewall may stand
+// between. On one loop.
 class Observer {
  public:
   struct Parts {

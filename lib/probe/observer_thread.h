@@ -32,7 +32,7 @@ class ObserverThread {
   ObserverThread(const ObserverThread&) = delete;
   ObserverThread& operator=(const ObserverThread&) = delete;
 
-  // What the configuration in force says.
+  // The settings from the configuration in force.
   struct Settings {
     health::Rules rules;
     std::shared_ptr<const AddressRules> reach;
@@ -43,7 +43,7 @@ class ObserverThread {
   // Any thread.
   void use_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);
   void use_nodes(std::vector<health::Member> nodes) EXCLUDES(mutex_);
-  // What it has found; nothing while regions are not to be observed. Any thread.
+  // The observer's results; nothing while regions are not to be observed. Any thread.
   std::optional<std::vector<Observer::Seen>> seen() const EXCLUDES(mutex_);
   // On the main thread. Nothing is called any more.
   void stop();

@@ -37,7 +37,7 @@ class RegionWatch {
   RegionWatch(const RegionWatch&) = delete;
   RegionWatch& operator=(const RegionWatch&) = delete;
 
-  // What this watch thinks of the region stays, except what time is usual at other addresses.
+  // The watch keeps its view of the region, except the usual response time if the addresses change.
   void use(const health::Rules& rules, std::shared_ptr<Resolver> resolver,
            std::vector<std::string> addresses);
   // Something else has failed there: asks soon, in addition to the regular requests.

@@ -31,7 +31,7 @@ struct UrlPattern {
 // that ends in "*" allows any query, and another path none. `origin` gives scheme and authority.
 void append_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
 
-// What a signature allows.
+// The access that a signature allows.
 struct Grant {
   std::vector<UrlPattern> urls = {};  // empty: the one URL that was signed
   std::int64_t begins_s = 0;
@@ -41,7 +41,7 @@ struct Grant {
 
 enum class SignatureFault : std::uint8_t { kMalformed, kWrong };
 
-// What `meridian sign` is asked for.
+// The arguments of `meridian sign`.
 struct Wish {
   Url url;
   std::int64_t expires_s = 0;

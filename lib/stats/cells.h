@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-// What one thread counts outside of its Sheet, for metrics whose labels the configuration decides. Only that
-// thread writes; any thread reads.
+// The counters that one thread keeps outside of its Sheet, for metrics whose labels the configuration
+// decides. Only that thread writes; any thread reads.
 namespace meridian::stats {
 
 class Cell {

@@ -177,7 +177,7 @@ class alignas(64) Sheet {
     bump(first + histogram.bucket_of(value), 1);
     bump(first + B::kBounds.size() + 1, static_cast<std::uint64_t>(value));
   }
-  // What observe() has counted with the same value and labels belongs to this trace.
+  // Links the sample that observe() has counted with the same value and labels to this trace.
   template <class B, class... L>
   void exemplify(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::string_view trace_id,
                  std::int64_t wall_ms, std::type_identity_t<L>... labels) {

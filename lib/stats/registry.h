@@ -12,8 +12,8 @@
 namespace meridian::stats {
 
 // All metrics of a process: the sheets of its threads, and sources that are called at a scrape. There is one
-// registry for each process. It is created before the threads and destroyed after them. Any thread may call
-// it; the hit path never does.
+// registry for each process. The registry is created before the threads and destroyed after them. Any thread
+// may call it; the hit path never does.
 class Registry {
  public:
   // `version` is shown by meridian_build_info. Process numbers (CPU, memory, descriptors) need no source.

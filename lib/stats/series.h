@@ -16,7 +16,7 @@ class BucketExemplars {
   BucketExemplars() = default;
   // `first`: the cell of the first bucket. `all` outlives this.
   BucketExemplars(const ExemplarsByCell& all, std::size_t first) : all_(&all), first_(first) {}
-  // Nullptr: the bucket has none.
+  // Returns nullptr if the bucket has no exemplar.
   const Exemplar* of(std::size_t bucket) const {
     if (all_ == nullptr) return nullptr;
     const auto found = all_->find(first_ + bucket);
@@ -35,7 +35,7 @@ class SeriesTaker {
     std::string_view name;
     std::string_view value;
   };
-  // What follows belongs to this metric.
+  // The next values belong to this metric.
   virtual void begin(const MetricRow& row) = 0;
   virtual void take(const MetricRow& row, std::span<const Label> labels, double value) = 0;
   // `cells`: for each bucket, and then the sum, as on a Sheet.

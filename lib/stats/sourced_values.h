@@ -27,8 +27,8 @@ class Scrape {
   ~Scrape() = default;
 };
 
-// What the sources of one program have said at one scrape. Filled on their thread; sorted, and read, on any
-// other one.
+// The values that the sources of one program have reported at one scrape. Filled on their thread; sorted, and
+// read, on any other one.
 class SourcedValues final : public Scrape {
  public:
   explicit SourcedValues(Program program) : program_(program) {}
@@ -51,7 +51,7 @@ class SourcedValues final : public Scrape {
   std::string_view labels(const Series& of) const {
     return std::string_view(labels_).substr(of.labels_at, of.labels_size);
   }
-  // Of a histogram: for each bucket, and then the sum.
+  // The counts of a histogram: one for each bucket, and then the sum.
   std::span<const std::uint64_t> counts(const Series& of) const;
   // Takes the first value off the labels of a series.
   static std::string_view next_label(std::string_view& labels);

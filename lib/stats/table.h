@@ -18,14 +18,14 @@ struct MetricRow {
   Program program = Program::kEvery;
   MetricType type = MetricType::kCounter;
   bool sourced = false;
-  // Of a counted metric: its label sets, the last one varying fastest, and where its cells begin on a sheet.
+  // For a counted metric: its label sets, the last one varying fastest, and where its cells begin on a sheet.
   LabelSet sets[2] = {};
   std::size_t set_count = 0;
   std::size_t first = 0;
-  // Of a sourced metric: the names of its labels, joined by commas, and how many there are.
+  // For a sourced metric: the names of its labels, joined by commas, and how many there are.
   std::string_view label_names = {};
   std::size_t label_count = 0;
-  // Of a histogram.
+  // For a histogram.
   std::span<const std::int64_t> bounds = {};
   double scale = 1;
 };

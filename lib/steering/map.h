@@ -46,14 +46,14 @@ class Map {
 
   struct Region {
     std::string name;
-    // What next() remembers. A region that was ill or dead gets no clients before `back_ms`, and then few at
-    // first.
+    // State that next() remembers. A region that was ill or dead gets no clients before `back_ms`, and then
+    // few at first.
     bool is_out = false;
     std::int64_t back_ms = 0;
     bool operator==(const Region&) const = default;
   };
 
-  // Of no region at all, and so without any class.
+  // A map without any region, and so without any class.
   Map() = default;
   // `cells`: by class, and within it by area. The parts of each sum up to kParts.
   Map(std::vector<Region> regions, std::vector<Fence> classes, const std::vector<std::vector<Share>>& cells,

@@ -9,7 +9,7 @@
 
 namespace meridian::wire {
 
-// What an edge has counted of the clients of one area since it started. It takes a sample, so only large
+// An edge's counts of the clients of one area since it started. The edge takes a sample, so only large
 // numbers are exact.
 struct AreaTraffic {
   std::string area;  // by its name, as releases may number them differently

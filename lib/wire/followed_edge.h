@@ -29,8 +29,8 @@ struct FollowedEdge {
   bool operator==(const FollowedEdge&) const = default;
 };
 
-// Reads an edge in a snapshot, or the body of an event of kind "edge". What a later version may have added is
-// passed over, and what is missing or of another kind counts as not set.
+// Reads an edge in a snapshot, or the body of an event of kind "edge". Skips fields that a later version may
+// have added. A field that is missing or of another type counts as not set.
 FollowedEdge read_followed_edge(const Json& record);
 
 }  // namespace meridian::wire

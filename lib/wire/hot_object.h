@@ -19,7 +19,7 @@ struct HotObject {
   static constexpr std::string_view kPath = "/.meridian/hot-objects";
   static constexpr std::size_t kMostUrlBytes = 16 * 1024;
   static constexpr std::size_t kMostFields = 32;
-  // Of a whole answer.
+  // The size limit of a whole answer.
   static constexpr std::size_t kMostAnswerBytes = std::size_t{2} << 20U;
 
   std::string url = {};  // as the origin is asked for it

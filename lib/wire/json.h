@@ -39,7 +39,7 @@ class Json {
   std::optional<std::uint64_t> number(std::uint64_t most = UINT64_MAX) const;
   // Members of an array, or the values of an object.
   const std::vector<Json>& items() const { return items_; }
-  // Of an object, in the same order.
+  // The member names of an object, in the same order.
   const std::vector<std::string>& names() const { return names_; }
   // Nullptr if this is not an object, or has no member of that name.
   const Json* find(std::string_view name) const;

@@ -33,7 +33,7 @@ struct LimitCount {
 };
 
 struct LimitCounts {
-  // Of the POST. Edges that do not know it, or have no limit across the region, answer 404.
+  // The POST's path. Edges that do not know it, or have no limit across the region, answer 404.
   static constexpr std::string_view kPath = "/.meridian/limit-counts";
   static constexpr std::size_t kMostCounts = 2048;
   static constexpr std::size_t kMostBytes = 256 * 1024;

@@ -16,7 +16,7 @@ namespace meridian::wire {
 //
 //   {"part":0,"parts":2,"text":"..."}
 //
-// The last piece puts the map into force. Whoever follows the log applies these entries with this class. A
+// The last piece puts the map into force. Every follower of the log applies these entries with this class. A
 // value; copies share the texts.
 class LoggedMap {
  public:
@@ -42,7 +42,7 @@ class LoggedMap {
 
  private:
   std::shared_ptr<const std::string> text_;
-  // Of a map that is not complete; nullptr: there is none.
+  // The pieces of a map that is not complete; nullptr: there is none.
   std::shared_ptr<const std::vector<std::string>> pieces_;
   std::uint64_t parts_ = 0;  // that it will have
 };

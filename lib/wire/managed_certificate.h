@@ -26,7 +26,7 @@ struct ManagedCertificate {
   std::int64_t obtained_ms = 0;
   std::int64_t renew_ms = 0;
 
-  // The order that runs. Whoever orders next continues it.
+  // The order that runs. The next process that orders continues it.
   struct Order {
     std::string url;  // empty: there is none
     std::string authority;

@@ -16,7 +16,7 @@ namespace meridian::wire {
 struct RegionDrain {
   std::string region;
   bool draining = true;
-  // Since the Unix epoch; nothing: until somebody restores it. Of a drain that the leader ends: this end
+  // Since the Unix epoch; nothing: until somebody restores it. For a drain that the leader ends: this end
   // alone, as somebody may have prolonged the drain in the meantime.
   std::optional<std::int64_t> until_ms;
   bool operator==(const RegionDrain&) const = default;

@@ -41,8 +41,8 @@ class Ring {
   std::size_t size() const { return members_.size(); }
   const std::string& name(Index member) const { return names_[member]; }
 
-  // The hash of a key for the functions below. It differs from the hash that tiers use, so that the keys of
-  // one edge are spread evenly in its tiers.
+  // The hash of a key for the functions below. This hash differs from the one that tiers use, so that the
+  // keys of one edge are spread evenly in its tiers.
   static std::uint64_t hash_of(std::string_view key);
 
   // The owner of the key at this time. The ring must not be empty.

@@ -12,7 +12,7 @@ namespace meridian::wire {
 inline constexpr std::array<std::uint64_t, 5> kFirstByteBoundsMs = {5, 25, 100, 500, 2500};
 using FirstBytes = std::array<std::uint64_t, kFirstByteBoundsMs.size() + 1>;
 
-// What an edge has counted of the clients of one site.
+// An edge's counts of the clients of one site.
 struct SiteCounts {
   std::uint64_t requests = 0;
   std::uint64_t hits = 0;  // answered from the cache
@@ -27,11 +27,11 @@ struct SiteCounts {
   SiteCounts& operator+=(const SiteCounts& other);
   // Nothing is left of a number that was larger earlier.
   SiteCounts& operator-=(const SiteCounts& earlier);
-  // What belongs to the first `part_ms` of `whole_ms`, if it came evenly.
+  // The counts that belong to the first `part_ms` of `whole_ms`, if they came evenly.
   SiteCounts part(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
-// Its part of a report: what has been counted since a node was last told.
+// One site's part of a report: the counts since a node was last told.
 struct SiteTraffic {
   std::string site;
   std::uint64_t span_ms = 0;  // until now
@@ -39,7 +39,7 @@ struct SiteTraffic {
   bool operator==(const SiteTraffic&) const = default;
 };
 
-// Of one report. What does not fit comes with the next ones.
+// The limit for one report. Sites that do not fit come with the next reports.
 inline constexpr std::size_t kMostReportedSites = 200;
 inline constexpr std::size_t kMostSiteNameBytes = 256;
 

@@ -21,7 +21,7 @@ enum class RegionState : std::uint8_t {
 };
 std::string_view name_of(RegionState state);
 
-// What an edge finds of a region that it observes.
+// An edge's finding about a region that it observes.
 struct Observation {
   std::string region;
   RegionState state = RegionState::kUp;
@@ -29,7 +29,7 @@ struct Observation {
   bool operator==(const Observation&) const = default;
 };
 
-// What an edge reports of the world outside its region.
+// An edge's report on the world outside its region.
 struct Sight {
   std::uint64_t again_ms = 0;          // its next report comes within this time
   std::uint64_t nodes = 0;             // of the control plane that have taken its last report
@@ -38,7 +38,7 @@ struct Sight {
   bool operator==(const Sight&) const = default;
 };
 
-// What one region says of another, by the edges that observe it.
+// One region's vote on another, by the edges that observe it.
 struct Vote {
   std::string region;  // that votes
   RegionState state = RegionState::kUp;

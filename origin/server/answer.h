@@ -35,7 +35,7 @@ struct Answer {
   std::int64_t delay_ms = 0;  // before the head
 };
 
-// Its status and header fields.
+// Sends the answer's status and header fields.
 void send_head(http::Exchange& exchange, const Answer& answer);
 
 // A short text that says what happened.

@@ -16,8 +16,8 @@
 
 namespace meridian::origin {
 
-// The part of a request that concerns files. It holds nothing that a connection owns, because it is sent to
-// an I/O thread.
+// The part of a request that concerns files. A query holds nothing that a connection owns, because it is sent
+// to an I/O thread.
 struct FileQuery {
   std::string relative;
   bool wants_directory = false;

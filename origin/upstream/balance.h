@@ -26,8 +26,8 @@ class BalancePolicy {
                            std::uint64_t random) const = 0;
 };
 
-// Of two drawn at random by weight, the one with less to do for its weight (Mitzenmacher, "The power of two
-// choices").
+// Draws two targets at random by weight, and picks the one with less to do for its weight (Mitzenmacher, "The
+// power of two choices").
 class LeastOfTwo final : public BalancePolicy {
  public:
   std::size_t pick(std::span<const Candidate> candidates, std::uint64_t hash,

@@ -86,7 +86,7 @@ bool is_event_stream(const http::ResponseHead& head);
 // whole request, or between two pieces of the response. Nothing: the edge itself waits for the request's
 // body, so the origin owes it nothing.
 std::optional<std::int64_t> time_to_wait_ms(const Carrier::Exchange& exchange, bool has_head);
-// What the origin has done wrong when that time has passed.
+// The origin's fault, in words, when that time has passed.
 const char* why_timed_out(const Carrier::Exchange& exchange, bool has_head);
 
 }  // namespace meridian::upstream

@@ -37,7 +37,7 @@ class GroupCore {
   Random& random() { return random_; }
   ConnectionShare::Counts& shares() { return shares_; }
 
-  // What a request says to the choice of its target.
+  // A request's inputs to the choice of its target.
   struct Wish {
     std::uint64_t hash = 0;  // for consistent hashing
     std::uint64_t path = 0;  // see SharedGroup::judges_path()
@@ -56,7 +56,7 @@ class GroupCore {
   std::unique_ptr<Connection> take_idle(std::size_t target) { return pools_[target]->take(); }
   // Keeps a connection whose response is complete, or closes it: also when descriptors run short.
   void keep_idle(std::size_t target, std::unique_ptr<Connection> connection);
-  // Of a group with `http2`.
+  // Only for a group with `http2`.
   H2Pool& h2_pool(std::size_t target) { return *h2_pools_[target]; }
   // Call this when the group is destroyed. Closes the idle connections now, and the others after their
   // exchange.

@@ -22,7 +22,7 @@ class HealthBoard {
   [[nodiscard]] Result<std::shared_ptr<ServerHealth>> find(const GroupOptions& group, std::size_t index,
                                                            const std::shared_ptr<TlsClientContext>& tls)
       EXCLUDES(mutex_);
-  // Of the servers that some group still uses.
+  // The health of the servers that some group still uses.
   std::vector<std::shared_ptr<ServerHealth>> all() EXCLUDES(mutex_);
 
   // How many edges probe these servers, this one included.

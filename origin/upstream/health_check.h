@@ -26,7 +26,7 @@ class HealthCheck final : private FetchHandler {
   // The least time between two probes of this edge, so that all probes of the server stay within its rate.
   void set_least_pause(std::int64_t ms);
 
-  // Of a body this much is searched for `text`.
+  // This many bytes of a body are searched for `text`.
   static constexpr std::size_t kMostText = 64 * 1024;
 
  private:

@@ -14,7 +14,7 @@ class IdlePool final : private IdleOwner {
  public:
   IdlePool(std::size_t most, std::int64_t timeout_ms) : most_(most), timeout_ms_(timeout_ms) {}
 
-  // Nullptr: none is idle.
+  // Returns nullptr if no connection is idle.
   std::unique_ptr<Connection> take();
   // Keeps it if there is room for it and the peer will not close it at once.
   void put(std::unique_ptr<Connection> connection);

@@ -45,7 +45,7 @@ class Outgoing {
   void note_sent(const IoResult& result);
   Progress progress() const;
 
-  // --- for HTTP/2. What these return counts as sent, and is valid until the next call.
+  // --- for HTTP/2. The data that these return counts as sent, and is valid until the next call.
   struct Head {
     std::string_view method, path;
     std::string_view block;  // field lines, with Host and framing
@@ -66,7 +66,7 @@ class Outgoing {
   bool writable() const { return broken_ || queue_.size() - queue_sent_ < kQueueBytes; }
   void rewind() { head_sent_ = queue_sent_ = chunk_left_ = 0, broken_ = false; }
   int error() const { return error_; }
-  // Of the path without its query, whatever the target; never 0.
+  // The hash of the path without its query, whatever the target; never 0.
   std::uint64_t path_hash() const;
   std::string take_memory() { return std::move(head_); }
 

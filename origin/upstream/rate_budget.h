@@ -15,7 +15,7 @@ class RateBudget {
   // Requests may come early by this much, so that a few at once need not wait.
   static constexpr std::int64_t kEarlyNs = 100'000'000;
 
-  // 0: no limit. What has been booked stays.
+  // 0: no limit. Existing bookings stay.
   void set(double requests_per_s) {
     pause_ns_.store(requests_per_s > 0 ? static_cast<std::int64_t>(1e9 / requests_per_s) : 0,
                     std::memory_order_relaxed);

@@ -11,7 +11,7 @@
 
 namespace meridian::upstream {
 
-// What the probes of one server have found. All groups that ask the same of the server share it. The loop
+// The probe results of one server. All groups that ask the same of the server share it. The loop
 // that probes writes it, and the workers read it. Any thread.
 class ServerHealth {
  public:

@@ -53,7 +53,7 @@ class SlotOffers {
   SlotOffers& operator=(const SlotOffers&) = delete;
 
   SlotOffer make(EventLoop& loop, SlotHolder& holder) EXCLUDES(mutex_);
-  // Asks for one slot, if any is offered. It comes through the queue of the target's Slots.
+  // Asks for one slot, if any is offered. The slot comes through the queue of the target's Slots.
   void take_one() EXCLUDES(mutex_);
 
  private:

@@ -5,7 +5,7 @@
 
 namespace meridian::upstream {
 
-// What has happened at a target so far.
+// The counts of events at a target so far.
 struct TargetCounts {
   std::uint64_t requests = 0, failures = 0, retries = 0, refused = 0, connects = 0, reuses = 0;
   std::uint64_t forbidden = 0;      // connections not made because no address is allowed
@@ -23,7 +23,7 @@ inline TargetCounts& operator+=(TargetCounts& to, const TargetCounts& other) {
   return to;
 }
 
-// What all workers count at one target. Whoever adds it up may hold it longer than the target lives.
+// The counters of all workers for one target. A reader that sums them may hold them after the target ends.
 struct TargetCounters {
   std::atomic<std::uint64_t> requests{0}, failures{0}, retries{0}, refused{0}, connects{0}, reuses{0},
       forbidden{0}, dropped_lines{0}, yielded{0};

@@ -72,8 +72,8 @@ struct GroupOptions {
   // A request's body of at most this announced size is whole before the request takes a slot. 0: none is
   // waited for.
   std::uint64_t gather_bytes = 0;
-  // Of a body's bytes per second. A request whose client moves less gives its slot up when others wait for
-  // one. 0: none does.
+  // The minimum rate of a body, in bytes per second. A request whose client moves less gives its slot up when
+  // others wait for one. 0: none does.
   std::uint64_t slow_client_bytes = 0;
   unsigned idle_connections = 64;  // kept per worker and target
   std::int64_t idle_timeout_ms = 60'000;
@@ -150,7 +150,7 @@ struct Phases {
   std::int64_t tls_us = 0;         // the handshake
   std::int64_t first_byte_us = 0;  // from when the whole request could be sent to the first byte of an answer
 };
-// What the worker of a group counts of them; by stats::OriginPhase.
+// The histograms that the worker of a group keeps of them, by stats::OriginPhase.
 using PhaseCells = std::array<stats::HistogramCells<stats::buckets::kPhaseDuration>,
                               stats::LabelTraits<stats::OriginPhase>::kCount>;
 
@@ -209,7 +209,7 @@ class Fetch {
   virtual const FetchInfo& info() const = 0;
 };
 
-// One worker's view of a group: its pools of idle connections. On one loop. It may be dropped while fetches
+// One worker's view of a group: its pools of idle connections. On one loop. May be dropped while fetches
 // run, as when a new configuration replaces it: its idle connections close at once, and the fetches go on to
 // their end and close theirs. The loop and the resolver outlive both. To change what workers share of a group
 // (options, breakers), make a new SharedGroup; the old one lives as long as a group or a fetch holds it.

@@ -7,7 +7,7 @@
 #include "control-plane/cli/doctor/findings.h"
 #include "lib/wire/json.h"
 
-// What an edge says of itself at /readyz (edge/admin.cc). Older edges say less.
+// The status that an edge reports at /readyz (edge/admin.cc). Older edges report less.
 namespace meridian::doctor {
 
 // A member of an object as text; "" when it is missing.
@@ -19,7 +19,7 @@ void tell_waiting(const wire::Json& status, Findings& to);
 // Reports troubles that the edge alone sees: with its tiers, its database files of places, its announcements
 // and its journal.
 void tell_troubles(const wire::Json& status, Findings& to);
-// Those that a look at the edge's machine finds too: certificates, names, origins.
+// The troubles that a check of the edge's machine finds too: certificates, names, origins.
 void tell_troubles_of_machine(const wire::Json& status, Findings& to);
 
 }  // namespace meridian::doctor

@@ -9,7 +9,7 @@
 
 namespace meridian::doctor {
 
-// Looks at one thing, and reports what is wrong with it. What cannot be known is no finding.
+// Checks one thing and reports its problems. A check that cannot tell reports no finding.
 struct FileCheck {
   std::string_view name;
   void (*run)(const Subject&, Findings&);
@@ -43,9 +43,9 @@ void check_edge_status(const Subject& subject, Findings& to);
 
 // --- what they share
 
-// What the edge runs as, for a sentence: "the running edge" or "an edge that is started from here".
+// The edge's name in a message: "the running edge" or "an edge that is started from here".
 std::string_view edge_of(const Subject& subject);
-// What `systemctl` calls the program.
+// The program's unit name for `systemctl`.
 std::string unit_of(const Subject& subject);
 
 }  // namespace meridian::doctor

@@ -22,10 +22,10 @@ struct Finding {
   std::string next = {};   // what to do
 };
 
-// What the checks have found so far.
+// The results of the checks so far.
 class Findings {
  public:
-  // What follows comes from this check of this file, or of this part of the fleet.
+  // The next findings come from this check of this file, or of this part of the fleet.
   void begin(std::string_view check, std::string_view where) { check_ = check, where_ = where; }
 
   void wrong(std::string what, std::string means, std::string next) {

@@ -35,7 +35,7 @@ struct FleetEdge {
   std::string why_no_status = {};
 };
 
-// What the control plane and the edges say of themselves.
+// The status that the control plane and the edges report.
 struct Fleet {
   std::vector<FleetNode> nodes = {};
   std::string refusal = {};  // why the API does not answer; nothing below is known then
@@ -55,7 +55,7 @@ struct FleetCheck {
 };
 std::span<const FleetCheck> fleet_checks();
 
-// What a finding about the fleet as a whole is about.
+// The subject of a finding about the fleet as a whole.
 inline constexpr std::string_view kFleet = "the fleet";
 
 }  // namespace meridian::doctor

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-// What the kernel says of this machine, and of the programs of Meridian that run on it (proc(5)).
+// The kernel's data on this machine, and on the Meridian programs that run on it (proc(5)).
 namespace meridian::doctor {
 
 // The limits of a process. UINT64_MAX: none.
@@ -26,7 +26,7 @@ struct Program {
   std::string name = {};     // "meridian-edge"
   std::string file = {};     // its configuration; "": it runs without one, or `why_no_file`
   std::string why_no_file = {};
-  // Of another user's process only root knows these.
+  // Only root can read these for another user's process.
   std::optional<std::uint64_t> mappings = {};  // areas of memory that are mapped
   std::optional<bool> is_replaced = {};        // the program's file on disk is another one by now
 };

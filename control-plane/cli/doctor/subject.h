@@ -14,7 +14,7 @@
 
 namespace meridian::doctor {
 
-// What a configuration names a server for.
+// The purpose of a server that a configuration names.
 enum class Use : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd };
 
 struct NamedServer {
@@ -29,7 +29,7 @@ struct NamedServer {
 struct Subject {
   std::string file = {};
   std::string mistakes =
-      {};  // why the file cannot be read. Of the programs' configurations below one is there
+      {};  // why the file cannot be read. One of the programs' configurations below is present
   std::optional<config::EdgeConfig> edge = {};
   std::optional<config::ControlConfig> control = {};
   std::optional<config::DnsConfig> dns = {};

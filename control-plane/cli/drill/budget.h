@@ -18,7 +18,7 @@ struct Finding {
 };
 
 // Compares what the clients of a drill have felt with the limits that hold for them: those for bystanders,
-// for the kind of client, or for all, whichever names the figure first. Of a drill that still goes on, errors
+// for the kind of client, or for all, whichever names the figure first. While a drill still runs, errors
 // are a share of at least as many requests as the clients make within `least_us`. Pure.
 std::vector<Finding> judge(const config::DrillBudget& budget, const Accounts& accounts,
                            std::int64_t least_us = 0);

@@ -4,7 +4,7 @@
 
 namespace meridian::drill {
 
-// What the Cache-Status field of a response (RFC 9211) tells its client.
+// The parsed Cache-Status field of a response (RFC 9211).
 struct CacheAnswer {
   std::string_view edge;  // that has answered: the last member; "": there is no field
   bool is_hit = false;    // of this edge, or of another one that it has asked

@@ -14,12 +14,12 @@
 
 namespace meridian::drill {
 
-// What all clients of a drill have in common. Outlives them.
+// The settings that all clients of a drill share. Outlives them.
 struct Load {
   const World* world = nullptr;
   std::size_t region = 0;     // that the fault is in
   http::ClientServer server;  // the site, as DNS knows it
-  // What the clients of each place ask for in turn.
+  // The targets that the clients of each place request in turn.
   std::vector<std::vector<std::string>> targets;
   std::int64_t began_ns = 0;     // by the monotonic clock
   std::int64_t interval_us = 0;  // between two requests of a client
@@ -53,8 +53,8 @@ class Caller {
   const std::vector<std::string>& targets_;
   const Done done_;
   SiteNames first_answer_;  // of a client that keeps it
-  // Of a client that keeps them always the same, so many that each has a second for an answer. Else one for
-  // each request that runs.
+  // A client that keeps its connections has a fixed set, so many that each has a second for an answer. Other
+  // clients have one for each request that runs.
   std::list<Connection> connections_;
   Soon clean_;
 };

@@ -8,10 +8,10 @@
 
 #include "control-plane/cli/drill/record.h"
 
-// What the clients of a drill have felt, in figures. Pure.
+// The impact of a drill on its clients, in figures. Pure.
 namespace meridian::drill {
 
-// Of good answers.
+// The latency of good answers.
 struct Latency {
   // With fewer answers than these there is no median, and no 99th percentile.
   static constexpr std::size_t kLeastForP50 = 10;
@@ -67,7 +67,7 @@ class Accounts {
   const std::vector<Sample>& of_client(std::size_t client) const { return by_client_[client]; }
   // Whether the region with the fault had served the client before.
   bool is_affected(std::size_t client) const;
-  // Of the clients for which `is_meant` returns true.
+  // The figures of the clients for which `is_meant` returns true.
   Figures figures(const std::function<bool(std::size_t client)>& is_meant) const;
   Warmth warmth() const;
   // By client. Only the first move of each.

@@ -8,7 +8,7 @@
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
 
-// What a drill asks of a control plane. Each function blocks until it is answered.
+// The calls of a drill to a control plane. Each function blocks until it is answered.
 namespace meridian::drill {
 
 // Sends a request to the API of a control plane, and blocks until it is answered. Errors: kInvalid: refused,

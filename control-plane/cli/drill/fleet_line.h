@@ -35,7 +35,7 @@ class FleetLine {
   void run(Work work, Done done) {
     thread_.ask([line = line_, work = std::move(work)] { return work(line->ask); }, std::move(done));
   }
-  // What the log has got since the object was made.
+  // Reads the events that were logged since this object was created.
   void read_events(std::function<void(Result<std::vector<Event>>)> done);
 
  private:

@@ -17,7 +17,7 @@ namespace meridian::drill {
 // A thread with an event loop in a network namespace. Owned by another thread.
 class NetworkThread {
  public:
-  // What lives on the loop. Made and destroyed on the thread.
+  // An object that lives on the loop. Made and destroyed on the thread.
   class Tenant {
    public:
     virtual ~Tenant() = default;

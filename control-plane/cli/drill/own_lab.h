@@ -9,8 +9,8 @@
 
 namespace meridian::drill {
 
-// A lab that runs for one drill: meridian-lab as a child process, with a temporary folder. It ends with the
-// object, and also if this program is killed, because it then loses its standard input.
+// A lab that runs for one drill: meridian-lab as a child process, with a temporary folder. The lab ends with
+// the object, and also if this program is killed, because it then loses its standard input.
 class OwnLab {
  public:
   // Blocks until every region of the world answers. `world`: the file that describes it.

@@ -20,8 +20,8 @@ class PlaceLoad final : public NetworkThread::Tenant, private FdHandler {
     std::function<void(std::vector<Sample>)> take;  // a few times a second
     std::function<void()> on_end;                   // after finish(), when all have their answers
   };
-  // `clients`: all of the drill; those of other places are left out. What is passed by reference outlives the
-  // object.
+  // `clients`: all of the drill; those of other places are left out. Arguments passed by reference outlive
+  // the object.
   PlaceLoad(EventLoop& loop, const Load& load, const std::vector<Client>& clients, std::size_t place,
             Handlers handlers);
 

@@ -17,7 +17,7 @@ inline constexpr Pace kLabPace = {15'000, 60'000, 30'000, 10};
 inline constexpr Pace kFleetPace = {30'000, 600'000, 60'000, 5};
 inline constexpr std::uint64_t kMostFleetRate = 20;
 
-// What a drill is to do, as its command line says.
+// The options of a drill, from its command line.
 struct Plan {
   std::string region;
   std::string kind;   // "kill"; see Fault
@@ -28,7 +28,7 @@ struct Plan {
   std::int64_t timeout_ms = 3000;
   std::vector<std::string> paths;  // that clients ask for; empty: objects of the lab, or "/"
   std::string json_file, html_file, budget_file;
-  // Of a real fleet.
+  // Options for a real fleet.
   std::string url;                        // of a site: "https://shop.example.com"
   std::vector<std::string> name_servers;  // that clients ask; empty: those of this machine
   bool is_meant = false;

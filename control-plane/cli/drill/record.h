@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-// What a drill has seen, with an entry for each request of its clients. Plain values.
+// The observations of a drill, with an entry for each request of its clients. Plain values.
 namespace meridian::drill {
 
-// What happens to the region.
+// The fault that the region suffers.
 enum class Fault : std::uint8_t {
   kKill,       // its programs end at once
   kPartition,  // no packet reaches it or leaves it
@@ -80,7 +80,7 @@ struct OriginCount {
   std::uint64_t requests = 0;
 };
 
-// What the edges of a region did at some moment, as they report it: means of the last ten seconds.
+// The load on the edges of a region at some moment, as they report it: means of the last ten seconds.
 struct RegionLoad {
   std::size_t region = 0;  // place in World::regions
   std::int64_t at_us = 0;

@@ -9,13 +9,13 @@
 
 namespace meridian::drill {
 
-// What the edges of a region did before the fault, during it, and after it, by their own reports. Nothing:
+// The traffic of a region's edges before the fault, during it, and after it, by their own reports. Nothing:
 // there was none. Pure.
 struct RegionCourse {
   std::array<std::optional<double>, kPhases> requests_per_s;  // at the end of each phase
   std::array<std::optional<double>, kPhases> error_share;     // 5xx, of all requests of the phase
 };
-// Of each region; empty if the record has no reports.
+// The course of each region; empty if the record has no reports.
 std::vector<RegionCourse> region_courses(const Record& record, std::size_t regions);
 
 // How much the caches of all regions kept from the origins, by the same reports.

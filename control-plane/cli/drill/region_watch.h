@@ -29,7 +29,7 @@ class RegionWatch final : public NetworkThread::Tenant {
 
   struct Handlers {
     std::function<void(OriginCount)> count;  // without its time
-    // Of the first edges after expect_failure() that get no good answer, and that announce more addresses.
+    // Called for the first edges after expect_failure() that get no good answer, or announce more addresses.
     std::function<void(const std::string&edge)> failure, announcement;
   };
   // `world` outlives it.
@@ -39,7 +39,7 @@ class RegionWatch final : public NetworkThread::Tenant {
   void expect_failure() { expects_failure_ = true; }
 
  private:
-  // What an edge has counted when it was last asked.
+  // The counters of an edge when it was last asked.
   struct EdgeCounts {
     std::uint64_t failed = 0;     // requests by which it observes the region
     std::uint64_t announced = 0;  // addresses that it announces by BGP

@@ -9,7 +9,7 @@
 
 namespace meridian::drill {
 
-// What a drill leaves behind for its caller.
+// The results of a drill, for its caller.
 struct Outcome {
   std::string text;  // the report for a terminal
   std::string json, html;

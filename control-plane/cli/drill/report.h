@@ -11,7 +11,7 @@
 #include "control-plane/cli/drill/region_course.h"
 #include "control-plane/cli/drill/world.h"
 
-// What a drill has shown, made for people and for programs. Pure functions.
+// The report of a drill, for people and for programs. Pure functions.
 namespace meridian::drill {
 
 struct Event {
@@ -31,7 +31,7 @@ struct Row {
   bool felt_something() const;
 };
 
-// Who served a client, in steps of time.
+// The region that served a client, in steps of time.
 struct Stretch {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
@@ -76,7 +76,7 @@ std::string server_of(const World& world, const Client& client);
 std::vector<std::string> summary_of(const Report& report);
 // How caches and origins have fared.
 std::vector<std::string> warmth_sentences(const Report& report);
-// What no drill of this kind can tell.
+// The questions that no drill of this kind can answer.
 std::vector<std::string> limits_of(const Report& report);
 
 // For a terminal of 100 columns, with colours if it can show them.

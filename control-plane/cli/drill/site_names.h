@@ -12,7 +12,7 @@
 
 namespace meridian::drill {
 
-// How one simulated client finds a site: asks its DNS server, each time or only once. It keeps nothing else,
+// The resolver of one simulated client: asks its DNS server, each time or only once. Caches nothing else,
 // so that the server alone decides how old an answer is. On its loop's thread; the channel outlives it.
 class SiteNames final : public Resolver {
  public:

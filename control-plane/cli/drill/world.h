@@ -10,8 +10,8 @@
 #include "lib/base/result.h"
 #include "lib/net/address.h"
 
-// What a drill runs in: regions that serve, and the places where users are. A lab describes itself in this
-// way in its world.json.
+// The environment of a drill: regions that serve, and the places where users are. A lab describes itself in
+// this way in its world.json.
 namespace meridian::drill {
 
 struct Edge {
@@ -24,7 +24,7 @@ struct Region {
   std::string name;
   std::string network;  // file of its network namespace; "": this program's own network
   std::vector<Edge> edges;
-  // Of a real fleet, in requests/s: what it can answer (0: no limit is known), and what it is expected to get
+  // For a real fleet, in requests/s: the region's capacity (0: no limit is known), and its expected load
   // while the other region drains.
   double capacity = 0;
   double expected = 0;

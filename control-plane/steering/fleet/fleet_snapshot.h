@@ -3,7 +3,7 @@
 #include "config/fleet_config.h"
 #include "control-plane/steering/snapshot.h"
 
-// What a fleet's document says of regions and sites, as steering takes it.
+// The regions and sites of a fleet's document, as input for steering.
 namespace meridian::control::steering {
 
 // With all regions up, and the demand of each area in proportion to its people. The caller sets `now_ms`.

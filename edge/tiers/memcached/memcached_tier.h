@@ -38,7 +38,7 @@ class MemcachedTier final : public Tier {
   // removed.
   void put(Ref<const Object> object) override;
   void remove(std::string_view key) override;
-  // Of the whole process; objects, bytes and evictions are the servers' own, as of their last answer.
+  // Totals of the process; objects, bytes and evictions are the servers' own, as of their last answer.
   TierStats stats() const override { return pool_.stats(); }
 
  private:
@@ -48,7 +48,7 @@ class MemcachedTier final : public Tier {
   EventLoop& loop_;
   memcached::ServerPool& pool_;
   std::vector<std::unique_ptr<memcached::Line>> lines_;
-  // Of get(), whose caller holds no operation.
+  // The operations of get(), whose caller holds no operation.
   std::unordered_map<std::uint64_t, std::unique_ptr<Operation>> gets_;
   std::uint64_t next_get_ = 0;
   Timer stats_timer_;

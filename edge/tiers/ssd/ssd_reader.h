@@ -24,7 +24,7 @@ struct SsdFound {
   explicit operator bool() const { return object || large != nullptr; }
 };
 
-// What happens to a read that cannot start at once, because too many are running or too much memory is in
+// The policy for a read that cannot start at once, because too many are running or too much memory is in
 // use.
 enum class WhenBusy : std::uint8_t {
   kMiss,  // the read is dropped: the caller has another source
@@ -109,7 +109,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::Owner {
   enum class Asked : std::uint8_t { kAnswered, kUnderWay, kBusy };
   // Fills in `read`; returns false for an immediate miss.
   bool look_up(Read& read);
-  // Nullptr: the overflow of the tier does not have the chunk.
+  // Returns nullptr if the overflow of the tier does not have the chunk.
   SsdReader* reader_of_overflow(const SsdLarge& object, std::uint64_t chunk);
   std::uint32_t take_slot();
   SsdRead start(std::uint64_t index_hash, std::string_view key, Read&& wanted);

@@ -65,7 +65,7 @@ class ClientFrames final : public SessionListener {
   std::int32_t found_id_ = 0;
   std::int32_t last_opened_id_ = 0;
   std::int32_t last_reset_id_ = 0;  // the highest that this side has reset
-  // Of the latest PRIORITY_UPDATE that came before its request.
+  // The stream and priority of the latest PRIORITY_UPDATE that came before its request.
   std::int32_t early_id_ = 0;
   Priority early_priority_;
 };

@@ -15,7 +15,7 @@ namespace meridian::http::h2 {
 
 class ServerExchange;
 
-// What the exchanges of one client's connection share. Outlives them.
+// The state that the exchanges of one client's connection share. Outlives them.
 struct ClientLink {
   class Owner {
    public:
