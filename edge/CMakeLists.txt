@@ -32,7 +32,7 @@ meridian_module(meridian_edge_request DIR ${CMAKE_CURRENT_SOURCE_DIR}/request
   LINK meridian_edge_fill meridian_edge_certificates meridian_edge_telemetry)
 meridian_module(meridian_edge COLD DIR ${CMAKE_CURRENT_SOURCE_DIR} EXCLUDE main.cc
   LINK meridian_edge_request meridian_edge_health meridian_edge_announce meridian_http2
-    CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+    CLI11::CLI11 nlohmann_json::nlohmann_json)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
   add_executable(meridian-edge main.cc)
   target_link_libraries(meridian-edge PRIVATE meridian_edge CLI11::CLI11)
