@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Runs clang-tidy over the sources of the product, in the groups in which a unity build compiles them.
 
-A group that has passed is not checked again until one of its sources or headers, its compiler options, .clang-tidy or clang-tidy itself
-changes. The build must be up to date, because it knows the headers.
+Only the files that differ from the commit in tests/tidy/passed are checked: a source with its group, a header with one group that reads
+it. Write a newer commit there when it has passed. A group that has passed on this machine is not checked again until one of its sources or
+headers, its compiler options, .clang-tidy or clang-tidy itself changes. The build must be up to date, because it knows the headers.
 """
 
 import argparse
@@ -38,12 +39,36 @@ def inputs_by_object(build: pathlib.Path) -> dict[str, list[pathlib.Path]]:
     for block in listed.split("\n\n"):
         head, *names = block.strip().split("\n")
         if head.endswith("(VALID)"):
-            inputs[head.partition(": #deps")[0]] = [build / name.strip() for name in names]
+            inputs[head.partition(": #deps")[0]] = [pathlib.Path(os.path.normpath(build / name.strip())) for name in names]
     return inputs
 
 
 def object_of(command: str) -> str:
     return command.partition(" -o ")[2].partition(" -c ")[0]
+
+
+def changed_files() -> set[pathlib.Path] | None:
+    """Returns what differs from the commit that has passed, or None if everything must be checked."""
+    commit = (ROOT / "tests/tidy/passed").read_text(encoding="utf-8").strip()
+    changed = set()
+    for words in (["diff", "--name-only", commit, "--"], ["ls-files", "--others", "--exclude-standard"]):
+        listed = subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=False)
+        if listed.returncode != 0:  # a shallow clone, or no clone
+            return None
+        changed |= {ROOT / name for name in listed.stdout.splitlines()}
+    return None if ROOT / ".clang-tidy" in changed else changed
+
+
+def groups_that_read(changed: set[pathlib.Path], groups: list[dict[str, str]], inputs: dict[str, list[pathlib.Path]]) -> list[dict[str, str]]:
+    """Returns few groups that together read all of these files, and the groups of which the build does not know what they read."""
+    unseen = {object_of(entry["command"]): changed.intersection(inputs.get(object_of(entry["command"]), [])) for entry in groups}
+    chosen = {name for name in unseen if name not in inputs}
+    while any(unseen.values()):
+        best = max(unseen, key=lambda name: len(unseen[name]))
+        chosen.add(best)
+        seen = unseen[best]
+        unseen = {name: files - seen for name, files in unseen.items()}
+    return [entry for entry in groups if object_of(entry["command"]) in chosen]
 
 
 def mark_of(command: str, inputs: list[pathlib.Path], version: str) -> pathlib.Path:
@@ -75,10 +100,11 @@ def main() -> int:
     groups = [entry for entry in entries if PRODUCT.match(object_of(entry["command"]))]
     if not groups:
         sys.exit(f"{build} compiles no source of the product")
+    changed = None if args.all else changed_files()
     PASSED.mkdir(parents=True, exist_ok=True)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         runs = []
-        for entry in groups:
+        for entry in groups if changed is None else groups_that_read(changed, groups, inputs):
             read = inputs.get(object_of(entry["command"]))
             mark = mark_of(entry["command"], read, version) if read else None
             if args.all or mark is None or not mark.exists():
