@@ -10,6 +10,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 option(MERIDIAN_FUZZ "Build the libFuzzer targets of tests/fuzz (needs clang)" OFF)
+option(MERIDIAN_FUZZ_COMPARISONS "Show the fuzzer the values of all comparisons: slower, and better for long runs" OFF)
 set(MERIDIAN_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'thread'")
 
 find_program(CCACHE ccache)

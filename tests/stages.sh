@@ -9,6 +9,8 @@ jobs=$(nproc)
 # Python is Debian's own: a shim of a version manager may stand first in PATH and lack pytest.
 python=/usr/bin/python3
 export CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
+# With its default of 256 MB, AddressSanitizer makes each process spend a tenth of its time on new pages.
+export ASAN_OPTIONS=quarantine_size_mb=64${ASAN_OPTIONS:+:$ASAN_OPTIONS}
 
 begin() {
   rm -rf "$logs"
@@ -99,18 +101,19 @@ concurrent_tests=(base_test stats_test net_test upstream_test tiers_test memcach
 
 # build_preset PRESET [TARGET...]
 build_preset() {
-  local preset=$1 targets=("${@:2}")
+  local preset=$1 targets=("${@:2}") options=()
   if [[ ${#targets[@]} -eq 0 ]]; then
     case $preset in
       release)
         targets=(unit_tests)
         if $everything; then targets+=(sim_test); fi
         ;;
+      asan-ubsan) targets=(programs unit_tests fuzz_targets) options=("-DMERIDIAN_FUZZ_COMPARISONS=$soak") ;;
       tsan) targets=("${concurrent_tests[@]}") ;;
       *) targets=(all) ;;
     esac
   fi
-  cmake --preset "$preset" && cmake --build --preset "$preset" -j "$jobs" --target "${targets[@]}"
+  cmake --preset "$preset" "${options[@]}" && cmake --build --preset "$preset" -j "$jobs" --target "${targets[@]}"
 }
 
 # --- work behind the tests
@@ -157,6 +160,12 @@ end_behind() {
 # What one binary may take for each of its rounds.
 readonly unit_test_limit_s=900
 
+# Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios with code that smaller tests
+# run too; those of the second one run on one thread.
+readonly only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*'
+readonly one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*'
+declare -A left_out=([asan-ubsan]=$only_counting [tsan]=$one_thread)
+
 # What a log says of a failure: a sanitizer's first words, or the end.
 show_cause() { grep -m 1 -A 24 'Sanitizer: ' "$1" || tail -n 25 "$1"; }
 
@@ -171,7 +180,7 @@ unit_test() {
   if [[ $preset == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then run=(setarch "$(uname -m)" -R); fi
   GTEST_TOTAL_SHARDS=$parts GTEST_SHARD_INDEX=$part timeout --foreground $((unit_test_limit_s * repeat)) \
     "${run[@]+"${run[@]}"}" "$binary" --gtest_output="json:$report" --gtest_repeat="$repeat" --gtest_brief=1 \
-    >"$log" 2>&1
+    --gtest_filter="-${left_out[$preset]:-}" >"$log" 2>&1
   status=$?
   "$python" tests/results.py gtest "$preset ${binary##*/}" "$status" "$report" >>"$results"
   [[ $status -eq 0 ]] && return
@@ -210,7 +219,7 @@ corpora() {
 
 # What sanitizers could find in these, they find in others: they are about texts, scripts, command lines, and whole worlds of the
 # lab, where the search for leaks looks into the wrong /proc.
-not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py failover.py fleet_drill.py guide.py incidents.py install.py lab.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py runbooks.py)
+not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py failover.py fleet_drill.py guide.py incidents.py install.py lab.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py released_offers.py runbooks.py)
 
 # scenarios PRESET PATH...: they wait more than they work, so there are more of them at once than processors.
 scenarios() {

@@ -18,12 +18,19 @@ if(MERIDIAN_SANITIZE)
     add_compile_options(-Wno-maybe-uninitialized)
   endif()
   add_compile_options(-fsanitize=${MERIDIAN_SANITIZE} -fno-sanitize-recover=all)
+  # These checks stand at every use of a pointer. AddressSanitizer or a crash reports nearly all that they would.
+  if(MERIDIAN_SANITIZE MATCHES undefined)
+    add_compile_options(-fno-sanitize=null,object-size,vptr)
+  endif()
   add_compile_definitions(MERIDIAN_SANITIZED)
   # lld links these large programs in a fraction of the time.
   add_link_options(-fsanitize=${MERIDIAN_SANITIZE} -fuse-ld=lld)
 endif()
 if(MERIDIAN_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
+  if(NOT MERIDIAN_FUZZ_COMPARISONS)
+    add_compile_options(-fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
+  endif()
 endif()
 
 # g++ spends a second of each source on headers of the standard library, so it reads them precompiled, once for each level of
@@ -49,6 +56,10 @@ endfunction()
 
 if(MERIDIAN_SANITIZE)
   set(cold_options -O0)
+  # The rooms that compute with addresses are not COLD.
+  if(MERIDIAN_SANITIZE MATCHES undefined)
+    list(APPEND cold_options -fno-sanitize=alignment,pointer-overflow)
+  endif()
 else()
   set(cold_options $<$<CONFIG:RelWithDebInfo>:-O1>)
 endif()

@@ -5,6 +5,7 @@
 
 #include "config/fleet_config.h"
 #include "config/fleet_diff.h"
+#include "tests/base/source_dir.h"
 
 namespace meridian::config {
 namespace {
@@ -292,7 +293,7 @@ TEST(Difference, KnowsWhomItTouches) {
 }
 
 TEST(FleetDocument, TheExampleIsValid) {
-  std::ifstream file(std::string(MERIDIAN_SOURCE_DIR) + "/config/examples/fleet.yaml");
+  std::ifstream file(meridian::test::source_dir() + "/config/examples/fleet.yaml");
   std::stringstream text;
   text << file.rdbuf();
   EXPECT_EQ(problem(text.str()), "");

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "config/world_config.h"
+#include "tests/base/source_dir.h"
 
 namespace meridian::config {
 namespace {
@@ -44,7 +45,7 @@ TEST(LoadWorld, MistakesAreNamedWithLineAndKey) {
 }
 
 TEST(LoadWorld, TheExampleIsValid) {
-  const auto world = load_world(std::string(MERIDIAN_SOURCE_DIR) + "/config/examples/world.yaml");
+  const auto world = load_world(meridian::test::source_dir() + "/config/examples/world.yaml");
   ASSERT_TRUE(world) << world.error().context;
   EXPECT_EQ(world->places.size(), 6U);
 }

@@ -9,6 +9,7 @@
 
 #include "control-plane/api/problem.h"
 #include "lib/wire/json.h"
+#include "tests/base/source_dir.h"
 
 namespace meridian::control {
 namespace {
@@ -82,7 +83,7 @@ TEST(Problem, IsJson) {
 
 // docs/openapi.json says what routes.def says: every route and no other, with its role and its summary.
 TEST(OpenApi, IsTheRoutingTable) {
-  std::ifstream file(std::string(MERIDIAN_SOURCE_DIR) + "/docs/openapi.json");
+  std::ifstream file(meridian::test::source_dir() + "/docs/openapi.json");
   std::stringstream text;
   text << file.rdbuf();
   const auto document = Json::parse(text.str());
@@ -128,7 +129,7 @@ void each_reference(const Json& json, const std::function<void(const std::string
   }
 }
 TEST(OpenApi, ReferencesAreThere) {
-  std::ifstream file(std::string(MERIDIAN_SOURCE_DIR) + "/docs/openapi.json");
+  std::ifstream file(meridian::test::source_dir() + "/docs/openapi.json");
   std::stringstream text;
   text << file.rdbuf();
   const auto document = Json::parse(text.str());

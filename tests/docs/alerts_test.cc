@@ -7,6 +7,7 @@
 #include <string>
 
 #include "lib/stats/table.h"
+#include "tests/base/source_dir.h"
 
 // The alerts for Prometheus speak of metrics that exist, and each has its place in a runbook. What sets them
 // off is in tests/prometheus.
@@ -14,7 +15,7 @@ namespace meridian::docs {
 namespace {
 
 std::string text_of_source(const std::string& path) {
-  std::ifstream file(std::string(MERIDIAN_SOURCE_DIR) + "/" + path);
+  std::ifstream file(meridian::test::source_dir() + "/" + path);
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 

@@ -8,11 +8,12 @@
 #include <sstream>
 
 #include "config/edge_config.h"
+#include "tests/base/source_dir.h"
 
 namespace meridian::docs {
 namespace {
 
-const std::string kRoot = MERIDIAN_SOURCE_DIR;
+const std::string kRoot = meridian::test::source_dir();
 
 std::string content_of(const std::string& path) {
   std::ifstream file(path, std::ios::binary);

@@ -2,10 +2,12 @@
 # With MERIDIAN_FUZZ they are libFuzzer programs; otherwise each is linked to replay_main.cc,
 # which runs the corpus through it once, so that every build keeps the corpus passing.
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
+add_custom_target(fuzz_targets)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   string(REGEX REPLACE "_fuzz$" "" corpus ${name})
   add_executable(${name} ${source})
+  add_dependencies(fuzz_targets ${name})
   target_link_libraries(${name} PRIVATE meridian_ssd meridian_memcached meridian_wire meridian_dns meridian_http meridian_config
     meridian_upstream meridian_origin_server meridian_replay meridian_control
     meridian_edge_access meridian_edge_control meridian_geo meridian_steering meridian_http2)

@@ -7,12 +7,14 @@
 
 #include "lib/geo/database.h"
 #include "lib/geo/locator.h"
+#include "tests/base/source_dir.h"
 
 // The small database files that tests/scenario/mmdb_files.py writes, and questions about them.
 namespace meridian::test {
 
 inline std::string sample(const std::string& name) {
-  std::ifstream file(MERIDIAN_SOURCE_DIR "/tests/fuzz/corpus/mmdb/" + name + ".mmdb", std::ios::binary);
+  std::ifstream file(meridian::test::source_dir() + "/tests/fuzz/corpus/mmdb/" + name + ".mmdb",
+                     std::ios::binary);
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 

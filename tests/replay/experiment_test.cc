@@ -7,6 +7,7 @@
 #include "bench/replay/generators.h"
 #include "bench/replay/report.h"
 #include "edge/tiers/adaptive_fifo.h"
+#include "tests/base/source_dir.h"
 #include "tests/replay/traces.h"
 
 namespace meridian::replay {
@@ -211,7 +212,7 @@ TEST(Report, AnOddNameOfATraceDoesNoHarm) {
 }
 
 TEST(Report, ReadsTheBars) {
-  EXPECT_TRUE(read_bars(MERIDIAN_SOURCE_DIR "/bench/bars.json"));
+  EXPECT_TRUE(read_bars(meridian::test::source_dir() + "/bench/bars.json"));
   EXPECT_FALSE(read_bars("/there/is/no/such/file"));
 }
 

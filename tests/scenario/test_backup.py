@@ -55,6 +55,7 @@ def fill(node, token, batches=12):
         assert node.ask("POST", "/v1/purges", {"targets": targets}, token)[0] == 201
 
 
+@pytest.mark.bulk
 def test_a_backup_of_a_node_that_goes_on(control, meridian, tmp_path):
     node = control()
     log_in(meridian, node)
@@ -199,6 +200,7 @@ def test_a_node_is_killed_while_it_makes_a_backup(control, meridian, tmp_path):
     assert meridian("backup", file).returncode == 0
 
 
+@pytest.mark.bulk
 def test_restoring_is_killed(control, meridian, tmp_path):
     """At any moment there is one of the two logs, and it is whole."""
     node = control()

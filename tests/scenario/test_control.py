@@ -167,6 +167,7 @@ def test_an_edge_follows(control):
     resumed.close()
 
 
+@pytest.mark.bulk
 def test_a_slow_edge_gets_a_snapshot_and_holds_up_nobody(control):
     node = control("control-1", config="stream_events: 20\nstream_queue: 256KiB\nwrite_timeout: 10m\nrates: {targets: 1000000, target_burst: 1000000}\n")
     admin = node.admin()

@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/base/source_dir.h"
 #include "tests/sim/fleet.h"
 
 // Whole fleets in one thread, with simulated time, network, disks and store: see tests/sim/README.md.
@@ -122,7 +123,7 @@ TEST(Simulation, SchedulesDoWhatTheyAreFor) {
 
 // A mistake that cannot be planted any more proves nothing.
 TEST(Mutations, AllStillApply) {
-  const std::filesystem::path root = MERIDIAN_SOURCE_DIR;
+  const std::filesystem::path root = meridian::test::source_dir();
   std::size_t count = 0;
   for (const char* const folder : {"tests/sim/mutations", "tests/health/mutations"}) {
     for (const auto& file : std::filesystem::directory_iterator(root / folder)) {

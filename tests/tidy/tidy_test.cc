@@ -7,6 +7,7 @@
 #include <regex>
 #include <set>
 
+#include "tests/base/source_dir.h"
 #include "tests/tidy/rules.h"
 #include "tests/tidy/sources.h"
 
@@ -30,7 +31,7 @@ SourceFile read(const fs::path& root, const fs::path& file) {
 }
 
 std::vector<SourceFile> read_all() {
-  const fs::path root = MERIDIAN_SOURCE_DIR;
+  const fs::path root = meridian::test::source_dir();
   std::vector<SourceFile> sources;
   for (std::string_view folder : kFolders) {
     std::error_code error;
