@@ -223,11 +223,11 @@ void Worker::on_turned_away() {
 }
 
 // Several at once, as more clients are likely to come. If there are none, the side lane has room.
-bool Worker::make_room() {
+void Worker::make_room() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
-  if (now_ms < look_for_idle_ms_) return true;
+  if (now_ms < look_for_idle_ms_) return;
   // Whoever came just now has its request on the way.
   const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
@@ -241,7 +241,6 @@ bool Worker::make_room() {
   std::partial_sort(idle.begin(), end, idle.end());
   for (auto each = idle.begin(); each != end; ++each) forget(*each->second);
   sheet_.add_n(stats::kLimits, count, stats::Limit::kReserve);
-  return true;
 }
 
 // Refusals keep new bodies out, but those of running streams may still grow.

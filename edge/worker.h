@@ -95,7 +95,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   void on_refused(std::string_view reason, const SocketAddress& peer) override;
   // DescriptorKeeper
   int first_kept() const override;
-  bool make_room() override;
+  void make_room() override;
   void on_turned_away() override;
   void drain_connections();
   void check_drained();

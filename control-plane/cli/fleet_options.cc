@@ -215,11 +215,11 @@ void add_map(CLI::App& app, Options& options) {
                    "file with the fleet's document; - for standard input; default: the map that the control "
                    "plane goes by now");
   show->add_option("--site", options.site, "only the clients of this site")->type_name("SITE");
-  show->add_option("--dead", options.dead, "what it would be without this region; repeatable")
+  show->add_option("--dead", options.dead, "show the map without this region; repeatable")
       ->type_name("REGION")
       ->allow_extra_args(false);
   show->add_option("--drain", options.drained,
-                   "what it would be if this region was drained; refused if others have no room; repeatable")
+                   "show the map with this region drained; refused if others have no room; repeatable")
       ->type_name("REGION")
       ->allow_extra_args(false);
   show->add_flag("--areas", options.areas, "list all areas of the world, and who serves each");

@@ -78,9 +78,10 @@ void add_drill(CLI::App& app, Options& options) {
       ->check(CLI::Range(1, 200));
   add_time(*region, "--timeout", plan.timeout_ms, "when a client gives up a request; default: 3s");
   region
-      ->add_option("--path", plan.paths,
-                   "what clients ask for, such as /index.html; repeatable; default: objects that the origins "
-                   "of a lab make; of your fleet: /")
+      ->add_option(
+          "--path", plan.paths,
+          "a path that clients ask for, such as /index.html; repeatable; default: objects that the origins "
+          "of a lab make; of your fleet: /")
       ->allow_extra_args(false);
   add_file(*region, "--budget", plan.budget_file,
            "file with what users may feel; beyond it the command fails");

@@ -57,7 +57,7 @@ Step deny(RequestState& state) {
   const config::DenyStatus status = state.site->config.deny;
   std::string_view why = "the site does not allow this request";
   if (status == config::DenyStatus::k404) why = "there is nothing at this address";
-  if (status == config::DenyStatus::k410) why = "what was at this address is gone";
+  if (status == config::DenyStatus::k410) why = "the content at this address is gone";
   if (status == config::DenyStatus::k451) why = "this is not available to you for legal reasons";
   return state.refuse(std::stoi(show(config::Choice<config::DenyStatus>{}, status)),
                       {ErrorCode::kRefused, ErrorSource::kClient, false, std::string(why)});

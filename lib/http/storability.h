@@ -64,8 +64,8 @@ struct StoreDecision {
   StoredTimes times;
   bool partial = false;  // a 206
   LifetimeSource lifetime_source = LifetimeSource::kNone;
-  // Names of fields that must not be stored: no-cache="x", private="x", a stripped Set-Cookie. Hop-by-hop
-  // fields are not named here: see forwarding.h.
+  // Names of fields that must not be stored: no-cache="x", private="x", a stripped Set-Cookie, RateLimit.
+  // Hop-by-hop fields are not named here: see forwarding.h.
   std::vector<std::string> strip;
 };
 

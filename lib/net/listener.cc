@@ -88,10 +88,11 @@ class Listener::Impl final : private FdHandler {
     return false;
   }
 
-  // Gives the connection a number that clients may have, or closes it: -1. The number counts, as every later
+  // Gives the connection the lowest number that is free, or closes it: -1. The number counts, as every later
   // one is compared with it.
   int move_below(int fd) {
-    const int moved = keeper_->make_room() ? ::fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+    keeper_->make_room();
+    const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (moved < 0) keeper_->on_turned_away();
     ::close(fd);
     return moved;

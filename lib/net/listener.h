@@ -41,10 +41,10 @@ class ListenSocket {
 // Keeps descriptors free for others than the clients of a listener. Called on its loop.
 class DescriptorKeeper {
  public:
-  // No client gets a descriptor with this number or a higher one; see lib/net/descriptors.h.
+  // Descriptors from this number on are the reserve; see lib/net/descriptors.h.
   virtual int first_kept() const = 0;
-  // Closes what can be spared. False: there is nothing.
-  virtual bool make_room() = 0;
+  // Closes connections that can be spared. The client then gets the lowest free number, which may be kept.
+  virtual void make_room() = 0;
   // A client was turned away, as there is no descriptor for it.
   virtual void on_turned_away() = 0;
 

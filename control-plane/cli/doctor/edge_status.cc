@@ -74,8 +74,7 @@ void tell_waiting(const wire::Json& status, Findings& to) {
   for (const wire::Json& key : waits->items())
     keys.append(keys.empty() ? "`" : ", `").append(key.text()).append("`");
   if (keys.empty()) return;
-  to.warn("what was changed of " + keys + " waits for a restart of the edge",
-          "The edge works with the old values.",
+  to.warn("the change of " + keys + " waits for a restart of the edge", "The edge works with the old values.",
           "Run `systemctl restart meridian-edge` at a quiet time, or send the edge SIGUSR2: then no request "
           "is lost.");
 }
