@@ -39,9 +39,12 @@ bool OverloadJudge::take(const Round& round, const Bounds& bounds, std::int64_t 
   }
   lags_ += (std::min(static_cast<double>(lag_us) / static_cast<double>(bounds.lag_us), kAllHits) - lags_) / 2;
   severe_us_ = lags_ >= kAllMisses ? severe_us_ + lag_us : 0;
-  lag_.misses = ramp(lags_, kFirstMiss, kAllMisses);
   const bool is_severe = severe_us_ >= kSevereLags * bounds.lag_us;
   lag_.hits = is_severe ? Pressure::kMostHits * ramp(lags_, kFirstHit, kAllHits) : 0;
+  // The steps end in reverse order: a queue that is short only because hits are refused has no room for
+  // misses.
+  if (lag_.hits > 0) no_misses_until_ms_ = now_ms + kSevereLags * bounds.lag_us / 1000;
+  lag_.misses = now_ms < no_misses_until_ms_ ? 1 : ramp(lags_, kFirstMiss, kAllMisses);
   const bool is_busy = lag_us >= bounds.lag_us / kCalmFraction;
   if (is_busy) busy_ms_ = now_ms;
   if (now_ms - busy_ms_ >= kCalmMs) lag_ = {};

@@ -39,6 +39,7 @@ class OverloadJudge {
   double lags_ = 0;             // smoothed, in multiples of the bound
   std::int64_t severe_us_ = 0;  // work since refusing all misses was last enough
   std::int64_t busy_ms_ = 0;    // when the queue was last worth noticing
+  std::int64_t no_misses_until_ms_ = 0;
 };
 
 }  // namespace meridian::edge::limits

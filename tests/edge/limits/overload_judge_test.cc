@@ -36,9 +36,10 @@ TEST_F(Overload, StreamsGoFirstThenMissesThenHits) {
   EXPECT_EQ(rounds(100, 390).misses, 1);
   EXPECT_EQ(judge.pressure().hits, 0);
   EXPECT_NEAR(rounds(100, 5000).hits, Pressure::kMostHits, 0.01);
-  EXPECT_EQ(rounds(10, 1).misses, 0);
-  EXPECT_EQ(judge.pressure().hits, 0);
-  EXPECT_TRUE(rounds(400, 1).fewer_streams);
+  EXPECT_EQ(rounds(10, 1).hits, 0);
+  EXPECT_EQ(rounds(80, 1).misses, 1) << "hits come back first";
+  EXPECT_EQ(rounds(20, 1).misses, 0);
+  EXPECT_TRUE(rounds(300, 1).fewer_streams);
   EXPECT_FALSE(rounds(100, 1).fewer_streams);
 }
 
