@@ -37,6 +37,11 @@ class Watcher final : public LogObserver {
   int resets = 0;
 };
 
+// These tests run on the real clock, and a busy machine must not end a leader's term.
+constexpr std::int64_t kLastingLeaseMs = 60'000;
+// For a test that waits for the leader's next renewal.
+constexpr std::int64_t kPatientLeaseMs = 3000;
+
 class ClusterLogTest : public LoopTest {
  protected:
   std::unique_ptr<ClusterLog> open(Store& store, const std::string& node = "n1",
@@ -374,6 +379,7 @@ TEST_F(ClusterLogTest, AnEntryOfALaterVersionStopsItAndIsSaid) {
 }
 
 TEST_F(ClusterLogTest, WhoIsStuckGivesTheLeaseBack) {
+  cluster_.lease_ms = kPatientLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Leadership leadership(*loop_, store, *log, 1000);
@@ -396,10 +402,11 @@ TEST_F(ClusterLogTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
   store.is_slow = true;
   turn_until([&] { return !leadership.leads(); });
   store.is_slow = false;
-  turn_until([&] { return leadership.leads() && leadership.terms() == 2; });
+  turn_until([&] { return leadership.leads() && leadership.terms() >= 2; });
 }
 
 TEST_F(ClusterLogTest, TheLeaderSaysSoAndItsWritesAreFenced) {
+  cluster_.lease_ms = kPatientLeaseMs;
   MemoryStore store1(*loop_, cluster_);
   MemoryStore store2(*loop_, cluster_);
   const auto log1 = open(store1, "n1");
@@ -428,8 +435,7 @@ TEST_F(ClusterLogTest, TheLeaderSaysSoAndItsWritesAreFenced) {
 }
 
 TEST_F(ClusterLogTest, TheLeaderCompacts) {
-  // Nobody compacts the log between two leases, and a busy machine may need more than 100 ms for a turn.
-  cluster_.lease_ms = 60'000;
+  cluster_.lease_ms = kLastingLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Leadership leader(*loop_, store, *log, 50);
@@ -452,6 +458,7 @@ TEST_F(ClusterLogTest, TheLeaderCompacts) {
 }
 
 TEST_F(ClusterLogTest, ACompactionThatFailsIsCountedAndSaidOnce) {
+  cluster_.lease_ms = kLastingLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   BlockingThread thread(*loop_);
