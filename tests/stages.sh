@@ -161,9 +161,10 @@ end_behind() {
 readonly unit_test_limit_s=900
 
 # Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios with code that smaller tests
-# run too; those of the second one run on one thread.
+# run too; those of the second one do all their work on one thread.
 readonly only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*'
-readonly one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*'
+one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'
+one_thread+=':*/RamTierModel.*:PurgeIndex.EqualsWhat*:PurgeExpression.*:StalledSources.ManySlowReadersOfABodyThatIsNotStored'
 declare -A left_out=([asan-ubsan]=$only_counting [tsan]=$one_thread)
 
 # What a log says of a failure: a sanitizer's first words, or the end.

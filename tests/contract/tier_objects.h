@@ -16,12 +16,13 @@ inline std::string bytes_of(std::string_view key, std::uint64_t version, std::st
                             std::size_t size) {
   const std::string seed_text = std::string(key) + "|" + std::to_string(version) + "|" + std::string(what);
   std::uint64_t state = hash_of_key(seed_text);
-  std::string bytes(size, '\0');
-  for (char& byte : bytes) {
+  // Word by word: tests are not optimized, and a sanitizer looks at every step.
+  std::vector<std::uint64_t> words(size / sizeof state + 1);
+  for (std::uint64_t *word = words.data(), *const end = word + words.size(); word != end; ++word) {
     state = state * 6364136223846793005ULL + 1442695040888963407ULL;
-    byte = static_cast<char>(state >> 56U);
+    *word = state ^ (state >> 32U);
   }
-  return bytes;
+  return {reinterpret_cast<const char*>(words.data()), size};
 }
 
 // The version travels in fill_seq.
