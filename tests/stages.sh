@@ -51,7 +51,7 @@ stage() {
   else
     printf 'FAILED  %4ds\n' $((SECONDS - began))
     printf '    --- the end of %s\n' "$log"
-    grep -v '^ *0x[0-9a-f]*: ' "$log" | tail -n 30 | sed 's/^/    /'
+    grep -v '^ *0x[0-9a-f]*: ' "$log" | tail -n 30 | cut -c 1-400 | sed 's/^/    /'
   fi
   return $status
 }
