@@ -37,13 +37,9 @@ class Watcher final : public LogObserver {
   int resets = 0;
 };
 
-// These tests run on the real clock, and a busy machine must not end a leader's term.
-constexpr std::int64_t kLastingLeaseMs = 60'000;
-// For a test that waits for the leader's next renewal.
-constexpr std::int64_t kPatientLeaseMs = 3000;
-
 class ClusterLogTest : public LoopTest {
  protected:
+  ClusterLogTest() { cluster_.lease_ms = 8000; }  // a pause of the machine must not end a leader's term
   std::unique_ptr<ClusterLog> open(Store& store, const std::string& node = "n1",
                                    const ClusterLog::Limits& limits = {}) {
     auto log = std::make_unique<ClusterLog>(*loop_, store, node, limits);
@@ -379,7 +375,6 @@ TEST_F(ClusterLogTest, AnEntryOfALaterVersionStopsItAndIsSaid) {
 }
 
 TEST_F(ClusterLogTest, WhoIsStuckGivesTheLeaseBack) {
-  cluster_.lease_ms = kPatientLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Leadership leadership(*loop_, store, *log, 1000);
@@ -394,6 +389,7 @@ TEST_F(ClusterLogTest, WhoIsStuckGivesTheLeaseBack) {
 
 // Such as one whose disk has stood still. Its store may hold the lease until it is given back.
 TEST_F(ClusterLogTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
+  cluster_.lease_ms = 100;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Leadership leadership(*loop_, store, *log, 1000);
@@ -406,7 +402,6 @@ TEST_F(ClusterLogTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
 }
 
 TEST_F(ClusterLogTest, TheLeaderSaysSoAndItsWritesAreFenced) {
-  cluster_.lease_ms = kPatientLeaseMs;
   MemoryStore store1(*loop_, cluster_);
   MemoryStore store2(*loop_, cluster_);
   const auto log1 = open(store1, "n1");
@@ -435,7 +430,6 @@ TEST_F(ClusterLogTest, TheLeaderSaysSoAndItsWritesAreFenced) {
 }
 
 TEST_F(ClusterLogTest, TheLeaderCompacts) {
-  cluster_.lease_ms = kLastingLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Leadership leader(*loop_, store, *log, 50);
@@ -458,7 +452,6 @@ TEST_F(ClusterLogTest, TheLeaderCompacts) {
 }
 
 TEST_F(ClusterLogTest, ACompactionThatFailsIsCountedAndSaidOnce) {
-  cluster_.lease_ms = kLastingLeaseMs;
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   BlockingThread thread(*loop_);
