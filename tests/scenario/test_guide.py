@@ -27,10 +27,10 @@ def test_every_section_of_a_way_in_is_followed_here():
     headings = {page: re.findall(r"^## (.*)$", (ROOT / "docs" / page).read_text(), re.M) for page in
                 ("start-app.md", "start-fleet.md", "start-drill.md")}
     assert headings == {
-        "start-app.md": ["Start an edge", "Say what may be kept", "Write a file", "Purge what has changed", "Go on"],
-        "start-fleet.md": ["Start the control plane", "Say what the edges serve", "Add the edges", "Watch it", "Purge and change",
-                           "Upgrade", "Go on"],
-        "start-drill.md": ["Describe a world", "Say how much is too much", "Kill a region", "Read what users felt", "Go on"]}
+        "start-app.md": ["Start an edge", "Set cache headers", "Write a file", "Purge what has changed", "Next steps"],
+        "start-fleet.md": ["Start the control plane", "Configure the sites", "Add the edges", "Monitor the fleet", "Purge and change",
+                           "Upgrade", "Next steps"],
+        "start-drill.md": ["Describe a world", "Set an error budget", "Kill a region", "Read the report", "Next steps"]}
 
 
 def test_an_edge_in_front_of_an_app(reader, app):
@@ -38,7 +38,7 @@ def test_an_edge_in_front_of_an_app(reader, app):
     first = reader.here("meridian-edge --listen 127.0.0.1:8080 --origin http://127.0.0.1:3000")
     reader.follow("start-app.md", "Start an edge")
     # Its headers do what its table says.
-    table = section("start-app.md", "Say what may be kept")
+    table = section("start-app.md", "Set cache headers")
     for i, row in enumerate(re.findall(r"^\| .* \| (.*`.*) \| .* \|$", table, re.M)):
         fields = [field.split(": ", 1) for field in re.findall(r"`([\w-]+: [^`]+)`", row)]
         app.say(f"/{i}", Say(200, dict(fields), "body"))
@@ -57,9 +57,9 @@ def test_an_edge_in_front_of_an_app(reader, app):
 
 def test_a_fleet(reader, app):
     app.say("/", Say(200, {"Cache-Control": "max-age=60", "Surrogate-Key": "product-42"}, "front"))
-    for heading in ("Start the control plane", "Say what the edges serve", "Add the edges"):
+    for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
         reader.follow("start-fleet.md", heading)
-    seen = reader.follow("start-fleet.md", "Watch it")
+    seen = reader.follow("start-fleet.md", "Monitor the fleet")
     assert "fra-1" in seen["meridian edge list"] and "nyc-1" in seen["meridian edge list"]
     assert "/#link=" in seen["meridian console"]
     # What the page leaves to its reader.
@@ -84,13 +84,13 @@ def test_a_region_is_lost(reader):
     if not shutil.which("unbound"):
         pytest.skip("no unbound")
     reader.follow("start-drill.md", "Describe a world")
-    reader.follow("start-drill.md", "Say how much is too much")
+    reader.follow("start-drill.md", "Set an error budget")
     command = re.search(r"^sudo (meridian drill .*)$", section("start-drill.md", "Kill a region"), re.M)[1]
     done = reader.run(command, 3 * PATIENCE_S)
     # A busy machine may break the budget.
     assert done.returncode == 0 or (done.returncode == 6 and "over budget" in done.stderr), done.stderr
     assert "<title>Drill: eu, kill</title>" in (reader.folder / "report.html").read_text()
-    shown = re.search(r"```\n(.*?)```", section("start-drill.md", "Read what users felt"), re.S)[1]
+    shown = re.search(r"```\n(.*?)```", section("start-drill.md", "Read the report"), re.S)[1]
 
     def sentences(text):
         """Without what differs from drill to drill."""

@@ -29,7 +29,7 @@ class Fleet:
 
     def __init__(self, reader: Reader):  # noqa: F811
         self.reader, self.versions = reader, 0
-        for heading in ("Start the control plane", "Say what the edges serve", "Add the edges"):
+        for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
             reader.follow("start-fleet.md", heading)
         reader.units = {"meridian-control": CONTROL, "meridian-edge": EDGE}
         reader.stands_for = {
