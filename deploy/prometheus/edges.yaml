@@ -38,7 +38,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            The edges of {{ or $labels.region "the fleet" }} themselves have failed {{ $value | humanizePercentage }} of all requests for long.
+            The edges of {{ or $labels.region "the fleet" }} themselves have failed {{ $value | humanizePercentage }} of all requests over a long period.
           runbook: docs/runbooks/edges.md#meridianedgefaultscreeping
           panel: "/d/meridian-fleet?viewPanel=1"
   # Hits whose first byte takes longer than 25 ms: at most 0.1 % over 30 days.
@@ -76,7 +76,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: >-
-            {{ $labels.instance }} serves clients and has heard nothing of the control plane for {{ $value | humanizeDuration }}.
+            {{ $labels.instance }} serves clients and has had no event from the control plane for {{ $value | humanizeDuration }}.
             It may show what was purged.
           runbook: docs/runbooks/edges.md#meridianedgehearsnopurges
           panel: "/d/meridian-region?viewPanel=6&var-instance={{ $labels.instance }}"
@@ -282,7 +282,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $labels.instance }} has found an error in itself.
+            {{ $labels.instance }} has detected an internal error.
           runbook: docs/runbooks/edges.md#meridianbug
           panel: "/d/meridian-fleet?viewPanel=22"
       - alert: MeridianVersionsDiffer

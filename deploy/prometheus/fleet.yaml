@@ -113,7 +113,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            {{ $value }} edges have refused the fleet's configuration, and serve by an older one.
+            {{ $value }} edges have refused the fleet's configuration, and still run an older one.
           runbook: docs/runbooks/fleet.md#meridianedgerefusesversion
           panel: "/d/meridian-changes?viewPanel=20"
       - alert: MeridianDnsAlone

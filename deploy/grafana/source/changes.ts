@@ -7,20 +7,20 @@ const all = series("");
 export const changes: Board = {
   uid: "meridian-changes",
   title: "Meridian: purges and configuration",
-  help: "Has what was purged gone everywhere, and does every edge run what it is to run?",
+  help: "Have purges reached all edges, and does every edge run the intended configuration?",
   choices: [],
   first: {
     title: "Do users get what was changed?",
     panels: [
       lines(1, "Purge until the last edge", "s",
-        "From its acceptance to the last edge that can be heard. Usually far below a second. Above 5 s: the next panel says which region is late.",
+        "Time from the acceptance of a purge until the last reporting edge has applied it. Usually far below a second. Above 5 s: the next panel says which region is late.",
         [
           query("99 % are faster", all.quantile(0.99, "meridian_control_purge_seconds", "")),
           query("half are faster", all.quantile(0.5, "meridian_control_purge_seconds", "")),
         ],
         { limit: 5 }),
       lines(2, "Edges that lack the newest purges", "short",
-        "They may show what was purged. `meridian edge list` names them, `curl http://EDGE/readyz` says what keeps one.",
+        "These edges may serve purged content. `meridian edge list` names them, and `curl http://EDGE/readyz` says why one is behind.",
         [
           query("{{region}} late", all.max("meridian_control_edges", "region", 'state="late"')),
           query("{{region}} unreachable", all.min("meridian_control_edges", "region", 'state="unreachable"')),
@@ -30,9 +30,9 @@ export const changes: Board = {
         [{ name: "done", color: "green" }, { name: "running", color: "blue" }, { name: "halted", color: "red" }],
         [query("roll-out", all.state("meridian_control_rollout_state", "", ["done", "running", "halted"]))]),
       lines(4, "Edges by configuration in force", "short",
-        "More than one version for long, without a roll-out: `meridian edge list` shows who stays behind.",
+        "More than one version for long, without a roll-out: `meridian edge list` shows which edges are behind.",
         [query("{{source}} {{version}}", "count by (source, version) (meridian_edge_config_info)")], { stacked: true }),
-      lines(5, "Purges", "ops", "As one edge applies them. A flood empties the caches: `meridian log --kind purge` says whose it is.",
+      lines(5, "Purges", "ops", "Purges as one edge applies them. A flood empties the caches: `meridian log --kind purge` says who sends it.",
         [query("purges", `max(rate(${all.of("meridian_edge_purges_applied_total")}[$__rate_interval]))`)]),
     ],
   },
@@ -45,7 +45,7 @@ export const changes: Board = {
           [query("{{verdict}}", all.rate("meridian_edge_purge_judged_total", "verdict", 'verdict!="alive"'))]),
         lines(11, "Freed memory", "Bps", "Of purged objects.",
           [query("{{region}}", all.rate("meridian_edge_purge_dropped_bytes_total", "region"))]),
-        lines(12, "Purges that edges remember", "short", "If it stays at `cache.purge_records`, raise that: what is forgotten costs revalidations.",
+        lines(12, "Purges that edges remember", "short", "If the number stays at `cache.purge_records`, raise that key: forgotten purges cost revalidations.",
           [
             query("{{edge}} {{instance}}", all.max("meridian_edge_purge_records", "edge, instance")),
             query("{{edge}} {{instance}} has forgotten", all.rate("meridian_edge_purge_overflows_total", "edge, instance")),

@@ -8,7 +8,7 @@ const program = series('job=~"meridian-control.*",instance=~"$instance"');
 export const controlPlane: Board = {
   uid: "meridian-control",
   title: "Meridian: control plane",
-  help: "Can it take commands? Without it edges serve on, but nobody can purge.",
+  help: "Can the control plane take commands? Without it edges keep serving, but purges fail.",
   choices: [{ name: "instance", title: "Node", from: "meridian_control_leader", label: "instance" }],
   first: {
     title: "Does it take commands?",
@@ -22,7 +22,7 @@ export const controlPlane: Board = {
         [query("{{instance}}", node.max("meridian_control_leader", "instance"))]),
       lines(3, "Writes to the store, 99 % are faster", "s", "Every command waits for one. Above 100 ms: look at the disks of etcd or of the node.",
         [query("{{instance}}", node.quantile(0.99, "meridian_control_append_seconds", "instance"))], { limit: 0.1 }),
-      lines(4, "Commands that wait or are lost", "short", "They wait for the store. `expired` and `refused` ones were answered with an error.",
+      lines(4, "Commands that wait or are lost", "short", "Commands that wait for the store. `expired` and `refused` ones were answered with an error.",
         [
           query("waiting", node.sum("meridian_control_commands_waiting", "")),
           query("expired", `sum(increase(${node.of("meridian_control_commands_expired_total")}[5m]))`),
@@ -42,7 +42,7 @@ export const controlPlane: Board = {
           [query("{{instance}}", node.sum("meridian_control_streams", "instance"))]),
         lines(11, "Events sent", "ops", "Purges, changes and verdicts, summed over all edges.",
           [query("{{instance}}", node.rate("meridian_control_stream_events_sent_total", "instance"))]),
-        lines(12, "Edges that were too slow", "ops", "They got the whole state instead of each event. Often: a line is too thin.",
+        lines(12, "Edges that were too slow", "ops", "These edges got the whole state instead of each event. If this is frequent, a link has too little bandwidth.",
           [
             query("too slow", node.rate("meridian_control_stream_lagged_total", "")),
             query("whole states", node.rate("meridian_control_stream_snapshots_total", "")),
@@ -54,7 +54,7 @@ export const controlPlane: Board = {
     {
       title: "Does the store keep up?",
       panels: [
-        lines(20, "Length of the log", "short", "It falls with each compaction. If it only grows, the disk fills up: see the panel beside.",
+        lines(20, "Length of the log", "short", "The length falls with each compaction. If it only grows, the disk fills up: see the panel beside.",
           [query("{{instance}}", `${node.max("meridian_control_log_seq", "instance")} - ${node.max("meridian_control_log_first", "instance")}`)]),
         lines(21, "Compactions", "short", "`failed`: the node's journal says why.",
           [
@@ -81,9 +81,9 @@ export const controlPlane: Board = {
           ]),
         lines(31, "Limits that were reached", "ops", "By the key of the configuration.",
           [query("{{limit}}", node.rate("meridian_control_limit_reached_total", "limit"))]),
-        lines(32, "Processors in use", "short", "A node needs little. One in use for long: too many reports or questions.",
+        lines(32, "Processors in use", "short", "A node needs little CPU. A core that stays busy means too many reports or queries.",
           [query("{{instance}}", program.rate("process_cpu_seconds_total", "instance"))]),
-        lines(33, "Memory", "bytes", "It holds the state of the fleet, and what slow edges still have to get.",
+        lines(33, "Memory", "bytes", "The memory holds the state of the fleet, and the events that slow edges have not received yet.",
           [query("{{instance}}", program.sum("process_resident_memory_bytes", "instance"))]),
       ],
     },

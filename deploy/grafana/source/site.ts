@@ -15,7 +15,7 @@ const share = (where: string) => {
 export const sites: Board = {
   uid: "meridian-site",
   title: "Meridian: site and origins",
-  help: "What the users of a site get, and how its origins answer.",
+  help: "The responses that the users of a site get, and how its origins answer.",
   choices: [
     { name: "site", title: "Site", from: "meridian_edge_site_requests_total", label: "site", single: true },
     { name: "region", title: "Region", from: "meridian_edge_workers", label: "region" },
@@ -34,7 +34,7 @@ export const sites: Board = {
       lines(4, "Answered from the cache", "percentunit",
         "A fall after a purge or a release is usual, and ends by itself. If not, docs/reference/reasons.md explains `Cache-Status`.",
         [query("{{site}}", share(cached))]),
-      lines(5, "Sent to clients", "bps", "What the site costs in traffic.",
+      lines(5, "Sent to clients", "bps", "The traffic that the site causes.",
         [query("{{site}}", `8 * ${site.rate("meridian_edge_site_sent_bytes_total", "site")}`)]),
       lines(6, "Requests that its origins fail", "percentunit",
         "One origin: the others carry its load. All of them: users get stored pages, and errors for the rest, so tell the owner of the site.",
@@ -55,7 +55,7 @@ export const sites: Board = {
             query("99 % are faster", all.quantile(0.99, "meridian_edge_origin_first_byte_seconds", "")),
             query("half are faster", all.quantile(0.5, "meridian_edge_origin_first_byte_seconds", "")),
           ]),
-        lines(12, "Requests at the origin", "short", "`waiting` above 0 for long: the origin is slower than what is asked of it.",
+        lines(12, "Requests at the origin", "short", "`waiting` above 0 for long: the origin cannot keep up with its requests.",
           [
             query("{{target}} running", site.sum("meridian_edge_origin_running", "target")),
             query("{{target}} waiting", site.sum("meridian_edge_origin_waiting", "target")),
@@ -65,7 +65,7 @@ export const sites: Board = {
     {
       title: "Do its origins fail?",
       panels: [
-        lines(20, "Requests to origins", "reqps", "Twice yesterday's: something is not cached any more, or was purged.",
+        lines(20, "Requests to origins", "reqps", "If the rate is twice yesterday's, something is not cached any more, or was purged.",
           [query("{{target}}", site.rate("meridian_edge_origin_requests_total", "target"))]),
         lines(21, "Failed requests", "reqps", "No connection, a timeout or a broken response. `curl http://EDGE/readyz` says which.",
           [
@@ -74,7 +74,7 @@ export const sites: Board = {
             query("{{target}} not sent", site.rate("meridian_edge_origin_refused_total", "target")),
           ]),
         lines(22, "Edges that do not ask an origin", "short",
-          "They have opened its breaker or put it out of use, for its errors. They try it again by themselves.",
+          "These edges have opened the origin's breaker or ejected it, because of its errors. They try it again by themselves.",
           [
             query("{{target}} breaker open", site.sum("meridian_edge_origin_breaker", "target", 'state="open"')),
             query("{{target}} out of use", site.sum("meridian_edge_origin_ejected", "target")),
@@ -82,7 +82,7 @@ export const sites: Board = {
         timeline(23, "Health checks", "`down`: no edge that checks it gets a good answer. Only for sites with `health_check`.",
           [{ name: "up", color: "green" }, { name: "down", color: "red" }],
           [query("{{site}} {{target}}", site.min("meridian_edge_origin_health", "site, target", 'state="down"'))]),
-        lines(24, "Probes", "ops", "What health checks ask of the origin.",
+        lines(24, "Probes", "ops", "The requests that health checks send to the origin.",
           [query("{{target}} {{result}}", site.rate("meridian_edge_origin_probes_total", "target, result"))]),
         lines(25, "Connections to origins", "ops", "Many new ones for few requests: the origin closes them, so let it keep them open longer.",
           [
