@@ -47,7 +47,7 @@ void check_bgp(const AnnounceConfig& announce, Problems& problems) {
     });
     if (!has_router && std::any_of(announce.addresses.begin(), announce.addresses.end(), is_it))
       problems.add("announce.bgp.routers", std::string("no router has an ") + name +
-                                               " address, so that nobody would get the " + name +
+                                               " address, so no router would get the " + name +
                                                " addresses in announce.addresses");
   }
 }

@@ -10,7 +10,7 @@
 namespace meridian::config {
 namespace {
 
-constexpr std::string_view kName = "1 to 63 small letters, digits, '-', '_' and '.'";
+constexpr std::string_view kName = "1 to 63 lower-case letters, digits, '-', '_' and '.'";
 
 std::string machine_name() {
   std::array<char, 256> name{};
@@ -42,7 +42,8 @@ void check_observe(const ObserveConfig& config, bool has_secret, Problems& probl
   if (!config.secret_file.empty()) check_readable(config.secret_file, "observe.secret", problems);
   if (config.neighbours.empty()) return;
   if (!config.listen.valid())
-    problems.wrong("observe.listen", "nothing", "the address at which neighbours tell this node");
+    problems.wrong("observe.listen", "nothing",
+                   "the address at which this node receives its neighbours' messages");
   if (!has_secret && config.secret_file.empty())
     problems.wrong("observe.secret", "nothing", "the secret that the node shares with its neighbours");
   for (std::size_t i = 0; i < config.neighbours.size(); ++i) {

@@ -16,7 +16,7 @@ void check_places(const std::vector<PlaceConfig>& places, Problems& problems) {
     if (place.location && place.country.unknown())
       problems.add(path + ".location", "needs `country`: say where these clients are");
     if (!place.networks.empty() && place.country.unknown() && place.region.empty())
-      problems.add(path, "says nothing of its networks; set `country`, `region` or both");
+      problems.add(path, "gives its networks no place; set `country`, `region` or both");
   }
 }
 
@@ -28,10 +28,9 @@ void check_geo(const EdgeConfig& config, Problems& problems) {
   if (config.has_foreign_sites || !config.geo.databases.empty() || !config.places.empty()) return;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (asks_for_place(config.sites[i]))
-      problems.add(
-          at("sites", i),
-          "asks where clients are, which nobody tells; set `geo.databases` (see `meridian geo fetch`) "
-          "or `places`");
+      problems.add(at("sites", i),
+                   "needs the location of clients, and no source provides it; set `geo.databases` (see "
+                   "`meridian geo fetch`) or `places`");
   }
 }
 

@@ -33,7 +33,7 @@ void check_tail(const FleetConfig& config, const std::string& tail, const std::s
     const std::optional<HostPattern> host = parse_member(Hosts{}, name);
     if (host && host->kind == HostPattern::Kind::kExact && host->name == name) continue;
     problems.add(path, "makes " + in_quotes(name) + " for the region " + region.name +
-                           ", which is no host name in small letters");
+                           ", which is not a host name in lower case");
     return;
   }
 }

@@ -57,8 +57,8 @@ void check_sites(const FleetConfig& config, Problems& problems) {
     check_serve_from(config, from, path, problems);
     fences.insert(detail::text_of(Texts{}, from.regions) + detail::text_of(Countries{}, from.countries));
     if (fences.size() == kMostFences + 1) {
-      problems.add(path,
-                   "is one more way to limit sites to regions than allowed: " + std::to_string(kMostFences));
+      problems.add(path, "exceeds the number of different region limits that sites may have: " +
+                             std::to_string(kMostFences));
     }
   }
 }

@@ -90,7 +90,7 @@ void check_rule_tls(const SiteConfig& site, const RuleConfig& rule, const std::s
       site.client_certificate.is_optional) {
     problems.add(
         path + ".client_certificate.names",
-        "keeps nobody out, because the site has `optional: true`; add `optional: false` to the rule");
+        "refuses no client, because the site has `optional: true`; add `optional: false` to the rule");
   }
   if (rule.settings->has("client_certificate.optional") && site.client_certificate.ca_file.empty())
     problems.add(path + ".client_certificate.optional", "needs `client_certificate.ca` for the site");

@@ -212,8 +212,8 @@ template <class Visitor>
 void visit(Visitor& visitor, RuleConfig& to) {
 #include "config/params/rule.def"
   visitor.settings(to.settings,
-                   "What is different for the requests to which the rule applies: any key of a site except "
-                   "`name`, `hosts` and `rules`.");
+                   "The settings for requests to which the rule applies: any key of a site except `name`, "
+                   "`hosts` and `rules`.");
 }
 template <class Visitor>
 void visit(Visitor& visitor, SiteDefaultsConfig& to) {

@@ -89,7 +89,7 @@ class DocumentBounds final : public YAML::EventHandler {
 };
 
 constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
-constexpr std::string_view kSpaceMistake = "a no-break space, which looks like a space and is none";
+constexpr std::string_view kSpaceMistake = "a no-break space, which only looks like a space";
 
 bool has_no_break_space(std::string_view text) { return text.find(kNoBreakSpace) != std::string_view::npos; }
 

@@ -12,8 +12,8 @@ std::string unanswered_question(const config::EdgeConfig& config) {
       std::any_of(config.sites.begin(), config.sites.end(),
                   [](const config::SiteConfig& site) { return config::asks_for_place(site); });
   if (!is_asked || !config.geo.databases.empty() || !config.places.empty()) return {};
-  return "sites ask where clients are, and neither `geo.databases` nor `places` tells: every place is "
-         "unknown";
+  return "sites need the location of clients, but neither `geo.databases` nor `places` provides it: every "
+         "place is unknown";
 }
 
 std::vector<std::string> geo_warnings(const config::EdgeConfig& config) {

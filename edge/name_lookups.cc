@@ -7,7 +7,7 @@ namespace {
 
 std::string sentence_about(const Resolver::Lookup& lookup) {
   std::string sentence = "cannot look up " + std::string(lookup.name) + ": " + std::string(lookup.why);
-  sentence += lookup.out_of_date_ms ? "; its old addresses go on serving" : "; requests that need it fail";
+  sentence += lookup.out_of_date_ms ? "; its old addresses stay in use" : "; requests that need it fail";
   return sentence + "; check the name, and the name servers in /etc/resolv.conf or resolver.nameserver";
 }
 

@@ -279,7 +279,7 @@ void Server::close_refused_paths(const std::string& name) {
   keys_.book().accept_bad_files(true);
   const Result<void> replaced = replace_sites(closed);
   if (!replaced)
-    return say_(name + "protects paths that this edge cannot close: " + replaced.error().context);
+    return say_(name + "protects paths, but this edge cannot enforce that: " + replaced.error().context);
   keys_.use(config());
   say_(name + "protects further paths; its `require` holds here although the version is refused");
 }

@@ -26,7 +26,7 @@ void Server::use_limits() {
     }
   }
   if (const auto used = rates_->use(std::move(others), std::move(hop)); !used)
-    say_("cannot tell other edges the counts of rate limits: " + used.error().context);
+    say_("cannot send the counts of rate limits to other edges: " + used.error().context);
 }
 
 }  // namespace meridian::edge

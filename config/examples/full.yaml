@@ -50,7 +50,7 @@ listen:
 # ticket_secret: ticket.secret
 # Obtains and renews a certificate for every host that no file covers. With this block you accept
 # the terms of service of the authorities. With `control.servers` the block in the fleet's
-# configuration takes the place of this one. See acme.md.
+# configuration replaces this one. See acme.md.
 # acme:
 #   # Mail address at which the authorities reach you about the account.
 #   # contact: ops@example.test
@@ -79,10 +79,10 @@ listen:
 #   # `/.well-known/acme-challenge/` go to the origin, and the edge proves these hosts by
 #   # TLS-ALPN-01.
 #   # pass_challenges: [app.example.test]
-#   # Certificates at the first handshake, for hosts that a site takes by `*` or by a wildcard.
+#   # Certificates at the first handshake, for hosts that a site matches by `*` or by a wildcard.
 #   # on_demand:
-#   #   # Gets a GET with `?domain=HOST` before each order. Status 200 allows the certificate, and
-#   #   # 4xx refuses it.
+#   #   # URL that gets a GET with `?domain=HOST` before each order. Status 200 allows the
+#   #   # certificate, and 4xx refuses it.
 #   #   ask: http://127.0.0.1:3000/may-have-certificate
 #   #   # New hosts per hour, for the whole fleet.
 #   #   budget: 50
@@ -123,7 +123,7 @@ cache:
   # up, further responses are sent to clients without being stored.
   fills: 128MiB
   # Memory for the links from which the edge makes early hints, in addition to `ram`. When the
-  # memory is used up, the edge forgets the pages that were not asked for longest.
+  # memory is used up, the edge forgets the least recently requested pages.
   hints: 4MiB
   # The largest object that the RAM tier stores, as a share of `ram`. A larger object goes to `ssd`,
   # or is sent to the client without being stored.
@@ -175,8 +175,8 @@ cache:
   #   keep_stale: 1h
   #   # How often the edge asks the servers how much they store.
   #   stats_interval: 10s
-  # The disk tier. It stores objects that do not fit into memory, and keeps them across a restart.
-  # Without this block the disk tier is off.
+  # The disk tier, which stores objects that do not fit into memory, and keeps them across a
+  # restart. Without this block the disk tier is off.
   # ssd:
   #   # Folder for the cache file `meridian.cache`. Only one edge may use it at a time.
   #   path: /var/lib/meridian/cache
@@ -248,7 +248,7 @@ compression:
 # Limits of the work for sites with `require`. See access.md.
 access:
   # Memory of each worker for signatures, tokens and passwords that it has verified. When the memory
-  # is full, the worker forgets what it has not seen for the longest time.
+  # is full, the worker forgets the least recently used ones.
   remember: 16MiB
   # Threads that hash passwords.
   hash_threads: 1
@@ -351,21 +351,21 @@ access:
 #   prefetch_rate: 16MiB
 # How the edge finds out where clients are. See geo.md.
 geo:
-  # Database files (MMDB) with countries, cities or AS numbers. Each adds what those before it do
-  # not know. A file is read again when it has changed.
+  # Database files (MMDB) with countries, cities or AS numbers. Each file fills the gaps of the
+  # earlier ones. A file is read again when it has changed.
   # databases: [/var/lib/meridian/geo/country.mmdb]
   # Largest database file. The edge does not read a larger one.
   file_limit: 1GiB
-# Networks whose place is known better than by `geo.databases`. With `control`, these are added to
-# those of the fleet.
+# Networks with a known place, which takes precedence over `geo.databases`. With `control`, these
+# are added to those of the fleet.
 # places:
-#     # Networks of clients. Of networks that lie within each other the narrowest one counts.
+#     # Networks of clients. Among nested networks the narrowest one applies.
 #   - networks: [10.1.0.0/16]
 #     # The country of these clients.
 #     country: DE
 #     # Where these clients are. Needs `country`.
 #     # location: [50.1, 8.7]
-#     # The region that serves these clients, whichever is the nearest.
+#     # The region that serves these clients, even if another one is nearer.
 #     # region: eu-west
 # Regions that a site can use as its shield.
 # regions:
@@ -407,17 +407,18 @@ geo:
 #   #     - addresses: [10.0.0.1]
 #   #       # Number of the router's autonomous system.
 #   #       as: 64513
-#   #       # 1: the router is on the same network. More: how far away it may be.
+#   #       # 1: the router is on the same network. More: how many hops away the router may be.
 #   #       hops: 1
 #   #       # File whose first line is the password of the session (TCP MD5, RFC 2385).
 #   #       # password_file: router.password
 #   #   # An IPv4 address that identifies this machine to its routers. Default: one of the machine's
 #   #   # own addresses. Required if it has only IPv6 addresses.
 #   #   # router_id: 10.0.0.7
-#   #   # How often the machine and its routers check the way between them (BFD). After three checks
-#   #   # without an answer the route is gone. 0: off; then a cut way is noticed after `hold`.
+#   #   # How often the machine and its routers check the path between them (BFD). After three
+#   #   # checks without an answer the route is gone. 0: off; then a broken path is noticed after
+#   #   # `hold`.
 #   #   bfd: 100ms
-#   #   # How long a router keeps the route without a word from BIRD, if there is no BFD.
+#   #   # How long a router keeps the route without a message from BIRD, if there is no BFD.
 #   #   hold: 90s
 # The control plane that this edge follows. See control-plane.md.
 # control:
@@ -465,8 +466,8 @@ geo:
 #   # PURGE requests of clients that may wait for the control plane at the same time. Further
 #   # requests get 503.
 #   purge_queue: 1000
-# Values for all sites below. A site that sets a key itself has its own value; a list of its own
-# takes the place of the whole list.
+# Values for all sites below. A site that sets a key itself has its own value; a site's own list
+# replaces the whole default list.
 # site_defaults:
 #   # Any key of a site except `name`, `hosts` and `rules`.
 #   cache:
@@ -490,8 +491,8 @@ sites:
         # Weight of this origin. An origin with weight 2 gets about twice as many requests as one
         # with weight 1.
         weight: 1
-        # What the origin gets at most from the whole fleet. Each edge keeps to its share. See
-        # guide.md.
+        # Limits of the load that the whole fleet puts on the origin. Each edge keeps to its share.
+        # See guide.md.
         budget:
           # Requests per second that the origin gets at most from all edges together. 0: no limit.
           requests: 0
@@ -501,8 +502,8 @@ sites:
         # Whether this origin is a backup. The edge uses a backup only while no other origin of the
         # site is available, or has all of its requests back (`upstream.slow_start`).
         backup: false
-    # Brings clients to https and keeps them there. See https.md. In a fleet, add it only when every
-    # edge runs a release that knows it.
+    # Redirects to https, and HSTS. See https.md. In a fleet, add it only when every edge runs a
+    # release that knows it.
     https:
       # Whether the edge redirects requests over plain HTTP to https, by 308. Purges and the
       # challenges of ACME are not redirected.
@@ -530,8 +531,8 @@ sites:
       # Whether the edge also serves clients without an accepted certificate. Off: they get 403. A
       # rule turns it off for some paths.
       optional: false
-      # Names of which an accepted certificate has one: as its common name, or as a DNS name, e-mail
-      # address or URI among its alternative names. `*` stands for any text. Empty: every
+      # An accepted certificate must have one of these names: as its common name, or as a DNS name,
+      # e-mail address or URI among its alternative names. `*` stands for any text. Empty: every
       # certificate of the authorities is accepted.
       # names: [billing, "*.ops.example.test"]
       # Whether the origin gets an accepted certificate, in the headers Client-Cert (RFC 9440) and
@@ -540,12 +541,11 @@ sites:
     # Name of a region in `regions`. Edges of all other regions fetch through this region instead of
     # asking the origin. Empty: every region asks the origin.
     # shield: us-east
-    # The edge probes the site's origins, and passes over those that are down. `{}` turns it on with
-    # the defaults. See guide.md. In a fleet, add it only when every edge runs a release that knows
-    # it.
+    # The edge probes the site's origins, and skips those that are down. `{}` turns it on with the
+    # defaults. See guide.md. In a fleet, add it only when every edge runs a release that knows it.
     # health_check:
-    #   # What the edge requests from each origin, by GET. The path of the origin's url stands
-    #   # before it, as for every request.
+    #   # Path that the edge requests from each origin, by GET. The path of the origin's url is put
+    #   # in front of it, as for every request.
     #   path: /
     #   # Host that the origin receives. Default: the first of the site's hosts that is a whole
     #   # name, or the host in the origin's url if there is none or `host_header` is `origin`.
@@ -606,8 +606,8 @@ sites:
       # How long a request may wait for a free connection.
       queue_timeout: 5s
       # The edge waits for the whole of a request body of at most this size before it asks the
-      # origin. A slow client then takes no place at the origin. The edge forwards larger bodies,
-      # and bodies without Content-Length, as they arrive. 0: all of them.
+      # origin. A slow client then occupies no connection to the origin. The edge forwards larger
+      # bodies, and bodies without Content-Length, as they arrive. 0: all of them.
       gather: 128KiB
       # Bytes per second. If a client sends its request body, or receives the response, more slowly
       # than this, the edge may break off its request when other requests wait for a free
@@ -636,8 +636,8 @@ sites:
       # How long an ejected origin is not used.
       eject: 10s
       # How long an origin that was not used, because it was down or failed, takes to get back its
-      # full share of the requests. It begins with a tenth. The rest go to the other origins, or to
-      # backups. 0: it gets everything at once.
+      # full share of the requests. The origin begins with a tenth. The rest go to the other
+      # origins, or to backups. 0: it gets everything at once.
       slow_start: 0
       # Whether the edge speaks HTTP/2 to the origins. An https origin chooses between HTTP/2 and
       # HTTP/1.1 (ALPN); an http origin must speak HTTP/2 (h2c). WebSockets always use HTTP/1.1. See
@@ -650,9 +650,9 @@ sites:
       # begins at 128KiB, and grows with use if the origin is far away. A slow client holds as much
       # memory as its window is large.
       window: 2MiB
-      # How long a gRPC call may carry no data in either direction, on a site with `grpc`. It takes
-      # the place of `first_byte_timeout`, `between_bytes_timeout` and `limits.body_timeout`. 0: no
-      # limit.
+      # How long a gRPC call may carry no data in either direction, on a site with `grpc`. This
+      # timeout replaces `first_byte_timeout`, `between_bytes_timeout` and `limits.body_timeout`. 0:
+      # no limit.
       grpc_idle_timeout: 1h
       # Longest status line of a response from an origin. A longer one gives the client 502.
       response_line: 8KiB
@@ -679,7 +679,7 @@ sites:
     # Host that the origin receives. `client`: the client's Host, which is then part of the cache
     # key. `origin`: the host in the origin's url.
     host_header: client
-    # What is stored for this site, for how long, and under which key.
+    # The site's cache policy: which responses are stored, for how long, and under which key.
     cache:
       # Whether the site is cached. Off: every request goes to the origin and nothing is stored.
       enabled: true
@@ -698,7 +698,7 @@ sites:
       # apply to a response that sets a cookie, or to a request with credentials or with cookies
       # other than `cookies.ignore`.
       # default_ttl: { 404: 10s, 301: 1h }
-      # What cookies in requests mean for the cache.
+      # How cookies in requests affect the cache.
       # cookies:
       #   # Cookies that make a response personal, by name, as `wordpress_logged_in_*`. The edge
       #   # neither answers a request with such a cookie from the cache nor stores the response. `*`
@@ -773,9 +773,9 @@ sites:
       # Requests for one response, at the time of its fetch, after which the fetch is finished in
       # any case.
       finish_requests: 5
-      # A range request can be served from a running fetch of the whole body. It waits for that
-      # fetch if the range begins at most this many bytes after what has already arrived. Otherwise
-      # the edge asks the origin for the range.
+      # A range request can be served from a running fetch of the whole body. The request waits for
+      # that fetch if the range begins at most this many bytes after what has already arrived.
+      # Otherwise the edge asks the origin for the range.
       range_ahead: 1MiB
       # Size of the slices in which the edge fetches and stores large bodies that are requested by
       # range. At least 64KiB, and a multiple of `cache.ssd.chunk`. 0: no slices; the edge asks the
@@ -832,7 +832,7 @@ sites:
       make: browsers
       # How long the edge uses the links of a page after the last response that had them.
       keep: 1d
-      # Total size of the links that the edge remembers for one page. It leaves out further links.
+      # Total size of the links that the edge remembers for one page. Further links are left out.
       size: 2KiB
     # Methods that the site allows. Others get 405. Empty: all except CONNECT and TRACE, which are
     # always refused.
@@ -889,7 +889,8 @@ sites:
     #     # Conditions on the request. The rule applies if all keys that are set hold. Of a list one
     #     # entry is enough.
     #   - when:
-    #       # How the client came, as the edge or a trusted proxy in front of it saw it.
+    #       # Scheme of the client's connection, as the edge or a trusted proxy in front of it saw
+    #       # it.
     #       scheme: any
     #       # Host names that the client asked for.
     #       # host: [example.test]
@@ -906,8 +907,8 @@ sites:
     #       # query: [preview]
     #       # Networks that the client's address is in.
     #       # network: [10.0.0.0/8]
-    #       # Countries that the client is in, as `geo.databases` and `places` tell. `unknown`: they
-    #       # do not say.
+    #       # Countries that the client is in, according to `geo.databases` and `places`. `unknown`:
+    #       # neither has the client's country.
     #       # country: [DE, AT]
     #       # Continents that the client is on: AF, AN (Antarctica), AS, EU, NA, OC, SA or
     #       # `unknown`.
@@ -918,7 +919,8 @@ sites:
     #     # Exceptions, written as in `when`. The rule does not apply if one of the keys that are
     #     # set holds.
     #     unless:
-    #       # How the client came, as the edge or a trusted proxy in front of it saw it.
+    #       # Scheme of the client's connection, as the edge or a trusted proxy in front of it saw
+    #       # it.
     #       scheme: any
     #       # Host names that the client asked for.
     #       # host: [example.test]
@@ -935,8 +937,8 @@ sites:
     #       # query: [preview]
     #       # Networks that the client's address is in.
     #       # network: [10.0.0.0/8]
-    #       # Countries that the client is in, as `geo.databases` and `places` tell. `unknown`: they
-    #       # do not say.
+    #       # Countries that the client is in, according to `geo.databases` and `places`. `unknown`:
+    #       # neither has the client's country.
     #       # country: [DE, unknown]
     #       # Continents that the client is on: AF, AN (Antarctica), AS, EU, NA, OC, SA or
     #       # `unknown`.
@@ -944,8 +946,8 @@ sites:
     #       # Numbers of the networks (autonomous systems) that the client's address belongs to, or
     #       # `unknown`.
     #       # asn: [64500]
-    #     # What is different for the requests to which the rule applies: any key of a site except
-    #     # `name`, `hosts` and `rules`.
+    #     # The settings for requests to which the rule applies: any key of a site except `name`,
+    #     # `hosts` and `rules`.
     #     cache:
     #       enabled: false
     # Whether the edge compresses text for clients, with brotli, zstd or gzip. The origin is then
@@ -964,14 +966,14 @@ sites:
     # The edge answers with this status, and neither looks into the cache nor asks the origin. 451:
     # unavailable for legal reasons. Mostly set by a rule.
     deny: off
-    # What a client needs to get an answer, from the cache too. All keys that are set must hold, and
-    # so must the `require` of the site and of every rule that matches. See access.md. In a fleet,
-    # add it only when every edge runs a release that knows it.
+    # Requirements that a client must meet to get an answer, from the cache too. All keys that are
+    # set must hold, and so must the `require` of the site and of every rule that matches. See
+    # access.md. In a fleet, add it only when every edge runs a release that knows it.
     # require:
-    #   # Networks, of which the client's address must be in one. Behind `trusted_proxies` the
+    #   # The client's address must be in one of these networks. Behind `trusted_proxies` the
     #   # address of the real client counts.
     #   network: [10.0.0.0/8]
-    #   # Countries, of which the client must be in one, as `geo.databases` and `places` tell. A
+    #   # The client must be in one of these countries, according to `geo.databases` and `places`. A
     #   # client whose country is not known is refused, unless the list has `unknown`.
     #   # country: [DE, AT]
     #   # The request needs a signed URL or signed cookies, in the format of CloudFront or of
@@ -1037,8 +1039,8 @@ sites:
     # Whether the site has metrics of its own wherever it stands in the list. See `metrics.sites`.
     # In a fleet, add it only when every edge runs a release that knows it.
     own_metrics: false
-    # Regions to which clients of this site are sent. It counts in the document of a fleet, for
-    # steering. Default: all regions. See steering.md.
+    # Regions to which clients of this site are sent. The key applies in the document of a fleet,
+    # for steering. Default: all regions. See steering.md.
     # serve_from:
     #   # Names of regions that may serve the site. Empty: all regions.
     #   # regions: [eu-west, us-east]
@@ -1051,13 +1053,13 @@ sites:
     #   # Whether clients get an address of the region next to theirs too, behind those of their
     #   # own. Browsers try it when their region does not answer. See dns.md.
     #   next: false
-    # Redirects clients that DNS has brought to a region far from them. It counts in the document of
-    # a fleet, with `steering`. See steering.md.
+    # Redirects clients that DNS has brought to a region far from them. The key applies in the
+    # document of a fleet, with `steering`. See steering.md.
     region_redirect:
-      # Whether a client that comes to an edge of another region than steering gives it is
-      # redirected (307) to its own region, once. Needs `host`. Answered in place: requests with
-      # cookies other than `cache.cookies.ignore`, with credentials, or by scripts, which a browser
-      # would not repeat at another host.
+      # Whether the edge redirects a client (307), once, to the region that steering assigns to it,
+      # if that is another region. Needs `host`. Answered in place: requests with cookies other than
+      # `cache.cookies.ignore`, with credentials, or by scripts, which a browser would not repeat at
+      # another host.
       enabled: false
       # Name of the site in a single region: `{region}.{host}`, `{region}-{host}` or such as
       # `{region}.dl.example.test`. `{region}` stands for the name of the region, `{host}` for the
@@ -1068,8 +1070,8 @@ sites:
       # neither the cache nor the origin is asked first.
       min_body: 0
     # Rate limits: requests beyond one of them get 429. One limit needs no list around it. The
-    # `limit` of a rule takes the place of the site's. See rate-limits.md. In a fleet, add it only
-    # when every edge runs a release that knows it.
+    # `limit` of a rule replaces the site's. See rate-limits.md. In a fleet, add it only when every
+    # edge runs a release that knows it.
     # limit:
     #     # Requests that may pass in a period, such as `100/1m`. Without `burst`, no span of that
     #     # length has more.
@@ -1102,7 +1104,7 @@ sites:
     # that must always be answered. See overload.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     shed: true
-# What /metrics tells of each site. See monitoring.md.
+# The metrics of single sites. See monitoring.md.
 metrics:
   # How many sites have metrics of their own, counted from the top of the list of sites. Sites with
   # `own_metrics` have them too. All others are counted together, as site `other`.
@@ -1118,25 +1120,26 @@ access_log:
   # Memory for log lines of all workers that are not on disk yet. When the buffer is full, new lines
   # are dropped and counted. A request never waits for the log.
   buffer: 1MiB
-  # One of so many requests has a line, chosen at random; its `weight` is this number. A request
-  # that ended in an error of the server (5xx) always has a line. Needs `format: json` above 1.
+  # The edge logs one in this many requests, chosen at random. The line's `weight` is this number. A
+  # request that ended in an error of the server (5xx) always has a line. Needs `format: json` above
+  # 1.
   sample: 1
   # How addresses of clients are shown, in the access log and in traces. `shortened`: the network
   # alone, with 24 bits of an IPv4 address and 48 of an IPv6 address. `none`: not at all.
   addresses: whole
   # Query parameters whose values are shown as `***`, in `path` and `referer` of every format, and
-  # in traces. Capital and small letters are the same.
+  # in traces. Names are compared without regard to case.
   # hide_query: [email, session]
 # Traces of requests, for a collector that speaks OpenTelemetry's protocol. See tracing.md.
 # tracing:
-#   # The collector: it must take OTLP over HTTP as JSON. `http://127.0.0.1:4318` stands for that
-#   # server's `/v1/traces`; a url with a path is used as it is.
+#   # URL of the collector, which must accept OTLP over HTTP as JSON. `http://127.0.0.1:4318` stands
+#   # for that server's `/v1/traces`; a url with a path is used as it is.
 #   endpoint: http://127.0.0.1:4318
 #   # Share of the requests that are traced, chosen at random. Where a trusted proxy or another edge
 #   # has begun the trace, its choice counts instead.
 #   ratio: 0.001
 #   # A request whose response did not begin within this time is traced, whatever `ratio` says. 0s:
-#   # none is for that.
+#   # no request is traced for being slow.
 #   slow: 1s
 #   # Traces per second, besides those of `ratio`, for requests that ended in an error of the server
 #   # (5xx), were cut off by a failure, or were `slow`.
@@ -1146,7 +1149,7 @@ access_log:
 #   buffer: 4MiB
 #   # Time that the collector has to answer. After that the edge sends the same spans again.
 #   timeout: 5s
-#   # Headers for the collector, as an `Authorization` that it asks for.
+#   # Headers for the collector, such as `Authorization`.
 #   # headers: { Authorization: "Bearer ..." }
 #   # Certificate authorities (PEM) of a collector with https. Default: those of the system.
 #   # ca: collector-ca.pem
@@ -1199,9 +1202,9 @@ http2:
   # request may use half of it. The window begins small and grows while origins take the bytes
   # quickly.
   upload_window: 16MiB
-  # Requests of one connection that may end before their response is complete, whoever ends them.
-  # The budget refills in 30 seconds, and by one for every four complete responses. A connection
-  # that exceeds it is closed with GOAWAY.
+  # Requests of one connection that may end before their response is complete, whichever side ends
+  # them. The budget refills in 30 seconds, and by one for every four complete responses. A
+  # connection that exceeds it is closed with GOAWAY.
   resets: 1000
   # Frames without a request or body bytes (PING, SETTINGS, WINDOW_UPDATE and the like) that one
   # connection may send. The budget refills in 30 seconds, and with every request and the bytes of
@@ -1212,9 +1215,9 @@ http2:
 rate_limit_keys: 200000
 # When the edge refuses some requests to serve the others. See overload.md.
 overload:
-  # Processor time that a worker may need for the requests that wait for it. If it needs more for
-  # twenty times as long, it offers fewer streams. From twice this lag it refuses misses, and from
-  # eight times hits. 0: lag does not count.
+  # Processor time that a worker may need for the requests that wait for it. If the lag stays above
+  # this value for twenty times as long, the worker offers fewer streams. From twice this lag the
+  # worker refuses misses, and from eight times hits. 0: lag does not count.
   lag: 50ms
   # Lag counts only while at least so many requests wait for a worker.
   queue: 200
@@ -1222,7 +1225,7 @@ overload:
   # streams, from 95 % it refuses misses, and from 99 % hits. 0: the memory of the machine or of the
   # control group.
   memory: 0
-  # Whether the edge acts on overload. Off: it only measures, for the metrics.
+  # Whether the edge acts on overload. Off: the edge only measures, for the metrics.
   enabled: true
 # Share of the limit on open files that clients leave free for origins, the admin listener and the
 # log. When no more than that is free, the edge closes the client connections that have been idle

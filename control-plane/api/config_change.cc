@@ -142,7 +142,7 @@ Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConf
     for (const std::string& region : plan.stages[i].regions) {
       if (!regions.empty() && !regions.contains(region))
         return unknown_name(
-            std::string(path).append(".regions: '").append(region).append("' is no region of the fleet"),
+            std::string(path).append(".regions: '").append(region).append("' is not a region of the fleet"),
             regions);
     }
     for (const auto& [label, value] : plan.stages[i].labels) {
@@ -150,7 +150,7 @@ Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConf
         return unknown_name(std::string(path)
                                 .append(".labels: '")
                                 .append(label_text(label, value))
-                                .append("' is no label of an edge"),
+                                .append("' is not a label of any edge"),
                             labels);
     }
   }

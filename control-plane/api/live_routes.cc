@@ -127,9 +127,9 @@ Result<void> LiveRoutes::check(const LiveScope& scope) const {
     regions.insert(edge.region);
   }
   if (!scope.edge.empty() && !names.contains(scope.edge))
-    return unknown_name("'" + scope.edge + "' is no edge of the fleet", names);
+    return unknown_name("'" + scope.edge + "' is not an edge of the fleet", names);
   if (!scope.region.empty() && !regions.contains(scope.region))
-    return unknown_name("'" + scope.region + "' is no region with edges", regions);
+    return unknown_name("'" + scope.region + "' is not a region with edges", regions);
   return {};
 }
 
@@ -177,7 +177,7 @@ void LiveRoutes::take_answer(const ApiRequest& request) {
   if (!answer) return request.answer(problem(400, "invalid-answer", answer.error().context));
   if (!take(request.edge->name, request.id, *std::move(answer)))
     return request.answer(
-        problem(404, "no-such-question", "This node does not ask this edge such a question."));
+        problem(404, "no-such-question", "This node has no such open query for this edge."));
   ApiAnswer taken;
   taken.status = 204;
   request.answer(taken);

@@ -36,10 +36,10 @@ Result<DrainRequest> parse_drain_request(std::string_view body) {
 
 ApiAnswer no_steering(const State& state) {
   const wire::Rollout* const rollout = state.config().fleet().rollout();
-  const std::string what_helps = rollout == nullptr
-                                     ? "Add both to it."
-                                     : "Version " + std::to_string(rollout->document.version) +
-                                           " is still being rolled out, and counts when that has finished.";
+  const std::string what_helps =
+      rollout == nullptr ? "Add both to the configuration."
+                         : "Version " + std::to_string(rollout->document.version) +
+                               " is still being rolled out, and applies once the roll-out has finished.";
   return problem(
       409, "no-steering",
       "The configuration in force has no `steering` with `regions`, so nothing decides which region "
@@ -50,7 +50,7 @@ ApiAnswer no_steering(const State& state) {
 std::optional<ApiAnswer> refusal_to_restore(const std::string& region, const State& state) {
   if (state.steering().drains().contains(region)) return std::nullopt;
   return problem(409, "not-draining",
-                 "Nobody drains this region. If its edges drain, see `meridian edge undrain`.");
+                 "This region is not being drained. If its edges are, see `meridian edge undrain`.");
 }
 
 void write_region(const steering::Region& region, wire::JsonWriter& to) {
@@ -106,9 +106,9 @@ void SteeringRoutes::drain(const ApiRequest& request) {
   };
   compute(checks_, thread_, request, check, [this, request, drain](const Result<void>& carried) {
     if (carried) return append(request, drain);
-    request.answer(problem(
-        409, "no-room",
-        carried.error().context + ". Drain it all the same with --force, in the API \"force\": true."));
+    request.answer(
+        problem(409, "no-room",
+                carried.error().context + ". To drain it anyway, use --force, in the API \"force\": true."));
   });
 }
 

@@ -66,7 +66,7 @@ Result<void> save_backup(Session& session, const Options& options) {
   if (!written) return written;
   if (!got) return got;
   const Result<std::uint64_t> seq = control::check_backup(file.path());
-  if (!seq) return wrong("the backup that came is not sound, and was not kept: " + seq.error().context);
+  if (!seq) return wrong("the received backup is damaged, and was not saved: " + seq.error().context);
   if (!file.move_to(options.file)) return cannot_write();
   print("saved the log up to entry " + std::to_string(*seq) + " in " + options.file + "\n");
   return {};

@@ -31,7 +31,8 @@ Result<Certificates> certificates_of_edge(const Options& options) {
   if (!asked) return Failure(asked.error());
   const Result<wire::Json> answer = wire::Json::parse(body, limits);
   const wire::Json* const list = answer ? answer->find("certificates") : nullptr;
-  if (list == nullptr) return wrong(options.edge + " is no admin address of an edge; see `admin.address`");
+  if (list == nullptr)
+    return wrong(options.edge + " is not the admin address of an edge; see `admin.address`");
   return list->items();
 }
 

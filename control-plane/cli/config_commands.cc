@@ -136,7 +136,7 @@ Result<void> wait_for(Session& session, const Options& options, std::uint64_t ve
         if (!is_it) return wrong("version " + std::to_string(version) + " was rolled back");
         if (const std::string edge = refusing_edge(*status); !edge.empty())
           return wrong(edge + " has refused version " + std::to_string(version) +
-                       ", and serves by an older one");
+                       ", and still runs an older one");
         return {};
       }
     }

@@ -43,7 +43,7 @@ Result<void> examine(const Options& options, doctor::Diagnosis& to) {
   if (!fleet) {
     // What was found on this machine is worth telling all the same.
     to.findings.begin("login", doctor::kFleet);
-    to.findings.wrong(fleet.error().context, "Nothing is known of the fleet.",
+    to.findings.wrong(fleet.error().context, "The fleet cannot be checked.",
                       "Correct that, or log in again with `meridian login`.");
   }
   if (!to.examined.empty()) return {};

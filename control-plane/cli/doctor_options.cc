@@ -10,9 +10,8 @@ void add_doctor(CLI::App& app, Options& options) {
                                               "that means, and what to do; exit status 1: "
                                               "something is wrong");
   doctor
-      ->add_option(
-          "--file", options.files,
-          "look at this configuration of a program in place of everything, and at what it names; repeatable")
+      ->add_option("--file", options.files,
+                   "check only this configuration file, and the files and servers that it names; repeatable")
       ->type_name("FILE")
       ->allow_extra_args(false);
   doctor->add_flag("--verbose", options.verbose, "also list what could not be checked, and why");

@@ -26,7 +26,7 @@ Result<void> check(const FleetMap& fleet, const std::vector<drill::RegionSight>&
   if (std::none_of(fleet.now.regions.begin(), fleet.now.regions.end(), has_name))
     return wrong("the fleet has no region '" + region + "'; it has " + names);
   if (const std::string danger = danger_in(sight, region); !danger.empty())
-    return wrong(danger + "; a drill needs a fleet that is well (see `meridian region list`)");
+    return wrong(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
   const auto drained = std::find_if(sight.begin(), sight.end(), has_name);
   if (drained != sight.end() && drained->drain_seq != 0)
     return wrong(region + " drains already, by order of " + drained->drained_by);
@@ -51,10 +51,10 @@ std::vector<std::string> doubts_about(const FleetMap& fleet, const std::vector<d
     if (!is_observed) unobserved.push_back(each.name);
   }
   if (!without_limit.empty())
-    doubts.push_back("Without a `capacity` nobody knows whether there is room: " + some_of(without_limit) +
-                     ".");
+    doubts.push_back(
+        "These regions have no `capacity`, so their spare room is unknown: " + some_of(without_limit) + ".");
   if (!unobserved.empty())
-    doubts.push_back("Nobody observes whether these regions are well: " + some_of(unobserved) + ".");
+    doubts.push_back("The health of these regions is not observed: " + some_of(unobserved) + ".");
   return doubts;
 }
 

@@ -64,7 +64,7 @@ Result<void> name_edges(Session& session, const std::string& region, const std::
     const std::string state = text_of(edge, "state");
     return state != "up" && state != "late";
   });
-  if (edges->empty()) to.emplace_back("edges", "none of the region reports");
+  if (edges->empty()) to.emplace_back("edges", "no edge of the region reports");
   if (url.find("://") == std::string::npos) {
     for (const wire::Json& edge : *edges)
       to.emplace_back("edge " + text_of(edge, "name"), "may get the request");
@@ -95,7 +95,7 @@ void print_lines(const Lines& lines, bool as_json) {
 Result<void> explain(const Options& options) {
   const Result<SocketAddress> client = SocketAddress::from_ip(options.address, 0);
   if (!client)
-    return wrong("--client: '" + options.address + "' is no address; allowed: one such as 192.0.2.7");
+    return wrong("--client: '" + options.address + "' is not an address; allowed: one such as 192.0.2.7");
   const Result<std::string> host = host_in(options.url);
   if (!host) return Failure(host.error());
   std::unique_ptr<Session> session;

@@ -16,7 +16,7 @@ namespace {
 std::string why_only_in_labs(const std::string& kind) {
   if (kind == "drain") return {};
   const std::string why = kind == "flap"
-                              ? "clients return from a drain over many minutes, so it cannot come and go"
+                              ? "clients return from a drain over many minutes, so a drain cannot flap"
                               : "real users would get errors, and the fault could outlive this command";
   return "--kind " + kind + " is for labs: " + why +
          ". Use --kind drain, or add --lab for the lab that runs on this machine";

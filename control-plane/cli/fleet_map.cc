@@ -18,7 +18,7 @@ Failure not_a_map(const std::string& why) { return wrong("the server's answer is
 // What the control plane says of the regions.
 Result<void> take_regions(const wire::Json& answer, control::steering::Snapshot& to) {
   const wire::Json* const regions = answer.find("regions");
-  if (regions == nullptr) return not_a_map("it has no `regions`");
+  if (regions == nullptr) return not_a_map("`regions` is missing");
   std::vector<std::string> draining;
   for (const wire::Json& region : regions->items()) {
     const Result<wire::Verdict> verdict = wire::parse_verdict(region);

@@ -84,7 +84,7 @@ Result<void> show_status(const Options& options) {
   const Result<wire::Json> answer = wire::Json::parse(body);
   const wire::Json* const files = answer ? answer->find("geo") : nullptr;
   if (files == nullptr)
-    return wrong(options.edge + " is no admin address of an edge that knows of places; see `admin.address`");
+    return wrong(options.edge + " is not the admin address of an edge with geo support; see `admin.address`");
   if (options.json) {
     print(files->to_text() + "\n");
     return {};

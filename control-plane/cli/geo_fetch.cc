@@ -113,7 +113,8 @@ Result<void> fetch_places(const Options& options) {
                          encoded(release->version) + ".tgz");
   if (!package) return Failure(package.error());
   if (!has_integrity(*package, release->integrity))
-    return wrong("the package has another sum than the registry names; nothing was installed");
+    return wrong(
+        "the package's checksum differs from the one that the registry lists; nothing was installed");
   const auto files = unpack(*package, kMostPackageBytes);
   if (!files) return Failure(files.error());
   const auto database = files->find(std::string(kDatabase));

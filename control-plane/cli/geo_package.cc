@@ -32,7 +32,7 @@ Result<std::string> decompressed(std::string_view bytes, std::size_t most_bytes)
   }
   ::inflateEnd(&stream);
   if (plain.size() > most_bytes) return wrong("the package is larger than expected");
-  if (status != Z_STREAM_END) return wrong("the package is damaged: it is no whole gzip file");
+  if (status != Z_STREAM_END) return wrong("the package is damaged: it is not a complete gzip file");
   return plain;
 }
 
@@ -63,7 +63,7 @@ Result<std::map<std::string, std::string>> unpack(std::string_view package, std:
     const auto read = std::from_chars(size_text.data(), size_text.data() + size_text.size(), size, 8);
     rest.remove_prefix(kBlock);
     if (read.ec != std::errc() || size > rest.size())
-      return wrong("the package is damaged: it is no tar archive");
+      return wrong("the package is damaged: it is not a tar archive");
     const bool is_file = header[156] == '0' || header[156] == '\0';
     if (is_file) files.emplace(name.substr(name.find('/') + 1), rest.substr(0, size));
     rest.remove_prefix(std::min((size + kBlock - 1) / kBlock * kBlock, rest.size()));

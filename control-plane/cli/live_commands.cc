@@ -106,7 +106,7 @@ Result<void> show_requests(Session& session, const Options& options) {
     return has_printed_all();
   });
   if (end && options.follow && has_printed_all()) return ended_by_server();
-  if (end && !has_head) std::fputs("meridian: no request was taken by these options in that time\n", stderr);
+  if (end && !has_head) std::fputs("meridian: no request matched these options in that time\n", stderr);
   return end;
 }
 

@@ -15,7 +15,8 @@ constexpr std::string_view kOff =
 constexpr std::string_view kAllDead =
     "All regions are dead, so name servers send clients to all of them until one answers.\n";
 constexpr std::string_view kNobody =
-    "No edge reports to this node, so nobody there observes the regions: the last verdicts stay in force.\n";
+    "No edge reports to this node, so the node has no votes on the regions: the last verdicts stay in "
+    "force.\n";
 
 // Earlier verdicts that `why` shows.
 constexpr std::size_t kMostEarlier = 20;
@@ -195,11 +196,12 @@ Result<void> show_why(Session& session, const Options& options) {
     text += ", but " + from + " cannot reach it";
   text += ".\n";
   if (const std::string drain = drain_text(*region); !drain.empty())
-    text += "It is drained " + drain + (drain.find(" until ") == std::string::npos ? ".\n" : " UTC.\n");
+    text +=
+        "The region is drained " + drain + (drain.find(" until ") == std::string::npos ? ".\n" : " UTC.\n");
   if (state != "unknown") text += common_fate(*regions);
   if (origin_text(*region) == "lost") text += "Its edges get no answer from any origin.\n";
   if (state == "unknown")
-    text += "Nobody observes it: see `meridian region list`, and `meridian edge set --address`.\n";
+    text += "No observer probes the region: see `meridian region list`, and `meridian edge set --address`.\n";
   text += "\n" + votes_table(*region, "votes");
   if (const std::string abstain = list_text(*region, "abstain"); !abstain.empty())
     text += "\nNot counted, because they reach too few other regions themselves: " + abstain + "\n";

@@ -84,7 +84,7 @@ void add_drill(CLI::App& app, Options& options) {
           "of a lab make; of your fleet: /")
       ->allow_extra_args(false);
   add_file(*region, "--budget", plan.budget_file,
-           "file with what users may feel; beyond it the command fails");
+           "file with limits for the impact on users; the command fails if one is exceeded");
   add_file(*region, "--json", plan.json_file, "file for the report as JSON");
   add_file(*region, "--html", plan.html_file, "file for the report as one page for browsers");
   region->callback([&options] { options.command = Options::Command::kDrillRegion; });

@@ -118,9 +118,9 @@ Result<void> FleetStream::take_event(const wire::Event& event) {
   // A snapshot does not say it; the next heartbeat does.
   if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
   if (event.type == wire::Event::Type::kSnapshot) return take_snapshot(event);
-  if (!has_position_) return bad_event("it came before a snapshot");
+  if (!has_position_) return bad_event("the event came before a snapshot");
   if (event.type == wire::Event::Type::kDelta) return take_delta(event);
-  if (event.seq != seq_ || event.chain != chain_) return bad_event("an earlier one is missing");
+  if (event.seq != seq_ || event.chain != chain_) return bad_event("an earlier event is missing");
   return {};
 }
 
@@ -163,7 +163,7 @@ Result<void> FleetStream::take_snapshot(const wire::Event& snapshot) {
 
 Result<void> FleetStream::take_delta(const wire::Event& delta) {
   const std::uint64_t chain = wire::next_chain(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
-  if (delta.prev != seq_ || delta.chain != chain) return bad_event("an earlier one is missing");
+  if (delta.prev != seq_ || delta.chain != chain) return bad_event("an earlier event is missing");
   seq_ = delta.seq;
   chain_ = chain;
   if (delta.kind == "purge") return {};

@@ -89,7 +89,7 @@ Result<void> Program::follow_control() {
   if (votes_ != nullptr) votes_->use_edges(std::move(kept->edges));
   zones_->drain(std::move(kept->draining));
   follow_map(kept->map);
-  if (!kept->document.empty()) take(kept->document, "the document that was kept");
+  if (!kept->document.empty()) take(kept->document, "the saved document");
   zones_->begin();
   auto stream =
       FleetStream::create(*loop_, *config_.control,
@@ -117,20 +117,20 @@ bool Program::take(std::string_view text, const std::string& name) {
 void Program::take(const wire::FleetDocument& document) {
   if (!take(*document.text, "version " + std::to_string(document.version))) return;
   if (const Result<void> kept = keep_document(config_.control->data_folder, *document.text); !kept)
-    say("cannot keep the document for the next start: " + kept.error().context);
+    say("cannot save the document for the next start: " + kept.error().context);
 }
 
 void Program::take(const std::vector<wire::Verdict>& verdicts) {
   use_verdicts(verdicts);
   if (const Result<void> kept = keep_verdicts(config_.control->data_folder, verdicts); !kept)
-    say("cannot keep the health of regions for the next start: " + kept.error().context);
+    say("cannot save the health of regions for the next start: " + kept.error().context);
 }
 
 void Program::take(const std::vector<probe::ObservedEdge>& edges) {
   if (votes_ == nullptr) return;
   votes_->use_edges(edges);
   if (const Result<void> kept = keep_edges(config_.control->data_folder, edges); !kept)
-    say("cannot keep where regions are asked for the next start: " + kept.error().context);
+    say("cannot save the probe addresses of regions for the next start: " + kept.error().context);
 }
 
 void Program::use_verdicts(std::vector<wire::Verdict> verdicts) {
@@ -141,14 +141,14 @@ void Program::use_verdicts(std::vector<wire::Verdict> verdicts) {
 void Program::drain(const std::vector<std::string>& regions) {
   zones_->drain(regions);
   if (const Result<void> kept = keep_draining(config_.control->data_folder, regions); !kept)
-    say("cannot keep which regions drain for the next start: " + kept.error().context);
+    say("cannot save the list of drained regions for the next start: " + kept.error().context);
 }
 
 void Program::take_map(const std::shared_ptr<const std::string>& text) {
   const std::string_view map = text == nullptr ? std::string_view() : *text;
   if (!follow_map(map)) return;
   if (const Result<void> kept = keep_map(config_.control->data_folder, map); !kept)
-    say("cannot keep the map for the next start: " + kept.error().context);
+    say("cannot save the map for the next start: " + kept.error().context);
 }
 
 bool Program::follow_map(std::string_view text) {

@@ -121,7 +121,7 @@ void RegionVotes::tell() {
   kept_ = std::move(own);
   if (folder_.empty()) return;
   if (const Result<void> kept = keep_own_verdicts(folder_, kept_); !kept)
-    parts_.say("cannot keep which regions are dead for the next start: " + kept.error().context);
+    parts_.say("cannot save the list of dead regions for the next start: " + kept.error().context);
 }
 
 void RegionVotes::report(stats::Scrape& scrape) const {

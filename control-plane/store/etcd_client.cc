@@ -41,11 +41,11 @@ Refused refusal_of(const http::ClientResponse& response) {
   const bool has_words = message != nullptr && message->is(wire::Json::Kind::kString);
   // The gateway answers in JSON, also when it does not find something.
   if (response.status == 404 && !has_words)
-    return {"it has no JSON gateway; start etcd without --enable-grpc-gateway=false", true};
+    return {"the server has no JSON gateway; start etcd without --enable-grpc-gateway=false", true};
   const std::string why = has_words ? message->text() : "status " + std::to_string(response.status);
   // In etcd 3.6 with 400.
   if (why.find("not supported for learner") != std::string::npos)
-    return {"it is a learner, which answers no requests before `etcdctl member promote`", true};
+    return {"the server is a learner, which answers no requests before `etcdctl member promote`", true};
   // The quota of one server stops the writes of all.
   if (why.find("database space exceeded") != std::string::npos) return {why, false, ErrorCode::kTooLarge};
   // What the request itself is to blame for is the same at every server.

@@ -55,7 +55,7 @@ Failure cannot_restore(const std::string& backup, const std::string& copy, Error
   for (std::size_t at = 0; (at = why.context.find(copy + ": ")) != std::string::npos;)
     why.context.erase(at, copy.size() + 2);
   return refuse(backup + " is not a backup that can be restored: " + why.context +
-                "; the log of the node is as it was");
+                "; the node's log is unchanged");
 }
 
 // Closes a descriptor.
@@ -135,7 +135,7 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
   if (auto free = refuse_if_used(); !free) return Failure(free.error());
   if (holds_bytes(backup + "-wal"))
     return refuse(backup + " is not complete without " + backup +
-                  "-wal, so it is the file of a node and no backup; make one with: sqlite3 " + backup +
+                  "-wal, so it is a node's live file and not a backup; make one with: sqlite3 " + backup +
                   " '.backup COPY'");
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const std::string copy = fresh_copy(path);

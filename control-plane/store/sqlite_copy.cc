@@ -33,7 +33,7 @@ class UnnamedFile final : public LogCopy {
   Result<std::string> read(std::uint64_t at, std::size_t most) const override {
     std::string piece(most, '\0');
     const ssize_t got = ::pread(fd_, piece.data(), piece.size(), static_cast<off_t>(at));
-    if (got <= 0) return copy_failure("the copy", got < 0 ? std::strerror(errno) : "it ends too early");
+    if (got <= 0) return copy_failure("the copy", got < 0 ? std::strerror(errno) : "the file ends too early");
     piece.resize(static_cast<std::size_t>(got));
     return piece;
   }

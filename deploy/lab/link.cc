@@ -69,7 +69,7 @@ Result<Ways> parse_ways(std::string_view text, const std::vector<std::string>& n
     return wrong("'" + std::string(text) + "' names a region or place that is not in the lab");
   }
   if (mark != text.npos) {
-    if (from == to) return wrong("'" + std::string(text) + "': nothing has a link to itself");
+    if (from == to) return wrong("'" + std::string(text) + "': a link needs two different ends");
     ways.emplace_back(from, to);
     if (text[mark] == ':') ways.emplace_back(to, from);
     return ways;

@@ -128,12 +128,10 @@ std::string fleet_page() {
 
 std::string drill_page() {
   std::string page =
-      "# Budget of a drill\n\n"
-      "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
-      "-->\n\n"
-      "The file says what users may feel while `meridian drill` runs ([drill.md](../drill.md)). Limits count "
-      "from "
-      "the moment of the fault. What has no limit is not judged.\n";
+      "# Budget of a drill\n\n<!-- Made by meridian-docs from config/params/*.def. Edit those, then run "
+      "meridian-docs --write. -->\n\nThe file limits the impact on users while `meridian drill` runs "
+      "([drill.md](../drill.md)). Limits count from the moment of the fault. A figure without a limit is not "
+      "judged.\n";
   PageVisitor::write<DrillBudget>("", "The limits at the top level are for all clients.", page);
   return page;
 }

@@ -31,8 +31,8 @@ Failure cannot_make(const std::string& name, int error) {
         "--cap-add NET_ADMIN (containers)");
   if (error == EBUSY)
     return tell(
-        "it exists already, and another edge of this machine may use it; set `announce.device` to another "
-        "name");
+        "the device exists already, and another edge of this machine may use it; set `announce.device` to "
+        "another name");
   return tell(std::strerror(error));
 }
 

@@ -138,7 +138,7 @@ Result<void> add_address(unsigned device, const DeviceAddress& added) {
 Result<void> remove_address(unsigned device, const DeviceAddress& removed) {
   const int error = change(RTM_DELADDR, 0, device, removed);
   if (error == 0 || error == EADDRNOTAVAIL) return {};
-  return io_failure("cannot give up " + removed.address.ip(), error);
+  return io_failure("cannot remove the address " + removed.address.ip(), error);
 }
 
 }  // namespace meridian::edge

@@ -39,7 +39,7 @@ Result<std::unique_ptr<CertificateFolder>> CertificateFolder::open(const std::st
   if (lock >= 0) return std::unique_ptr<CertificateFolder>(new CertificateFolder(path, lock));
   if (!error) error = std::error_code(errno, std::generic_category());
   return fail(ErrorCode::kIo, ErrorSource::kOperator,
-              "cannot keep certificates in " + path + ": " + error.message());
+              "cannot save certificates in " + path + ": " + error.message());
 }
 
 CertificateFolder::~CertificateFolder() { ::close(lock_); }

@@ -46,8 +46,8 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
   if (is_of_fleet && config.acme && !config.has_foreign_sites)
     say_(
-        "`acme` in this file has no effect: put it into the fleet's configuration, as the control plane "
-        "orders");
+        "`acme` in this file has no effect: put it into the fleet's configuration, because the control plane "
+        "orders the certificates");
   auto running = std::make_unique<Running>();
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());

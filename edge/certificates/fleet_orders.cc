@@ -63,14 +63,16 @@ void FleetOrders::follow() {
   request.silence_ms = link_.silence_ms;
   rest_.clear();
   stream_ = servers_->at(server_).stream(
-      std::move(request),
-      {.on_head =
-           [this](const http::ResponseHead& head) {
-             if (head.status != 200) on_lost("the node answers with status " + std::to_string(head.status));
-           },
-       .on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
-       .on_end =
-           [this](const Result<void>& ended) { on_lost(ended ? "the node ends" : ended.error().context); }});
+      std::move(request), {.on_head =
+                               [this](const http::ResponseHead& head) {
+                                 if (head.status != 200)
+                                   on_lost("the node answers with status " + std::to_string(head.status));
+                               },
+                           .on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
+                           .on_end =
+                               [this](const Result<void>& ended) {
+                                 on_lost(ended ? "the node ended the stream" : ended.error().context);
+                               }});
 }
 
 void FleetOrders::on_bytes(std::string_view bytes) {
@@ -233,7 +235,7 @@ void FleetOrders::store() {
     if (written) unstored_.erase(unstored_.begin());
   }
   if (!written && std::exchange(said_, written.error().context) != written.error().context)
-    parts_.say("certificates are in use, but cannot be kept for the next start: " + said_);
+    parts_.say("certificates are in use, but cannot be saved for the next start: " + said_);
   if (!written || !unstored_.empty()) store_.arm(written ? 0 : kStoreAgainMs);
 }
 

@@ -153,11 +153,10 @@ void EdgeIdentity::tell_expiry() {
   if (std::exchange(has_told_expiry_, is_expired) || !is_expired) return;
   std::string date(http::kHttpDateBytes, '\0');
   http::format_http_date(until_ms_ / 1000, date.data());
-  listener_.trouble(
-      "the certificate of this edge has expired, on " + date +
-      ", as no node renewed it in time. The edge serves on, but gets no purges and configurations any "
-      "more. Run `meridian edge token " +
-      name_ + "` and put the new token into the file control.join_token");
+  listener_.trouble("the certificate of this edge has expired, on " + date +
+                    ", as no node renewed it in time. The edge keeps serving, but gets no purges and "
+                    "configurations any more. Run `meridian edge token " +
+                    name_ + "` and put the new token into the file control.join_token");
 }
 
 void EdgeIdentity::fail_with(const std::string& sentence) {

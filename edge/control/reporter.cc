@@ -110,7 +110,7 @@ void Reporter::tell_refusal(const http::ClientResponse& answer) {
   const wire::Json* const detail = problem ? problem->find("detail") : nullptr;
   if (type == nullptr || detail == nullptr || !type->text().ends_with(":edge-unknown")) return;
   if (std::exchange(said_, detail->text()) == detail->text()) return;
-  say_("this edge serves on, but gets no purges and configurations any more: " + detail->text());
+  say_("this edge keeps serving, but gets no purges and configurations any more: " + detail->text());
 }
 
 }  // namespace meridian::edge

@@ -164,7 +164,8 @@ bool ResponseBody::send_fill() {
       stop_reading();
       return send_object();
     }
-    outlet_.cut(view.is_left ? "the client was too slow for a shared fetch, and its rest cannot be recognised"
+    outlet_.cut(view.is_left ? "the client was too slow for a shared fetch, and the edge cannot identify the "
+                               "response to fetch the rest"
                              : fill_.fill().error().context);
     fill_.leave();
     return false;

@@ -154,7 +154,8 @@ void ResponseBody::hold_form(const Object& form) {
     room_.emplace(context_.fill_bytes(), state_.view->table->config().cache.fill_bytes / LagRoom::kShare);
     room_->hold(form.body_size());
   }
-  if (room_->is_used_up()) outlet_.cut("the client took nothing, and there was no room to hold its response");
+  if (room_->is_used_up())
+    outlet_.cut("the client stopped reading, and there was no memory to hold its response");
 }
 
 // Whether the rest of an object that RAM does not hold any more can be had when the client goes on. One that

@@ -83,7 +83,7 @@ void Account::send_order(const Call& call) {
 
 void Account::send(std::string method, const std::string& url, std::string body, Step next) {
   if (!url.starts_with("https://"))
-    return finish(no_answer("the authority names '" + printable(url) + "', which is no https url"));
+    return finish(no_answer("the authority names '" + printable(url) + "', which is not an https url"));
   running_ = web_.send(std::move(method), url, std::move(body), [this, next](const Answer& answer) {
     running_.reset();
     soon_.schedule();
@@ -106,7 +106,7 @@ bool Account::repeats(const Answer& answer) {
 
 void Account::on_directory(const Answer& answer) {
   if (!answer.error.empty()) return finish(answer);
-  if (text_in(answer.json, "newOrder").empty()) return finish(no_answer("this is no ACME directory"));
+  if (text_in(answer.json, "newOrder").empty()) return finish(no_answer("this is not an ACME directory"));
   directory_ = answer.json;
 }
 

@@ -24,8 +24,8 @@ Result<Name> Name::parse(std::string_view text) {
   name.wire_.clear();
   while (true) {
     const std::string_view label = rest.substr(0, rest.find('.'));
-    if (label.empty()) return bad_name(text, "a part of it is empty");
-    if (label.size() > kMostLabelBytes) return bad_name(text, "a part of it is longer than 63 bytes");
+    if (label.empty()) return bad_name(text, "a label is empty");
+    if (label.size() > kMostLabelBytes) return bad_name(text, "a label is longer than 63 bytes");
     name.wire_ += static_cast<char>(label.size());
     for (const char c : label) {
       if (!is_in_label(small(c))) return bad_name(text, "allowed are letters, digits, \"-\" and \"_\"");
@@ -35,7 +35,7 @@ Result<Name> Name::parse(std::string_view text) {
     rest.remove_prefix(label.size() + 1);
   }
   name.wire_ += '\0';
-  if (name.wire_.size() > kMostNameBytes) return bad_name(text, "it is longer than 253 bytes");
+  if (name.wire_.size() > kMostNameBytes) return bad_name(text, "the name is longer than 253 bytes");
   return name;
 }
 

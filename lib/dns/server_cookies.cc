@@ -39,7 +39,7 @@ Result<ServerCookies> ServerCookies::parse(std::string_view text) {
     if (line.size() != 2 * secret.size() || !is_hex(line)) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                   "line " + std::to_string(number) +
-                      " must have 32 hex digits in small letters, as `openssl rand -hex 16` writes them");
+                      " must have 32 hex digits in lower case, as `openssl rand -hex 16` writes them");
     }
     for (std::size_t i = 0; i < secret.size(); ++i)
       secret[i] = static_cast<unsigned char>(digit_of(line[2 * i]) * 16 + digit_of(line[2 * i + 1]));

@@ -96,7 +96,7 @@ class Tree {
   std::string_view read() {
     take_node(0, 0, 0);
     if (wrong_.empty() && to_.places.size() == 1)
-      return "it has no countries, continents, coordinates or AS numbers";
+      return "the file has no countries, continents, coordinates or AS numbers";
     return wrong_;
   }
 
@@ -169,7 +169,7 @@ bool has_hole(const MMDB_s& file) {
 }
 
 std::string_view read(const MMDB_s& file, Database& to) {
-  if (has_hole(file)) return "a part of it is missing";
+  if (has_hole(file)) return "a part of the file is missing";
   auto layer = std::make_shared<Layer>();
   if (const std::string_view wrong = Tree(file, *layer).read(); !wrong.empty()) return wrong;
   layer->v4.shrink();
@@ -184,7 +184,7 @@ std::string_view read(const MMDB_s& file, Database& to) {
 Result<Database> read_copy(const MemoryFile& copy, const std::string& name) {
   const auto refused = [&name](std::string_view why) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                name + " is no usable MMDB file: " + std::string(why));
+                name + " is not a usable MMDB file: " + std::string(why));
   };
   MMDB_s file;
   const int status = MMDB_open(copy.path().c_str(), MMDB_MODE_MMAP, &file);

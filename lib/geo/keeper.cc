@@ -81,8 +81,8 @@ void Keeper::take_read(File& file, Result<Database> read) {
   file.trouble = read.error().context;
   // It changes again before it is complete.
   if (read.error().retryable) file.tried = {};
-  say_(file.trouble + (file.database.layer ? "; what was read before stays in use"
-                                           : "; the places that it would tell are unknown"));
+  say_(file.trouble +
+       (file.database.layer ? "; the previous data stay in use" : "; the places in this file stay unknown"));
 }
 
 void Keeper::publish() {

@@ -29,7 +29,7 @@ Result<MemoryFile> copy(int from, const std::string& path, std::uint64_t most_by
   struct stat after {};
   if (::fstat(from, &before) != 0) return io_failure("cannot read " + path);
   if (!S_ISREG(before.st_mode))
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, path + " is no file");
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, path + " is not a file");
   if (static_cast<std::uint64_t>(before.st_size) > most_bytes) {
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator,
                 path + " has " + std::to_string(before.st_size) + " bytes, more than the limit of " +

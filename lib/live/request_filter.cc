@@ -145,7 +145,7 @@ Result<void> RequestFilter::add(const FilterText& text) {
   }
   if (is_good) return {};
   return fail(ErrorCode::kInvalid, ErrorSource::kClient,
-              "'" + wire::fitting(value, kMostValueBytes) + "' is no value for the filter '" + text.name +
+              "'" + wire::fitting(value, kMostValueBytes) + "' is not a value for the filter '" + text.name +
                   "'; allowed: " + allowed_by(field));
 }
 

@@ -63,7 +63,7 @@ Result<MessageSeal> MessageSeal::parse(std::string_view text) {
     if (line.empty()) continue;
     if (line.size() != kSecretDigits || !is_hex(line)) {
       return bad("line " + std::to_string(number) +
-                 " must have 32 hex digits in small letters, as `openssl rand -hex 16` writes them");
+                 " must have 32 hex digits in lower case, as `openssl rand -hex 16` writes them");
     }
     // Cookies are made with the same secret, and must not tell anything of this key.
     keys.push_back(derive_key(derive_key({}, line), "neighbours"));
@@ -108,7 +108,7 @@ std::vector<std::string> MessageSeal::seal(const NeighbourMessage& message) cons
 
 Result<NeighbourMessage> MessageSeal::open(std::string_view datagram) const {
   if (datagram.size() < kHeadBytes + Aes256Gcm::kTagBytes || !datagram.starts_with(kVersion))
-    return bad("it is no message of a neighbour, or one of another version");
+    return bad("the datagram is not a neighbour's message, or has another version");
   Aes256Gcm::Nonce nonce;
   std::copy_n(datagram.data() + kVersion.size(), kNonceBytes, nonce.data());
   const std::string_view rest = datagram.substr(kHeadBytes);
@@ -117,7 +117,7 @@ Result<NeighbourMessage> MessageSeal::open(std::string_view datagram) const {
     std::string text(rest.substr(0, size));
     if (Aes256Gcm(key).open(nonce, kVersion, text.data(), size, rest.data() + size)) return message_of(text);
   }
-  return bad("it was sealed with another secret");
+  return bad("the message was encrypted with another secret");
 }
 
 }  // namespace meridian::probe

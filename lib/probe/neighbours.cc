@@ -26,8 +26,8 @@ Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
   const bool is_bound = fd >= 0 && ::bind(fd, address.raw(), address.raw_size()) == 0 &&
                         ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
   if (is_bound) return SocketAddress::from(reinterpret_cast<const sockaddr*>(&bound), size);
-  return io_failure("cannot hear neighbours at " + address.to_string() + " by UDP", errno, ErrorCode::kIo,
-                    ErrorSource::kOperator);
+  return io_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", errno,
+                    ErrorCode::kIo, ErrorSource::kOperator);
 }
 
 }  // namespace
@@ -123,10 +123,10 @@ void Neighbours::take(std::string_view datagram, const SocketAddress& from) {
 std::string Neighbours::take(const Result<NeighbourMessage>& message, Known& from) {
   if (!message) return message.error().context;
   if (message->from.name == options_.self.name)
-    return "it has the same name as this node; give each a name of its own (`observe.name`)";
+    return "the neighbour has the same name as this node; give each a name of its own (`observe.name`)";
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
   if (std::abs(message->sent_us / 1000 - wall_ms) > kMostClockMs)
-    return "its clock and this one differ by more than 30 seconds; set both by NTP";
+    return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
   // One that came while both clocks were wrong must not keep out all that follow.
   const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMostClockMs;
   if (is_comparable && message->sent_us <= from.last.sent_us) return from.trouble;

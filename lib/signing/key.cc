@@ -95,7 +95,7 @@ Result<Key> Key::adopt(EVP_PKEY* key, bool can_sign) {
       made.kind_ = Kind::kEd25519;
       break;
     default:
-      return bad_key("the key is of none of the kinds RSA, EC and Ed25519");
+      return bad_key("the key's type must be RSA, EC or Ed25519");
   }
   ERR_clear_error();
   return made;

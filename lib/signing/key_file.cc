@@ -25,7 +25,7 @@ Result<Key> read_web_key(const wire::Json& key) {
   if (type == "EC") return Key::from_ec(member_of(key, "crv"), bytes("x"), bytes("y"));
   if (type == "OKP" && member_of(key, "crv") == "Ed25519") return Key::from_ed25519(bytes("x"));
   if (type == "oct") return Key::from_secret(bytes("k"));
-  return bad_file("the key is of none of the kinds RSA, EC, Ed25519 and oct");
+  return bad_file("the key's type must be RSA, EC, Ed25519 or oct");
 }
 
 Result<Keys> counted(Keys keys) {
@@ -38,7 +38,7 @@ Result<Keys> read_set(std::string_view text, bool is_published) {
   const Result<wire::Json> set = wire::Json::parse(text);
   const wire::Json* const list = set ? set->find("keys") : nullptr;
   if (list == nullptr || !list->is(wire::Json::Kind::kArray))
-    return bad_file("the text is no JSON Web Key Set: an object with the array \"keys\"");
+    return bad_file("the text is not a JSON Web Key Set: an object with the array \"keys\"");
   Keys keys;
   for (std::size_t i = 0; i < list->items().size() && keys.size() <= kMostKeys; ++i) {
     const wire::Json& each = list->items()[i];

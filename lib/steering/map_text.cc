@@ -43,14 +43,14 @@ class MapReader {
       if (auto read = read_region(region); !read) return Failure(read.error());
     }
     if (regions_.empty()) {
-      if (!classes->items().empty()) return wrong_map("it has classes, but no region");
+      if (!classes->items().empty()) return wrong_map("there are classes, but no region");
       return Map();
     }
     for (const wire::Json& each : classes->items()) {
       if (auto read = read_class(each); !read) return Failure(read.error());
     }
     if (classes_.empty() || classes_.front() != Fence())
-      return wrong_map("it lacks the class that allows all");
+      return wrong_map("the class that allows all regions is missing");
     return Map(std::move(regions_), std::move(classes_), cells_, stepped_ms);
   }
 
@@ -87,7 +87,7 @@ class MapReader {
       if (fence.countries.back().unknown()) return wrong_map(path + " has an unknown country");
     }
     fence.sort();
-    if (!classes_.empty() && !(classes_.back() < fence)) return wrong_map(path + " comes too late");
+    if (!classes_.empty() && !(classes_.back() < fence)) return wrong_map(path + " is out of order");
     classes_.push_back(std::move(fence));
 
     std::vector<std::vector<Share>> cells(geo::areas().size());

@@ -35,7 +35,7 @@ Result<HotObject> parse_hot_object(std::string_view line) {
   const Json* const fields = members.has("fields") ? members.object("fields") : nullptr;
   for (std::size_t i = 0; fields != nullptr && i < fields->names().size(); ++i) {
     if (i == HotObject::kMostFields || !fields->items()[i].is(Json::Kind::kString)) {
-      members.wrong("fields", "must be a few texts by name");
+      members.wrong("fields", "must be a small object of strings");
       break;
     }
     object.fields.emplace_back(fields->names()[i], fields->items()[i].text());

@@ -19,7 +19,7 @@ bool is_edge_name(std::string_view name) {
 std::string read_name(JsonFields& fields, std::string_view member) {
   std::string name = fields.text(member, 1, kMostEdgeNameBytes);
   if (fields.ok() && !is_edge_name(name))
-    fields.wrong(member, "must consist of small letters, digits, '-', '_' and '.'");
+    fields.wrong(member, "must consist of lower-case letters, digits, '-', '_' and '.'");
   return name;
 }
 

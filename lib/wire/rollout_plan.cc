@@ -63,7 +63,7 @@ Result<Stage> parse_stage(const Json& json, const std::string& path) {
     for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
       const Json& region = regions->items()[i];
       if (!region.is(Json::Kind::kString) || !is_stage_text(region.text()))
-        fields.wrong("regions", "are names of regions");
+        fields.wrong("regions", "must be names of regions");
       stage.regions.push_back(region.text());
     }
   }
@@ -73,7 +73,7 @@ Result<Stage> parse_stage(const Json& json, const std::string& path) {
       const Json& value = labels->items()[i];
       if (!value.is(Json::Kind::kString) || value.text().size() > kMostStageTextBytes ||
           !is_stage_text(labels->names()[i]) || i == kMostStageTerms)
-        fields.wrong("labels", "are names, each with a text");
+        fields.wrong("labels", "must be names, each with a string as its value");
       stage.labels.emplace_back(labels->names()[i], value.text());
     }
   }
@@ -102,7 +102,7 @@ Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path
     plan.stages.push_back(*std::move(stage));
   }
   if (stages != nullptr && (plan.stages.empty() || !plan.stages.back().is_all()))
-    fields.wrong("stages", "are to end with one of all edges");
+    fields.wrong("stages", "must end with a stage of all edges");
   plan.error_budget_ppm = fields.number_or("error_budget_ppm", plan.error_budget_ppm, 1'000'000);
   plan.least_requests = fields.number_or("least_requests", plan.least_requests, 1'000'000'000);
   plan.apply_timeout_ms = static_cast<std::int64_t>(
@@ -134,12 +134,12 @@ Result<Stage> parse_stage_text(std::string_view text) {
       stage.wait_ms = *wait_ms;
     } else {
       return invalid(
-          "a stage is all, or region=NAME and label=NAME:VALUE as often as you like; and wait=60s");
+          "a stage is `all`, or any number of region=NAME and label=NAME:VALUE; either may have wait=60s");
     }
   }
   if (says_all != stage.is_all())
-    return invalid(says_all ? "a stage of all edges names no others"
-                            : "a stage names all, a region or a label");
+    return invalid(says_all ? "a stage of all edges cannot also name a region or a label"
+                            : "a stage must name all, a region or a label");
   return stage;
 }
 

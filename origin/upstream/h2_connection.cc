@@ -164,7 +164,7 @@ void H2Connection::work() {
   is_unwritable_ = is_unwritable_ || written == IoResult::Kind::kError;
   stream_->want(true, written == IoResult::Kind::kWouldBlock);
   if (fault_) return end(is_ready_ ? Error(*fault_) : speaks_no_http2());
-  if (session_.waiting_bytes() > kMostUnsentBytes) return end(broke_protocol("it does not read"));
+  if (session_.waiting_bytes() > kMostUnsentBytes) return end(broke_protocol("the origin does not read"));
   if (session_.is_over()) return end(closed_because("ended the connection by GOAWAY"));
   if (!is_ready_ && round_trip_us_) {
     is_ready_ = true;

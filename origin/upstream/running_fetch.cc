@@ -405,7 +405,7 @@ void RunningFetch::on_slot_wanted() {
   if (over_ || !slot_) return;
   target().counters().yielded.fetch_add(1, std::memory_order_relaxed);
   end(told({ErrorCode::kRefused, ErrorSource::kEdge, false,
-            "the client was slow, and other requests waited for its place"}));
+            "the client was slow, and other requests waited for its connection to the origin"}));
 }
 
 // --- what the owner asks

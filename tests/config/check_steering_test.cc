@@ -75,7 +75,7 @@ TEST(Steering, HasABoundedNumberOfFences) {
   }
   const auto config = load_fleet_text(text + "sites:\n" + sites, "fleet.yaml");
   ASSERT_FALSE(config);
-  EXPECT_THAT(config.error().context, HasSubstr("sites[64].serve_from: is one more way"));
+  EXPECT_THAT(config.error().context, HasSubstr("sites[64].serve_from: exceeds the number"));
 }
 
 TEST(Steering, IsComparedByMeaning) {

@@ -222,7 +222,7 @@ TEST(LoadEdge, WhatIsNoYamlIsRefusedWithItsPlace) {
 }
 
 TEST(LoadEdge, BlanksThatAreNoSpacesAreNamed) {
-  const std::string space = "a no-break space, which looks like a space and is none";
+  const std::string space = "a no-break space, which only looks like a space";
   const std::pair<std::string, std::string> kCases[] = {
       {with("cache:\n\tram: 1MiB\n"), "line 7 is indented with a tab; YAML allows only spaces there"},
       {with("cache:\xC2\xA0{ ram: 1MiB }\n"), space},

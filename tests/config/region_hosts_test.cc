@@ -91,7 +91,7 @@ TEST(RegionRedirect, IsChecked) {
   EXPECT_THAT(redirect_problem_with("[other.test]", "[us.shop.test]"),
               HasSubstr("sites[1].hosts[0]: is the name of shop.test in the region us"));
   EXPECT_THAT(redirect_problem_with("name: eu,", "name: EU,"),
-              HasSubstr("which is no host name in small letters"));
+              HasSubstr("which is not a host name in lower case"));
   EXPECT_THAT(
       redirect_problem_with("steering: { zone: cdn.test, name_servers: [ { name: ns.other.test } ] }", ""),
       HasSubstr("needs `steering`"));

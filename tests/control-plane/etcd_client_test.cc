@@ -64,8 +64,9 @@ TEST_F(EtcdClientTest, WhenNobodyCanHelpEachReasonIsSaid) {
   const auto answer = ask(*client);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, ErrorCode::kUnavailable);
-  for (const std::string& words : {learner_.address().authority() + ": it is a learner",
-                                   without_gateway_.address().authority() + ": it has no JSON gateway"})
+  for (const std::string& words :
+       {learner_.address().authority() + ": the server is a learner",
+        without_gateway_.address().authority() + ": the server has no JSON gateway"})
     EXPECT_NE(answer.error().context.find(words), std::string::npos) << answer.error().context;
 }
 

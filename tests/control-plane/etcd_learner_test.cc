@@ -43,7 +43,7 @@ TEST_F(EtcdLearnerTest, IsLeftForOthersAndNamedUntilItVotes) {
   do {
     refused = append(*alone, {}, entries_after({}, 1));
     ASSERT_EQ(refused.end, AppendEnd::kUnavailable);
-  } while (refused.why.find("it is a learner") == std::string::npos);
+  } while (refused.why.find("the server is a learner") == std::string::npos);
 
   const auto both = open({learner_, 0});
   bool has_changed = false;

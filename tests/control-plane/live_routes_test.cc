@@ -151,9 +151,9 @@ TEST_F(LiveRoutesTest, SaysWhatIsWrongAndWhatIsAllowed) {
             "The query may not have `stauts`. Allowed: site, status, method, path, client, cache, slower_ms, "
             "edge, "
             "region, follow, for_ms."},
-           {"/v1/requests?status=5x", "'5x' is no value for the filter 'status'; allowed: a status"},
-           {"/v1/requests?edge=c", "'c' is no edge of the fleet; there are: a, b"},
-           {"/v1/requests?region=asia", "'asia' is no region with edges; there are: eu, us"},
+           {"/v1/requests?status=5x", "'5x' is not a value for the filter 'status'; allowed: a status"},
+           {"/v1/requests?edge=c", "'c' is not an edge of the fleet; there are: a, b"},
+           {"/v1/requests?region=asia", "'asia' is not a region with edges; there are: eu, us"},
            {"/v1/requests?status=404&status=500", "a name twice"},
            {"/v1/requests?follow=yes", "`follow` must be true or false."},
            {"/v1/requests?for_ms=0", "`for_ms` must be a number from 1 to 86400000."},

@@ -71,14 +71,14 @@ TEST(Database, AFileWithAHoleIsRefused) {
   const std::size_t mark = city.find("\xab\xcd\xefMaxMind.com");
   ASSERT_NE(mark, std::string::npos);
   city.insert(mark, std::string(8192, '\0'));
-  EXPECT_NE(why_not(city).find("a part of it is missing"), std::string::npos) << why_not(city);
+  EXPECT_NE(why_not(city).find("a part of the file is missing"), std::string::npos) << why_not(city);
 }
 
 TEST(Database, AFileThatPlacesNothingIsRefused) {
   std::string asn = sample("asn");
   for (std::size_t at = 0; (at = asn.find("autonomous_system_number", at)) != std::string::npos; ++at)
     asn[at] = 'b';
-  EXPECT_NE(why_not(asn).find("it has no countries"), std::string::npos) << why_not(asn);
+  EXPECT_NE(why_not(asn).find("the file has no countries"), std::string::npos) << why_not(asn);
 }
 
 // Whatever stands in a file: it is refused, or every address has a place that can be looked at.
@@ -125,7 +125,7 @@ TEST(Database, AFileIsReadFromDisk) {
 
   std::ofstream(path, std::ios::binary) << city;
   EXPECT_NE(read_database(path, 100).error().context.find("more than the limit of 100"), std::string::npos);
-  EXPECT_NE(read_database(folder.path(), 100).error().context.find("is no file"), std::string::npos);
+  EXPECT_NE(read_database(folder.path(), 100).error().context.find("is not a file"), std::string::npos);
   EXPECT_NE(read_database(folder.path("other"), 100).error().context.find("No such file"), std::string::npos);
 }
 

@@ -79,7 +79,7 @@ TEST_F(KeeperTest, ADamagedFileChangesNothing) {
     refused = file().refused;
     EXPECT_EQ(place(), kOfCity);
     EXPECT_NE(file().trouble, "");
-    EXPECT_NE(said_.back().find("what was read before stays in use"), std::string::npos);
+    EXPECT_NE(said_.back().find("the previous data stay in use"), std::string::npos);
   };
   ASSERT_EQ(::truncate(path_.c_str(), 900), 0);
   see_refusal();

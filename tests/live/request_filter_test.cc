@@ -63,7 +63,7 @@ TEST(RequestFilter, NamesWhatIsWrongAndWhatIsAllowed) {
   for (const std::string value : {"5x", "6xx", "0xx", "99", "600", "5xx,", ",404", "", "5XX", "-1"}) {
     EXPECT_EQ(refusal("status", value),
               "'" + value +
-                  "' is no value for the filter 'status'; allowed: a status "
+                  "' is not a value for the filter 'status'; allowed: a status "
                   "or a class of them, such as 404 or 5xx; commas separate several");
   }
   EXPECT_NE(refusal("cache", "hits").find("allowed: hit, miss, stale,"), std::string::npos);

@@ -169,7 +169,7 @@ def test_the_second_authority_steps_in_with_its_binding(lone, fronts, tmp_path):
     (tmp_path / "eab.key").write_text(BINDING[1] + "\n")
     second = {**fronts[1].config, "eab_id": BINDING[0], "eab_key": str(tmp_path / "eab.key")}
     lone.write(["a.example.test"], authorities=[fronts[0].config, second], retry="1h").begin().until_valid("a.example.test")
-    lone.edge.process.wait_for_error("this is no ACME directory")
+    lone.edge.process.wait_for_error("this is not an ACME directory")
     assert lone.status()["a.example.test"]["authority"] == second["directory"] and "externalAccountBinding" in fronts[1].registrations[0]
 
 

@@ -359,7 +359,7 @@ def test_an_admin_listener_with_tls(joining, tmp_path):  # noqa: F811
     expect(examine("--file", it.file), "restart", "warning", "was changed after the running edge had read it")
     (it.data / "authority.pem").write_bytes(Authority(tmp_path / "other").pem.read_bytes())
     told = examine("--file", it.file)[1]
-    assert "restart" not in found(told) and "cannot be asked what waits for a restart: " in unknown(told), told
+    assert "restart" not in found(told) and "cannot ask the edge which changes need a restart: " in unknown(told), told
 
 
 def test_limits_are_those_of_the_running_edge(machine, start):

@@ -61,7 +61,7 @@ def test_an_edge_that_is_gone(signed_in):
     fleet = signed_in(base=OWN)
     fleet.edge.process.signal(signal.SIGKILL)
     until(lambda: fleet.it.at.edge("fra-1")["state"] == "unreachable")
-    expect(fleet.examine(), "edges", "wrong", "no node hears of fra-1")
+    expect(fleet.examine(), "edges", "wrong", "no node gets reports from fra-1")
 
 
 def test_a_node_that_is_gone(signed_in):

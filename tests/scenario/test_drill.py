@@ -85,7 +85,7 @@ def test_a_second_ctrl_c_does_not_wait_for_the_end_of_the_fault(small_lab):
             assert any(line.startswith(said) for line in drill.stderr)
             drill.send_signal(signal.SIGINT)
         said, _ = drill.communicate(timeout=PATIENCE_S)
-    assert "Nobody has confirmed the end of the fault." in said
+    assert "The end of the fault is not confirmed." in said
     small_lab.may_heal.set()
     assert small_lab.healed.wait(PATIENCE_S)
 

@@ -31,15 +31,15 @@ def test_names_that_do_not_exist_select_nobody_by_accident(cluster, meridian, tm
     document.write_text('regions: [ { name: eu }, { name: us } ]\n'
                         'sites: [ { name: www, hosts: ["*"], origins: [ { url: "http://192.0.2.1" } ] } ]\n')
     slip = meridian("config", "apply", document, "--yes", "--stage", "region=eu-wst,wait=1m")
-    assert slip.returncode == 1 and "'eu-wst' is no region of the fleet; there are: eu, us" in slip.stderr, slip
+    assert slip.returncode == 1 and "'eu-wst' is not a region of the fleet; there are: eu, us" in slip.stderr, slip
     assert meridian("config", "apply", document, "--yes", "--wait").returncode == 0
     slip = meridian("edge", "add", "a", "--region", "eu-wst")
-    assert slip.returncode == 1 and "'eu-wst' is no region of the fleet; there are: eu, us" in slip.stderr, slip
+    assert slip.returncode == 1 and "'eu-wst' is not a region of the fleet; there are: eu, us" in slip.stderr, slip
     assert meridian("edge", "add", "a", "--region", "eu", "--label", "canary=yes").returncode == 0
     assert meridian("edge", "set", "a", "--region", "su").returncode == 1
     assert at.edge("a")["region"] == "eu"
     slip = meridian("config", "diff", document, "--stage", "label=canary:yep")
-    assert slip.returncode == 1 and "'canary=yep' is no label of an edge; there are: canary=yes" in slip.stderr, slip
+    assert slip.returncode == 1 and "'canary=yep' is not a label of any edge; there are: canary=yes" in slip.stderr, slip
     assert meridian("config", "diff", document, "--stage", "label=canary:yes", "--stage", "region=us").returncode == 0
 
 

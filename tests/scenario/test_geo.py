@@ -157,7 +157,7 @@ def test_a_damaged_file_changes_nothing(app, placed):
         assert (served.get("/", from_(BRITISH)).status, served.get("/", from_(SWEDISH)).status) == (451, 200)
         status = run("geo", "status", "http://%s:%d" % served.admin)
         assert "TROUBLE" in status.stdout and "Test-City" in status.stdout and status.stdout.count("city.mmdb") == 2, status
-    served.process.wait_for_error("what was read before stays in use$")
+    served.process.wait_for_error("the previous data stay in use$")
     # A new file is found without being asked for.
     served.database.write_bytes(mmdb({"81.2.69.0/24": {"country_code": "IE"}}))
     until(lambda: served.metric("meridian_edge_geo_file_current") == 1)
@@ -182,11 +182,11 @@ def test_an_edge_without_its_file_serves_and_says_so(app, placed, tmp_path):
     ("rules: [ { when: { continent: [Europe] }, deny: 451 } ]", "", 'found "Europe", allowed: a list of continents'),
     ("rules: [ { when: { asn: [AS] }, deny: 451 } ]", "", 'found "AS", allowed: a list of AS numbers'),
     ("rules: [ { when: { country: [DE] }, deny: 500 } ]", "", "off | 403 | 404 | 410 | 451"),
-    ("rules: [ { when: { country: [DE] }, deny: 451 } ]", "", "sites[0]: asks where clients are, which nobody tells"),
+    ("rules: [ { when: { country: [DE] }, deny: 451 } ]", "", "sites[0]: needs the location of clients, and no source provides it"),
     ("client_geo: true", "", "set `geo.databases`"),
     ("", "places: [ { networks: [10.0.0.0/8], location: [50, 8] } ]", "places[0].location: needs `country`"),
     ("", "places: [ { networks: [10.0.0.0/8], country: DE, location: [500, 8] } ]", "places[0].location: found a list of 2"),
-    ("", "places: [ { networks: [10.0.0.0/8] } ]", "says nothing of its networks"),
+    ("", "places: [ { networks: [10.0.0.0/8] } ]", "gives its networks no place"),
     ("", "places: [ { networks: [10.0.0.0/8], country: DE }, { networks: [10.9.9.9/8], country: AT } ]", "is already used by places[0]"),
 ])
 def test_mistakes_are_named_with_their_place(app, tmp_path, site, top, message):
@@ -230,7 +230,7 @@ def test_looking_an_address_up(tmp_path):
     assert "unknown" in run("geo", "lookup", "10.0.0.1", *files).stdout
     (tmp_path / "city").write_bytes(b"no database")
     refused = run("geo", "lookup", "10.0.0.1", *files)
-    assert refused.returncode == 1 and "is no usable MMDB file" in refused.stderr
+    assert refused.returncode == 1 and "is not a usable MMDB file" in refused.stderr
 
 
 def test_an_edge_tells_where_its_clients_are(placed, app, tmp_path):

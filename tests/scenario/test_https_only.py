@@ -113,7 +113,7 @@ def test_a_101_and_the_error_of_a_grpc_call_have_hsts(served, shop):
     ({"folder": "."}, {"rules": [{"path": "/a", "client_certificate": {"ca": "edge.yaml"}}]}, "cannot be set by a rule"),
     ({"folder": "."}, {"rules": [{"path": "/a", "client_certificate": {"optional": False}}]}, "needs `client_certificate.ca`"),
     ({"folder": "."}, {"client_certificate": {"ca": "edge.yaml", "optional": True}, "rules": [{"path": "/a", "client_certificate": {"names": ["a"]}}]},
-     "keeps nobody out"),
+     "refuses no client"),
     ({"folder": "."}, {"rules": [{"path": "/a", "client_certificate": {"names": ["a"]}}]}, "no effect without `client_certificate.ca`")])
 def test_mistakes_are_refused(tmp_path, shop, tls, keys, said):
     listen = {"address": "127.0.0.1:0"} | ({} if tls is None else {"tls": tls})

@@ -114,9 +114,9 @@ def test_the_most_frequent_urls(control, fleet, meridian):  # noqa: F811
 
 def test_what_is_wrong_and_what_is_allowed(control, fleet, meridian):  # noqa: F811
     fleet(control(config=PATIENT))
-    for arguments, why in ((["logs", "--status", "5x"], "'5x' is no value for the filter 'status'; allowed: a status or a class of them"),
+    for arguments, why in ((["logs", "--status", "5x"], "'5x' is not a value for the filter 'status'; allowed: a status or a class of them"),
                            (["logs", "--cache", "hits"], "allowed: hit, miss, stale,"),
-                           (["top", "--edge", "fra-2"], "'fra-2' is no edge of the fleet; there are: fra-1, nyc-1")):
+                           (["top", "--edge", "fra-2"], "'fra-2' is not an edge of the fleet; there are: fra-1, nyc-1")):
         refused = meridian(*arguments)
         assert refused.returncode == 1 and why in refused.stderr, refused
 

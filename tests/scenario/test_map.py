@@ -137,7 +137,7 @@ def test_explain_names_the_rule(meridian, document, places):  # noqa: F811
     assert answer["region"] == "eu-west" and answer["site"] == "shop"
 
     for url, client, said in [("nobody.test", BRITISH, "no site in"), ("http://", BRITISH, "has no host"),
-                              ("www.shop.test", "www", "is no address")]:
+                              ("www.shop.test", "www", "is not an address")]:
         refused = meridian("explain", url, "--client", client, "--fleet", document())
         assert refused.returncode == 1 and said in refused.stderr
 

@@ -84,7 +84,7 @@ def test_old_addresses_that_go_on_serving_are_told(app, named):
     assert names() == [] and served.metric(out_of_date) == 0
     server.names.clear()
     assert served.get("/2").body == b"here"
-    served.process.wait_for_error("cannot look up app.test: no such name; its old addresses go on serving")
+    served.process.wait_for_error("cannot look up app.test: no such name; its old addresses stay in use")
     assert [(each["name"], each["trouble"]) for each in names()] == [("app.test", "no such name")]
     assert served.metric(out_of_date) == 1
     assert served.metric("meridian_edge_name_lookup_failures_total", reason="gone") >= 1

@@ -178,7 +178,7 @@ def test_neighbours_that_cannot_be_trusted_are_not_heard(start, fleet, tmp_path,
     foreign = shared.observe("us").replace("neighbours.key", "other.key")
     stranger = Node(start, tmp_path / "ns-us", foreign, source="fleet: ../fleet.yaml")
     mine = it.servers.nodes["eu"]
-    mine.process.wait_for_error("is not heard: it was sealed with another secret")
+    mine.process.wait_for_error("is not heard: the message was encrypted with another secret")
     stranger.process.stop()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for noise in (b"", b"MNB1", b"MNB1" + bytes(60), bytes(1400)):

@@ -92,7 +92,7 @@ def test_a_drain_ends_by_itself_or_by_hand(world, meridian):  # noqa: F811
     restored = meridian("region", "restore", "eu")
     assert restored.returncode == 0 and "clients return" in restored.stdout
     again = meridian("region", "restore", "eu")
-    assert again.returncode == 1 and "Nobody drains this region" in again.stderr
+    assert again.returncode == 1 and "This region is not being drained" in again.stderr
 
 
 def test_a_drain_that_others_cannot_carry_is_refused_with_figures(world, meridian):  # noqa: F811

@@ -163,7 +163,7 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
   const bool has_plain = std::any_of(edge.listen.begin(), edge.listen.end(),
                                      [](const config::ListenConfig& listen) { return !listen.tls; });
   // Such a host may be meant for http alone.
-  if (has_plain) return to.warn(what, "Browsers refuse https for these hosts. By http they work.", next);
+  if (has_plain) return to.warn(what, "Browsers refuse https for these hosts. Plain http works.", next);
   to.wrong(what, "Browsers refuse these hosts.", next);
 }
 
@@ -177,7 +177,7 @@ void check_certificate_times(const Subject& subject, Findings& to) {
     const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
     if (!chain.empty())
       tell_time(each.key, each.certificate_file, common_validity(chain),
-                "From its end on, connections fail that are to trust it.", subject, to);
+                "Once the certificate has expired, connections that rely on it fail.", subject, to);
   }
   for (const Trusted& each : trusted) {
     const std::vector<CertificateInfo> authorities = certificates_in(each.file);
@@ -187,7 +187,7 @@ void check_certificate_times(const Subject& subject, Findings& to) {
         [](const CertificateInfo& a, const CertificateInfo& b) { return a.not_after_ms < b.not_after_ms; });
     if (last != authorities.end())
       tell_time(each.key, each.file, validity_of(*last),
-                "From its end on, no certificate is trusted that it has signed.", subject, to);
+                "Once this certificate has expired, no certificate that it signed is trusted.", subject, to);
   }
 }
 
@@ -203,10 +203,10 @@ void check_certificate_keys(const Subject& subject, Findings& to) {
     const auto used = TlsServerContext::create(options);
     if (used) continue;
     to.wrong("`" + each.key + "` cannot be used: " + used.error().context,
-             each.is_one_of_many ? "After the next start, the hosts of this certificate have none."
-                                 : "The program refuses the file at a reload, and does not start with it.",
-             "Write the certificate and the key that was made for it to the two files, then run `systemctl "
-             "reload " +
+             each.is_one_of_many
+                 ? "After the next start, the hosts of this certificate will have no certificate."
+                 : "The program refuses the file at a reload, and does not start with it.",
+             "Write the certificate and its matching key to the two files, then run `systemctl reload " +
                  unit_of(subject) + "`.");
   }
 }

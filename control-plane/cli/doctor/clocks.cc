@@ -36,7 +36,7 @@ void tell_clocks(const std::vector<ReadClock>& clocks, Findings& to) {
              "Certificates and join tokens may be refused, and stored responses count as older or younger "
              "than they "
              "are.",
-             "Run `timedatectl` on both: the clock of each has to be set by NTP.");
+             "Run `timedatectl` on both: NTP must set both clocks.");
   }
 }
 

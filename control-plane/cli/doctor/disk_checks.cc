@@ -54,7 +54,7 @@ void check_data(const std::string& key, const std::string& folder, std::uint64_t
   // The program makes the folder.
   if (folder.empty() || !std::filesystem::exists(folder, failed)) return;
   const Disk disk = look_at(folder);
-  const std::string means = "What the program learns is lost at its next start, and it may not start at all.";
+  const std::string means = "The program loses its state at the next start, and may not start at all.";
   if (!disk.unknown.empty()) to.unknown(disk.unknown);
   if (!disk.trouble.empty())
     return to.wrong(
@@ -62,7 +62,7 @@ void check_data(const std::string& key, const std::string& folder, std::uint64_t
         "Mount the disk for writing, or name another folder. `dmesg` says whether the disk is broken.");
   if (disk.free_bytes >= needed) return;
   to.wrong("the disk of `" + key + "` (" + folder + ") has only " + mib(disk.free_bytes) + " left", means,
-           "Free " + mib(needed) + " at least: `du -xh --max-depth=2` shows what takes the room.");
+           "Free " + mib(needed) + " at least: `du -xh --max-depth=2` shows what uses the space.");
 }
 
 }  // namespace
@@ -71,7 +71,7 @@ void check_ssd(const Subject& subject, Findings& to) {
   if (!subject.edge || !subject.edge->cache.ssd) return;
   const config::SsdConfig& ssd = *subject.edge->cache.ssd;
   const std::string means =
-      "The edge serves without its disk tier: what memory does not hold comes from the origin.";
+      "The edge serves without its disk tier: responses that are not in memory come from the origin.";
   const Disk disk = look_at(ssd.path);
   if (!disk.unknown.empty()) to.unknown(disk.unknown);
   if (!disk.trouble.empty())
@@ -83,7 +83,7 @@ void check_ssd(const Subject& subject, Findings& to) {
   if (disk.free_bytes >= needed) return;
   to.wrong("`cache.ssd.size` is " + mib(ssd.size_bytes) + ", for which " + mib(needed) +
                " are missing on the disk of " + ssd.path + "; it has " + mib(disk.free_bytes) + " left",
-           means, "Lower `cache.ssd.size`, or make room.");
+           means, "Lower `cache.ssd.size`, or free disk space.");
 }
 
 void check_folders(const Subject& subject, Findings& to) {
@@ -100,13 +100,13 @@ void check_folders(const Subject& subject, Findings& to) {
   if (log.empty() || log == "-" || log.starts_with("/dev/")) return;
   const std::string folder = std::filesystem::path(log).parent_path();
   const Disk disk = look_at(folder.empty() ? "." : folder);
-  const std::string means = "Lines of the access log are lost. Requests are answered all the same.";
+  const std::string means = "Lines of the access log are lost. Requests are still answered.";
   if (!disk.trouble.empty())
     return to.wrong("`access_log.path` cannot be written: " + disk.trouble, means,
                     "Mount the disk for writing, or name a file on another one.");
   if (disk.free_bytes >= kLeastRoom) return;
   to.wrong("the disk of `access_log.path` (" + folder + ") has only " + mib(disk.free_bytes) + " left", means,
-           "Make room, and see that old logs are removed (logrotate).");
+           "Free disk space, and check that old logs are removed (logrotate).");
 }
 
 }  // namespace meridian::doctor

@@ -23,11 +23,11 @@ struct Trouble {
 };
 
 constexpr std::string_view kSeeTiers =
-    "Run `journalctl -u meridian-edge` on the edge's machine: it says since when.";
+    "Run `journalctl -u meridian-edge` on the edge's machine to see when this began.";
 
 constexpr Trouble kOwn[] = {
-    {"tiers", "trouble", "tier", "the tier", "The edge serves without some of it.", kSeeTiers},
-    {"geo", "trouble", "file", "the database file", "The edge uses what it has read before, if anything.",
+    {"tiers", "trouble", "tier", "the tier", "The edge serves without a part of this tier.", kSeeTiers},
+    {"geo", "trouble", "file", "the database file", "The edge uses the data that it read before, if any.",
      "Correct the file, or fetch it again: `meridian geo fetch`."},
     {"announce", "trouble", "", "the announcement of addresses", "Routers send clients to other edges.",
      "Run `birdc show protocols` on the edge's machine; see \"Watch it\" in docs/bgp.md."},
@@ -35,13 +35,12 @@ constexpr Trouble kOwn[] = {
      "Look at the disk of `control.data`."},
 };
 constexpr Trouble kOfMachine[] = {
-    {"certificates", "warning", "", "", "From its end on, connections fail that are to trust it.",
+    {"certificates", "warning", "", "", "Once the certificate has expired, connections that rely on it fail.",
      "Renew it, then run `systemctl reload meridian-edge` there."},
-    {"names", "trouble", "name", "the name",
-     "The edge goes on with the addresses that it knows, for a while.",
+    {"names", "trouble", "name", "the name", "The edge keeps using the last known addresses for a while.",
      "Look at the name server: `dig NAME` on the edge's machine."},
-    {"origins_down", "trouble", "url", "the origin", "The edge passes over it.",
-     "Start the server, or open the way to it."},
+    {"origins_down", "trouble", "url", "the origin", "The edge skips this origin.",
+     "Start the server, or make it reachable."},
 };
 
 void tell(const wire::Json& status, const Trouble& kind, Findings& to) {
@@ -69,7 +68,8 @@ std::string text_at(const wire::Json& json, std::string_view name) {
 
 void tell_waiting(const wire::Json& status, Findings& to) {
   const wire::Json* const waits = status.find("waits_for_restart");
-  if (waits == nullptr) return to.unknown("this release of the edge does not say what waits for its restart");
+  if (waits == nullptr)
+    return to.unknown("this release of the edge does not report which changes need a restart");
   std::string keys;
   for (const wire::Json& key : waits->items())
     keys.append(keys.empty() ? "`" : ", `").append(key.text()).append("`");
@@ -85,7 +85,7 @@ void tell_troubles(const wire::Json& status, Findings& to) {
     const std::string state = text_at(*tier, "state");
     if (state.empty() || state == "ok" || state == "recovering") continue;
     to.warn("the tier " + text_at(*tier, "tier") + " is " + state,
-            "The edge serves without it, or writes nothing there.", std::string(kSeeTiers));
+            "The edge serves without this tier, or writes nothing to it.", std::string(kSeeTiers));
   }
 }
 

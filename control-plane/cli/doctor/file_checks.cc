@@ -7,7 +7,7 @@ void check_file(const Subject& subject, Findings& to) {
   if (subject.mistakes.empty()) return;
   to.wrong(
       "the configuration cannot be used:\n" + subject.mistakes,
-      "A program that runs goes on with what it has read before. It does not start again with this file.",
+      "A running program keeps its previous configuration. The program cannot start with this file.",
       "Correct the file. If only another user may read what it names, run `meridian doctor` as that user or "
       "as "
       "root.");

@@ -72,7 +72,7 @@ Result<void> ask_edges(const std::map<std::string, std::string>& urls, const std
   std::vector<Question> questions;
   std::vector<FleetEdge*> asked;
   for (FleetEdge& edge : edges) {
-    edge.why_no_status = "it has no admin listener that can be reached from elsewhere";
+    edge.why_no_status = "no admin listener of this edge is reachable from other machines";
     const auto url = urls.find(edge.name);
     if (url == urls.end()) continue;
     auto server = http::parse_server(url->second, url->second.starts_with("https://") ? *tls : nullptr);

@@ -48,34 +48,36 @@ void check_nodes(const Fleet& fleet, Findings& to) {
     const std::string why = node.ready.trouble.empty() ? node.ready.body.substr(0, node.ready.body.find('\n'))
                                                        : node.ready.trouble;
     const std::string what = "the control node " + node.url + " takes no commands: " + why;
-    const std::string next = "Look at what meridian-control says there: `journalctl -u meridian-control`.";
+    const std::string next = "Read the node's messages: `journalctl -u meridian-control`.";
     if (has_good)
       to.warn(what, "The other nodes take its place.", next);
     else
-      to.wrong(what, "Nobody can purge, or change anything. Edges serve on.", next);
+      to.wrong(what, "Purges and other changes fail. Edges keep serving.", next);
   }
 }
 
 void check_login(const Fleet& fleet, Findings& to) {
   if (fleet.refusal.empty()) return;
-  to.wrong("the control plane does not answer this login: " + fleet.refusal, "Nothing is known of the edges.",
+  to.wrong("the control plane does not answer this login: " + fleet.refusal, "The edges cannot be checked.",
            "Log in again with `meridian login`.");
 }
 
 // Edges in states that nobody has ordered.
 void check_edges(const Fleet& fleet, Findings& to) {
   if (!fleet.edges.empty() && !fleet.has_heard_all)
-    return to.unknown("the node has just started, and has not heard every edge yet");
+    return to.unknown("the node has just started, and not every edge has reported to it yet");
   std::map<std::string, std::vector<std::string>> by_state;
   for (const FleetEdge& edge : fleet.edges) by_state[text_at(edge.record, "state")].push_back(edge.name);
   const auto names = [&](const std::string& state) { return some_of(by_state[state]); };
   if (by_state.contains("unreachable"))
-    to.wrong("no node hears of " + names("unreachable"),
-             "An edge that lives serves on, and hears of purges through other edges at best.",
-             "Look whether meridian-edge runs there, and run `meridian doctor` on that machine.");
+    to.wrong(
+        "no node gets reports from " + names("unreachable"),
+        "If such an edge is running, it keeps serving, and gets purges only through other edges, if at all.",
+        "Check whether meridian-edge runs there, and run `meridian doctor` on that machine.");
   if (by_state.contains("late"))
     to.wrong("the newest purges or configuration have not reached " + names("late"),
-             "Clients may get there what was taken down.", "Run `meridian doctor` on that machine.");
+             "Clients of these edges may get content that was purged.",
+             "Run `meridian doctor` on that machine.");
 }
 
 void check_configuration(const Fleet& fleet, Findings& to) {
@@ -90,7 +92,7 @@ void check_configuration(const Fleet& fleet, Findings& to) {
   }
   for (const auto& [reason, edges] : by_reason)
     to.wrong(some_of(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
-             "The version before it stays in force there.",
+             "The previous version stays in force there.",
              "Correct the document or the edge's machine, then run `meridian config apply`.");
   const wire::Json* const config = fleet.overview.find("config");
   const wire::Json* const halted = config == nullptr ? nullptr : config->find("halted");
@@ -108,8 +110,9 @@ void check_regions(const Fleet& fleet, Findings& to) {
     const std::string health = text_at(region, "health"), name = text_at(region, "region");
     if (health != "dead" && health != "ill") continue;
     to.wrong(std::string("the region ").append(name).append(" is ").append(health),
-             health == "dead" ? "Other regions get no answer from it. Its clients are sent elsewhere."
-                              : "Other regions find it slow, or get errors from it.",
+             health == "dead"
+                 ? "Other regions get no answer from this region. Its clients are sent elsewhere."
+                 : "Other regions find this region slow, or get errors from it.",
              "Run `meridian why " + name + "`.");
   }
 }
@@ -128,9 +131,7 @@ void check_versions(const Fleet& fleet, Findings& to) {
   if (by_version.size() < 2) return;
   std::string what = "several releases run at once:";
   for (const auto& [version, names] : by_version) what += "\n" + version + ": " + some_of(names);
-  to.warn(what,
-          "While an upgrade is under way that is as it should be. What only the newest release knows may be "
-          "refused.",
+  to.warn(what, "This is normal during an upgrade. Features of the newest release may be refused.",
           "Upgrade the others.");
 }
 
@@ -168,7 +169,7 @@ void check_certificates(const Fleet& fleet, Findings& to) {
     if (left <= 0)
       to.wrong(what, "Connections that need it fail.", next);
     else
-      to.warn(what, "From its end on, connections that need it fail.", next);
+      to.warn(what, "Once the certificate has expired, connections that need it fail.", next);
   }
 }
 

@@ -39,7 +39,7 @@ void check_open_files(const Subject& subject, Findings& to) {
   std::string what = std::string(edge_of(subject)) + " may open " + std::to_string(files) +
                      " files, which is enough for " + std::to_string(clients) + " client connections";
   if (wanted > clients) what += "; `limits.connections` is " + std::to_string(wanted);
-  to.warn(std::move(what), "Clients beyond that are turned away.",
+  to.warn(std::move(what), "Further clients are refused.",
           "Raise `LimitNOFILE` of the service (`systemctl edit meridian-edge`), or the hard limit of `ulimit "
           "-n`, "
           "and restart the edge.");
@@ -54,7 +54,7 @@ void check_mappings(const Subject& subject, Findings& to) {
   if (needed <= most) return;
   to.wrong("a process may have " + std::to_string(most) + " areas of memory (vm.max_map_count), and " +
                std::string(edge_of(subject)) + " needs about " + std::to_string(needed),
-           "When there are no more, the edge gets no memory and ends.",
+           "At that limit the edge cannot allocate memory, and exits.",
            "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");
 }
 
@@ -87,7 +87,7 @@ void check_memory(const Subject& subject, Findings& to) {
   } else {
     to.wrong("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
                  std::string(edge_of(subject)) + " may have " + size_text(most) + " of memory",
-             "When the cache is full, the kernel ends the edge.", next);
+             "When the cache is full, the kernel kills the edge.", next);
   }
 }
 

@@ -7,21 +7,21 @@ namespace meridian::doctor {
 void check_restart(const Subject& subject, Findings& to) {
   if (!subject.program) return;
   const std::string unit = unit_of(subject);
-  if (!subject.program->is_replaced) to.unknown("only root knows which program runs as " + unit);
+  if (!subject.program->is_replaced) to.unknown("only root can see which program runs as " + unit);
   if (subject.program->is_replaced.value_or(false))
     to.warn("the file of the program has been replaced, and the old program still runs (process " +
                 subject.program->process + ")",
-            "What a newer release mends does not count yet.",
+            "The fixes of the newer release are not in effect yet.",
             "Run `systemctl restart " + unit + "` at a quiet time" +
                 (subject.edge ? ", or send the edge SIGUSR2: then no request is lost." : "."));
   if (!subject.edge) return;
   if (!subject.status)
-    return to.unknown("the edge cannot be asked what waits for a restart: " + subject.why_no_status);
+    return to.unknown("cannot ask the edge which changes need a restart: " + subject.why_no_status);
   // "1a2b+7": the version of the file, and that of the fleet's document.
   const std::string version = text_at(*subject.status, "config");
   if (version.substr(0, version.find('+')) != subject.edge->version)
     to.warn("the file was changed after the running edge had read it",
-            "The edge works with what it has read.",
+            "The edge still uses the previous configuration.",
             "Run `systemctl reload meridian-edge`. The edge says what else it needs.");
   tell_waiting(*subject.status, to);
 }

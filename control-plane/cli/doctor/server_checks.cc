@@ -52,43 +52,42 @@ void tell(const Subject& subject, Use use, const Words& words, Findings& to) {
 }  // namespace
 
 void check_origins(const Subject& subject, Findings& to) {
-  tell(
-      subject, Use::kOrigin,
-      {"the origin", "The edge answers with what it has stored. All other requests get 502 or 504.",
-       "The other origins take its requests.", "Start the server, open the way to it, or correct `origins`."},
-      to);
+  tell(subject, Use::kOrigin,
+       {"the origin", "The edge serves stored responses. All other requests get 502 or 504.",
+        "The other origins take its requests.", "Start the server, make it reachable, or correct `origins`."},
+       to);
 }
 
 void check_control_nodes(const Subject& subject, Findings& to) {
   tell(subject, Use::kControl,
        {"the control node",
-        "Nothing here hears of purges or of a new configuration. Requests are answered all the same.",
+        "This program gets no purges and no new configuration. Requests are still answered.",
         "The other nodes take its place.",
-        "Start meridian-control there, open the way to it, or correct `control.servers`."},
+        "Start meridian-control there, make it reachable, or correct `control.servers`."},
        to);
 }
 
 void check_memcached(const Subject& subject, Findings& to) {
   tell(subject, Use::kMemcached,
        {"the memcached server", "The edge serves without this tier: more requests go to the origin.",
-        "What this server is to keep comes from elsewhere, mostly from the origin.",
-        "Start memcached there, open the way to it, or correct `cache.memcached.servers`."},
+        "The responses that belong on this server come from elsewhere, mostly from the origin.",
+        "Start memcached there, make it reachable, or correct `cache.memcached.servers`."},
        to);
 }
 
 void check_peers(const Subject& subject, Findings& to) {
   tell(subject, Use::kPeer,
-       {"the edge", "This edge shares its cache with nobody: more requests go to the origin.",
-        "What that edge is to keep comes from the origin.",
-        "Start the edge, open the way to it, or correct `peers.members` and `regions`."},
+       {"the edge", "This edge shares its cache with no other edge: more requests go to the origin.",
+        "The responses that belong to that edge come from the origin.",
+        "Start the edge, make it reachable, or correct `peers.members` and `regions`."},
        to);
 }
 
 void check_etcd(const Subject& subject, Findings& to) {
   tell(subject, Use::kEtcd,
-       {"the etcd server", "Nobody can purge, or change anything in the fleet. Edges serve on.",
+       {"the etcd server", "Purges and other changes of the fleet fail. Edges keep serving.",
         "While most servers of etcd answer, everything works.",
-        "Start etcd there, open the way to it, or correct `etcd.endpoints`."},
+        "Start etcd there, make it reachable, or correct `etcd.endpoints`."},
        to);
 }
 

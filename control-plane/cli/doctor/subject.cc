@@ -53,7 +53,7 @@ Result<Question> status_question(const Subject& subject) {
     TlsClientOptions options;
     options.ca_pem = authorities_of(*subject.edge);
     if (options.ca_pem.empty())
-      return nowhere("only root and the edge's own user can read in `control.data` which certificate is its");
+      return nowhere("only root and the edge's own user can read the edge's certificates in `control.data`");
     auto tls = TlsClientContext::create(options);
     if (!tls) return Failure(tls.error());
     server.tls = *std::move(tls);

@@ -118,7 +118,7 @@ std::string Drill::illness() const {
   if (failed * kOneOf > record_.samples.size())
     return share_text(failed, record_.samples.size()) + " of the requests fail" + why;
   return parts_.is_lab && !serves_somebody()
-             ? region_ + " serves none of the clients, so nobody would miss it"
+             ? region_ + " serves none of the clients, so its loss would affect nobody"
              : "";
 }
 
@@ -131,7 +131,7 @@ void Drill::begin_fault() {
   if (const std::string ill = illness(); !ill.empty()) return stop(ill);
   if (!serves_somebody()) {
     notes_.push_back("DNS does not send this machine to " + region_ +
-                     ", so only the reports of its edges tell how its users fared.");
+                     ", so only the reports of its edges show the effect on its users.");
   }
   record_.fault_us = now_us();
   events_.push_back({record_.fault_us, "fault", region_ + " " + std::string(describe(parts_.fault))});
@@ -251,7 +251,7 @@ void Drill::check_budget() {
 void Drill::on_signal() {
   if (std::exchange(was_interrupted_, true)) {
     if (is_healing_)
-      notes_.emplace_back("Nobody has confirmed the end of the fault. It ends by itself within a minute.");
+      notes_.emplace_back("The end of the fault is not confirmed. The fault ends by itself within a minute.");
     return loop_.stop();
   }
   if (record_.fault_us == INT64_MAX) {

@@ -74,7 +74,7 @@ Result<void> OwnLab::wait_until_ready() const {
   while (true) {
     const ssize_t got = ::read(output_, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return no_lab("it has ended; its own message says why");
+    if (got <= 0) return no_lab("meridian-lab has exited; its own message says why");
     said.append(buffer, static_cast<std::size_t>(got));
     if (said.starts_with("ready\n") || said.find("\nready\n") != std::string::npos) return {};
   }

@@ -26,7 +26,7 @@ Result<Fault> fault_named(std::string_view name) {
   for (const Fault fault : kFaults) {
     if (name_of(fault) == name) return fault;
   }
-  return refused("'" + std::string(name) + "' is no kind of fault");
+  return refused("'" + std::string(name) + "' is not a kind of fault");
 }
 
 // Objects that the origins of a lab make. Half of them are asked for everywhere, half only in one place, so

@@ -98,9 +98,9 @@ std::vector<std::string> warmth_sentences(const Report& report) {
                         ". " +
                         (!warmth.warm_after_us ? "They had not recovered when the drill ended."
                          : *warmth.warm_after_us > 0
-                             ? "As many as before again after " + duration_text(*warmth.warm_after_us) +
+                             ? "Back at the previous level after " + duration_text(*warmth.warm_after_us) +
                                    (report.is_lab ? " (± 1 s)." : " (± 10 s).")
-                             : "Never clearly fewer than before."));
+                             : "Never clearly below the previous level."));
   }
   if (warmth.origin_requests_per_s[0]) {
     sentences.push_back(
@@ -121,7 +121,7 @@ std::vector<std::string> limits_of(const Report& report) {
     limits.insert(
         limits.end(),
         {"How fast routes converge on the Internet: the lab has none of its routers.",
-         "How long resolvers at large keep answers: the lab has one of each kind.",
+         "How long resolvers on the Internet keep answers: the lab has one of each kind.",
          "What browsers do after an error: these clients repeat a request only when a kept connection ends.",
          "How much load the other regions can carry: all regions share one machine."});
   } else {

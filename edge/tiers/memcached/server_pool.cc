@@ -27,7 +27,7 @@ void report_breaker(stats::Scrape& scrape, const Server& server, std::int64_t no
 
 std::string sentence_about_connections(const Server& server) {
   return server.name +
-         " refuses connections because it has as many as it may have: raise its limit (memcached -c)";
+         " refuses connections because it has reached its connection limit: raise its limit (memcached -c)";
 }
 
 }  // namespace

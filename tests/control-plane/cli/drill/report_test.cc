@@ -58,7 +58,7 @@ Time line, from the fault on
   2.0 s  ± 100 ms  DNS      first answer without eu-west (berlin)
 
 Caches and origins
-  - Answers from caches: 100 % → 100 % → 100 %. Never clearly fewer than before.
+  - Answers from caches: 100 % → 100 % → 100 %. Never clearly below the previous level.
 
 Budget
   kept    blackout  2 s without a good answer, allowed: 5 s
@@ -67,7 +67,7 @@ Budget
 What this drill cannot tell
   - Each client sends a request every 100 ms, so no time here is more exact than that.
   - How fast routes converge on the Internet: the lab has none of its routers.
-  - How long resolvers at large keep answers: the lab has one of each kind.
+  - How long resolvers on the Internet keep answers: the lab has one of each kind.
   - What browsers do after an error: these clients repeat a request only when a kept connection ends.
   - How much load the other regions can carry: all regions share one machine.
 )");
