@@ -8,8 +8,8 @@
 
 namespace meridian::config {
 
-// `acme` in the words of lib/acme. The names are the hosts of the sites, and their names in these regions, as
-// far as an authority can certify them.
+// Converts `acme` to the settings of lib/acme. The names are the hosts of the sites, and their names in these
+// regions, as far as an authority can certify them.
 acme::Settings acme_settings(const AcmeConfig& config, const std::vector<SiteConfig>& sites,
                              const std::vector<std::string>& regions);
 

@@ -15,7 +15,7 @@ namespace meridian::config {
 
 enum class Preference : std::uint8_t {
   kNone,    // served, and not announced
-  kLow,     // announced so that routers take any other way first
+  kLow,     // announced so that routers prefer any other route
   kNormal,  // announced
 };
 constexpr auto names_of(Preference) { return std::array<std::string_view, 3>{"none", "low", "normal"}; }

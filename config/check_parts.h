@@ -82,7 +82,7 @@ void check_limits(const SiteConfig& site, const std::string& path, Problems& pro
 void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Problems& problems);
 
 void check_places(const std::vector<PlaceConfig>& places, Problems& problems);
-// Checks `geo`, and that somebody tells where clients are if the sites of this file ask for it.
+// Checks `geo`, and that a source of client locations exists if the sites of this file need one.
 void check_geo(const EdgeConfig& config, Problems& problems);
 void check_memcached(const EdgeConfig& config, Problems& problems);
 void check_announce(const EdgeConfig& config, Problems& problems);

@@ -8,8 +8,8 @@
 #include "config/allowed.h"
 #include "lib/base/result.h"
 
-// The file that says what users may feel in a drill (`meridian drill`), as plain values made from tables: see
-// config/edge_config.h.
+// The file that limits the impact on users in a drill (`meridian drill`), as plain values made from tables:
+// see config/edge_config.h.
 namespace meridian::config {
 
 // Kinds of limits; empty: no limit.

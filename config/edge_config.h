@@ -246,7 +246,7 @@ struct EdgeConfig {
 // The one-line form: one listener, one origin, every host, the defaults.
 [[nodiscard]] Result<EdgeConfig> edge_from_flags(std::string_view listen, std::string_view origin);
 
-// The limits of a connection in the words of lib/http.
+// Converts the configured limits of a connection to the types of lib/http.
 http::ServerLimits server_limits(const LimitsConfig& limits);
 
 }  // namespace meridian::config

@@ -63,8 +63,8 @@ struct FleetMember {
 [[nodiscard]] Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
                                                   const std::string& name, const std::string& self,
                                                   const std::vector<FleetMember>& members);
-// Where observers ask each region, besides the addresses of its edges: where clients are sent. Regions for
-// which another one stands in are left out, as that one may answer there.
+// The addresses that observers probe for each region, besides those of its edges: the ones that clients are
+// sent to. Regions with a stand-in are left out, because the stand-in may answer at their addresses.
 std::map<std::string, std::vector<SocketAddress>> observed_addresses(const FleetConfig& fleet);
 // Removes the peers, for an edge that is not registered in the fleet yet. The edge keeps its name.
 void leave_peers(EdgeConfig& config);

@@ -7,7 +7,7 @@
 
 namespace meridian::config {
 
-// From what a program with this configuration knows where clients are. Valid while the configuration is.
+// The sources of client locations in this configuration. Valid while the configuration is.
 geo::Keeper::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places);
 
 }  // namespace meridian::config

@@ -12,8 +12,7 @@ namespace meridian::config {
 // known. `process`: its number, or "self".
 std::uint64_t available_memory(std::string_view process = "self");
 
-// Makes a `cache.ram` that is larger than the memory smaller, and returns what an operator should read;
-// empty: it fits.
+// Reduces a `cache.ram` that exceeds the memory, and returns a message for the operator; empty: it fits.
 std::string fit_to_memory(CacheConfig& cache, std::uint64_t memory_bytes);
 
 }  // namespace meridian::config

@@ -21,7 +21,7 @@ struct DnsObserveConfig : ObserveConfig {
 
 #include "config/table_end.def"
 
-// `has_secret`: the program has another one to take.
+// `has_secret`: the program has another secret that it can use.
 void check_observe(const ObserveConfig& config, bool has_secret, Problems& problems);
 // The addresses of the neighbours. The configuration must have been checked.
 std::vector<SocketAddress> neighbours_of(const ObserveConfig& config);

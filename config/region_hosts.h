@@ -16,7 +16,7 @@ namespace meridian::config {
 // them. Immutable.
 class RegionHosts {
  public:
-  // Nobody has any.
+  // No host has such names.
   RegionHosts() = default;
   RegionHosts(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions);
 

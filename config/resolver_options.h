@@ -5,7 +5,7 @@
 
 namespace meridian::config {
 
-// The block `resolver` in the words of lib/net.
+// Converts the block `resolver` to the options of lib/net.
 inline Resolver::Options resolver_options(const ResolverConfig& config) {
   Resolver::Options options;
   options.min_ttl_ms = config.min_ttl_ms;

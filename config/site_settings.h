@@ -26,7 +26,7 @@ SiteConfig with_rules(const SiteConfig& site, const std::vector<const RuleConfig
 // Whether the condition depends on anything.
 bool has_conditions(const RuleConditionConfig& condition);
 
-// Whether it matters where the client is.
+// Whether the configuration depends on the client's location.
 bool asks_for_place(const RuleConditionConfig& condition);
 bool asks_for_place(const SiteConfig& site);
 

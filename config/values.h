@@ -26,7 +26,7 @@ std::optional<SocketAddress> parse(Address, std::string_view text);
 std::optional<geo::Country> parse(CountryCode, std::string_view text);
 std::optional<std::string> parse(Url, std::string_view text);  // scheme and host come out in lower case
 
-// Stands for a place that is not known, among those that are.
+// The value for an unknown place, in a list of places.
 inline constexpr std::string_view kUnknown = "unknown";
 
 // One member of a list kind.

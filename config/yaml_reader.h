@@ -145,7 +145,7 @@ class MappingReader {
     return node;
   }
   YAML::Node lookup(std::string_view key);
-  // The same for a value that is a mapping of pairs. One that is none is reported, and undefined here.
+  // The same for a value that is a mapping of pairs. Any other value is reported, and undefined here.
   template <class Kind>
   YAML::Node take_pairs(std::string_view key, Kind kind, const Allowed& allowed) {
     const YAML::Node node = take(key, allowed.required, [&] { return std::string(expected(kind)); });
@@ -175,7 +175,7 @@ class MappingReader {
     if constexpr (std::is_same_v<Kind, FilePath>) *value = resolved_path(state_.folder, std::move(*value));
     to = std::move(*value);
   }
-  // A list whose only member may stand without it.
+  // A list that may be written as a single value if it has one member.
   template <class Kind>
   void one_or_list(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed) {
     const YAML::Node node = lookup(key);

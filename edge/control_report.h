@@ -17,8 +17,8 @@ namespace meridian::edge {
 // The name by which the control plane and other edges know this edge.
 const std::string& edge_name(const config::EdgeConfig& config);
 
-// Where the admin listener, which has this port, serves /metrics; "" while it has none. As the control plane
-// is told.
+// Where the admin listener, which has this port, serves /metrics; "" while it has none. The edge reports this
+// to the control plane.
 std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port);
 
 // Adds the counts of the workers so far to a report. Any thread.

@@ -47,7 +47,7 @@ class Listeners {
  public:
   using Set = std::shared_ptr<std::vector<Listening>>;
   using Say = std::function<void(const std::string&)>;
-  // `credentials`: see PeerTable; `say`: what an operator should read.
+  // `credentials`: see PeerTable; `say`: prints messages for operators.
   Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
             std::shared_ptr<CertificateStore> store, Say say);
 

@@ -8,11 +8,11 @@
 
 namespace meridian::edge {
 
-// Puts operators' questions about live requests to all workers, and joins what they say. Used by one thread,
+// Puts operators' questions about live requests to all workers, and merges their answers. Used by one thread,
 // which ends after the workers have stopped and before they are destroyed.
 class LiveBoard final : public live::Source {
  public:
-  // Before there is a question.
+  // Call this before the first question.
   void add(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
 
   void use(const live::OpenQuestions& questions) override;

@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// Tells operators of names that cannot be looked up: the edge goes on with old addresses, so that nobody else
-// notices. Any thread.
+// Tells operators of names that cannot be looked up: the edge keeps using the old addresses, so the failure
+// would otherwise go unnoticed. Any thread.
 class NameLookups {
  public:
   using Say = std::function<void(const std::string&)>;
@@ -28,9 +28,9 @@ class NameLookups {
   struct Failing {
     std::string name;
     std::string why;
-    std::optional<std::int64_t> out_of_date_ms;  // of the addresses that go on serving; empty: there are none
+    std::optional<std::int64_t> out_of_date_ms;  // of the stale addresses in use; empty: there are none
   };
-  // The names that somebody has needed lately and whose last lookup has failed.
+  // The names that were needed recently and whose last lookup has failed.
   std::vector<Failing> failing(std::int64_t now_ms) const EXCLUDES(mutex_);
   void report(stats::Scrape& to, std::int64_t now_ms) const;
 

@@ -67,7 +67,7 @@ namespace meridian::edge {
 // thread's loop.
 class Server {
  public:
-  // Where a configuration comes from: asked at the start and for each reload.
+  // The source of the configuration: called at the start and for each reload.
   using Load = std::function<Result<config::EdgeConfig>()>;
   // Prints a message for operators; any thread.
   using Say = std::function<void(const std::string&)>;
@@ -80,24 +80,26 @@ class Server {
   ~Server();
 
   // Loads the configuration again. A mistake leaves the old one in force. Sites, limits, certificates,
-  // listeners and the capacity of RAM change; the rest needs a restart, and the answer names what of that was
-  // changed. The access log is opened again in any case.
+  // listeners and the capacity of RAM change; the rest needs a restart, and the answer names the changed keys
+  // that need one. The access log is opened again in any case.
   [[nodiscard]] Result<std::string> reload();
   // The listeners are open: announces the service addresses, if there are some to announce. Call again when
   // the devices may have been changed.
   [[nodiscard]] Result<void> announce();
   const Announcer& announcer() const { return announcer_; }
-  // Sends clients elsewhere, stops accepting, finishes what runs within the drain timeout, then calls `done`.
+  // Sends clients elsewhere, stops accepting, finishes running requests within the drain timeout, then calls
+  // `done`.
   void drain(std::function<void()> done);
   bool draining() const { return draining_; }
-  // This process serves from now on, whatever becomes of the one before it.
+  // This process serves from now on, whatever happens to its predecessor.
   void take_over() {
     if (running_) running_->take();
     is_committed_ = true;
     save_site_names();
     set_successor_may_serve(false);
   }
-  // Takes from a process that drains what it still has to say. After it was told that this one serves.
+  // Receives the remaining messages of a draining predecessor. Call this after the predecessor was told that
+  // this process serves.
   void follow(Predecessor& predecessor);
   // For a successor. Returns nullptr if there is no SSD tier.
   SsdHandover* ssd_handover() const { return handover_.get(); }
@@ -115,8 +117,8 @@ class Server {
   const FleetSource& fleet() const { return fleet_; }
 
   const config::EdgeConfig& config() const { return table_->config(); }
-  // Keys that have another value in the configuration than this process has begun with, and that only a
-  // restart brings into force.
+  // The keys whose values differ from those at the start of this process, and that take effect only at a
+  // restart.
   const std::vector<std::string>& waits_for_restart() const { return waits_for_restart_; }
   const SiteTable& sites() const { return *table_; }
   stats::Registry& registry() { return *registry_; }
@@ -232,7 +234,7 @@ class Server {
   std::unique_ptr<PurgeIndex> purges_;
   std::unique_ptr<LocalPurges> local_purges_;
   std::unique_ptr<SiteNames> site_names_;
-  bool is_committed_ = true;  // serves on, whatever becomes of an upgrade
+  bool is_committed_ = true;  // keeps serving, whatever the outcome of an upgrade
   std::unique_ptr<RunningMark> running_;
   std::unique_ptr<FleetFollower> fleet_follower_;
   std::unique_ptr<probe::ObserverThread> observer_;  // nullptr: there is no control plane to tell

@@ -16,7 +16,7 @@ namespace meridian::edge {
 // after a few seconds. The worker owns the connections. On its loop.
 class SideLane final : public http::ConnectionHost {
  public:
-  // `pressure`: the one that the worker's requests go by.
+  // `pressure`: the one that applies to the worker's requests.
   SideLane(EventLoop& loop, http::ConnectionHost& worker, limits::Pressure& pressure)
       : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { end_old(); }) {}
 

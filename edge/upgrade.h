@@ -17,8 +17,8 @@ namespace meridian::edge {
 
 // Replaces the binary without refusing a connection. The running process starts its successor beside itself,
 // with the open listening sockets. When the successor is ready to listen, it asks for the SSD tier. When it
-// reports that it serves, the old process drains, and tells it what is removed meanwhile. On the main
-// thread's loop.
+// reports that it serves, the old process drains, and reports to the successor the keys that it removes
+// meanwhile. On the main thread's loop.
 class Upgrade final : public FdHandler {
  public:
   // `program` and `arguments`: how this process was started; the program is looked up again by its path, so
@@ -31,7 +31,7 @@ class Upgrade final : public FdHandler {
   [[nodiscard]] Result<void> start(const std::vector<const ListenSocket*>& sockets, std::int64_t copy_ms,
                                    std::function<void(bool)> ended);
   bool running() const { return ended_ != nullptr; }
-  // Ends a successor that does not serve yet. Nobody is told.
+  // Ends a successor that does not serve yet. No callback is called.
   void abandon();
   // The process that was started last.
   int successor() const { return child_; }
@@ -61,7 +61,7 @@ class Upgrade final : public FdHandler {
   int child_ = -1;
   int child_end_ = -1;  // readable when the successor has ended
   std::deque<std::string> unsent_;
-  Timer patience_;  // a successor that says nothing for so long is given up
+  Timer patience_;  // a successor that is silent for this long is abandoned
   std::unique_ptr<FdWatch> watch_;
   std::function<void(bool)> ended_;
 };

@@ -13,7 +13,7 @@
 namespace meridian::edge {
 
 // The process that this one replaces, as this one talks to it (see upgrade.h). In a first process there is
-// none, and every question is answered as by one that has ended. On the main thread.
+// none, and every call behaves as if the predecessor had ended. On the main thread.
 class Predecessor final : public FdHandler {
  public:
   using Removed = std::function<void(std::string_view key)>;
@@ -26,14 +26,14 @@ class Predecessor final : public FdHandler {
   // The listening sockets that it has handed over.
   InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
 
-  // Whether it can be asked for anything: one of the first releases cannot.
+  // Whether the predecessor answers requests: one of the first releases does not.
   bool answers() const { return answers_; }
 
   // --- before the loop runs; these wait for the answer, or for the end of the other process ---
   // Whether the predecessor has released its SSD tier. That process may take the tier back until follow()
   // says that this process may write.
   bool release_ssd();
-  // The predecessor goes on with the tier. The tier must be closed here.
+  // The predecessor keeps the tier. The tier must be closed here.
   void return_ssd();
   // Calls `removed` for each key that it has removed since it released the tier.
   void take_removals(const Removed& removed);

@@ -50,17 +50,17 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
     std::vector<Cidr> proxy_protocol;
   };
   void listen(const ListenSocket& socket, Protocols protocols);
-  // Before it runs: who tells operators of clients that find no place.
+  // Call this before the worker runs: sets what tells operators of refused clients.
   void use(TurnedAway& turned_away) { turned_away_ = &turned_away; }
-  // Before it runs: who counts where clients are.
+  // Call this before the worker runs: sets the counter of client locations.
   void use(ClientTraffic& traffic);
-  // Before it runs: traces requests.
+  // Call this before the worker runs: enables tracing.
   void use(Tracing& tracing);
-  // Before it runs: where rate limits count, and what says when the edge is overloaded.
+  // Call this before the worker runs: sets the table of rate limits and the overload gauge.
   void use(limits::RateCounts& rates, limits::OverloadGauge& overload);
-  // These places drain now: fetches early what their clients will ask for here.
+  // Prefetches the responses that clients of these draining places will request here.
   void prefetch_from(const std::set<DrainedPlace>& places, const RegionPrefetch::Say& say);
-  // Operators ask this about its requests from now on.
+  // Answers these queries of operators about the worker's requests from now on.
   void answer(const live::OpenQuestions& questions) { requests_.answer(questions); }
   std::vector<live::PartialAnswer> take_answers() { return requests_.take_answers(); }
   // A client has come. `is_proxied`: the connection itself ends at a load balancer. `takes_lane`: its
@@ -68,11 +68,11 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
               bool takes_lane = false);
   void stop_listening() { listeners_.clear(); }
-  // Finishes what runs and closes what is idle; `empty` is called when nothing is left. For `patience_ms`
-  // requests on connections that clients have kept are still answered, and the answers say that it closes.
-  // Clients of HTTP/2 are told at once.
+  // Finishes running requests and closes idle connections; `empty` is called when nothing is left. For
+  // `patience_ms` requests on connections that clients have kept are still answered, and the answers say that
+  // it closes. Clients of HTTP/2 are told at once.
   void drain(std::int64_t patience_ms, std::function<void()> empty);
-  // Cuts what is left.
+  // Cuts the remaining connections.
   void cut();
   // Ends everything at once; with the loop stopped.
   void clear();

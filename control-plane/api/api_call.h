@@ -70,7 +70,7 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void cut() {
     if (exchange_ != nullptr) exchange_->abort();
   }
-  // Ends an answer of lines, because the program ends or the caller's session. Other answers go on.
+  // Ends an answer of lines, because the program or the caller's session ends. Other answers continue.
   void drain() {
     if (is_lines_) end_lines();
   }

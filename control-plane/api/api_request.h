@@ -23,7 +23,7 @@ struct EdgePrincipal {
 };
 // Whether the cluster has this edge and accepts its certificate, which has not expired.
 bool is_admitted(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms);
-// The reason why it does not, and what an operator can do.
+// The reason why the edge is not admitted, and what an operator can do.
 std::string why_not_admitted(const EdgePrincipal& edge, const Membership& members);
 
 // A call whose caller is known and may use the route.
@@ -38,15 +38,15 @@ struct ApiRequest {
   void answer(const ApiAnswer& answer) const { call->answer(answer); }
 };
 
-// The rights of a token in a browser that has signed in with it: no more than an operator's. So nobody who
-// gets hold of a session can make a token that outlives it.
+// The rights of a token in a browser that has signed in with it: no more than an operator's. So a stolen
+// session cannot make a token that outlives it.
 Token in_session(Token token);
 
 // A command in the caller's name. The log refuses it when the caller's token or certificate has been revoked.
 Command command_for(const ApiRequest& request, std::string kind, std::string payload);
 
-// Answers a command that has failed. When the log has refused it, what came before it has made it invalid and
-// may not have been read yet: once it is, `refusal` says why.
+// Answers a command that has failed. If the log has refused the command, an earlier entry has made it
+// invalid. This node may not have read that entry yet. Once it has, `refusal` gives the reason.
 using Refusal = std::function<std::optional<ApiAnswer>(const State&)>;
 void answer_failed(ClusterLog& log, const ApiRequest& request, const Error& error, const Refusal& refusal);
 

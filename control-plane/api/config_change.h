@@ -38,16 +38,16 @@ struct RollbackRequest {
 [[nodiscard]] Result<wire::RolloutPlan> plan_of(const ConfigRequest& request,
                                                 const config::FleetConfig& document);
 
-// Refuses a stage that names a region or a label of no edge: it would be over at once, and the version with
-// all other edges. `edges`: those of the cluster. While there are none, only the document's regions are
-// known.
+// Refuses a stage that names a region or a label of no edge: the stage would end at once, and the version
+// would go to all other edges. `edges`: those of the cluster. While there are none, only the document's
+// regions are known.
 [[nodiscard]] Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConfig& document,
                                         const Membership::Edges& edges);
 
 // The document of a version; empty when there is no version, or when its text can no longer be read.
 config::FleetConfig document_of(const ConfigVersion* version);
 
-// The sentence, and the names that there are.
+// An error with this sentence and the list of existing names.
 Failure unknown_name(const std::string& sentence, const std::set<std::string>& known);
 
 // A request that has been read and checked whole.

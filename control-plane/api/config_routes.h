@@ -31,7 +31,7 @@ class ConfigRoutes final : public RouteHandler {
   std::uint64_t refused_checks() const { return checks_.refused() + plans_.refused(); }
 
  private:
-  // Whether a version is the one that the caller wants, who has used its idempotency key again.
+  // Whether a version is the one that the caller wants, when the caller has repeated its idempotency key.
   using IsWanted = std::function<bool(const ConfigVersion&)>;
 
   void current(const ApiRequest& request);

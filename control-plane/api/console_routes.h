@@ -26,7 +26,7 @@ class ConsoleRoutes final : public RouteHandler {
   void end(const ApiRequest& request);
   void make_link(const ApiRequest& request);
   void use_link(const ApiRequest& request);
-  // The answer to whoever has just signed in.
+  // The answer to a successful sign-in.
   ApiAnswer signed_in(const ApiRequest& request, const Token& token) const;
   void write(const Token& token, std::int64_t until_ms, ApiAnswer& to) const;
 

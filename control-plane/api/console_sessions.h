@@ -13,8 +13,8 @@
 
 namespace meridian::control {
 
-// Signs browsers in. A session is a cookie that names a token and says until when, with a code that needs a
-// key. So no node remembers sessions: a restart ends none, and nodes with the same key take each other's.
+// Signs browsers in. A session is a cookie with a token's id and an expiry time, authenticated by a key. So
+// no node remembers sessions: a restart ends none, and nodes with the same key accept each other's.
 // A session has the rights of its token until it ends or the token is revoked. A node remembers only
 // those that were ended at it before their time.
 //
@@ -31,7 +31,7 @@ class ConsoleSessions {
     std::string token;  // its id
     std::int64_t until_ms = 0;
   };
-  // Ends that are remembered. Beyond them the sessions with the least time left are forgotten.
+  // The number of ended sessions that are remembered. Beyond it those with the least time left are forgotten.
   static constexpr std::size_t kMostEnded = 10'000;
   // A Set-Cookie field that begins a session, and one that ends it. `by_https`: the browser speaks TLS with a
   // proxy, and must not send the cookie without it either.
@@ -41,7 +41,7 @@ class ConsoleSessions {
   std::optional<Session> find(const http::FieldList& request, std::int64_t wall_ms) const;
   // Ends a session before its time, for this node.
   void end(const Session& session, std::int64_t wall_ms);
-  // Whether a session that was found still goes on.
+  // Whether a session that was found is still valid.
   bool goes_on(const Session& session, std::int64_t wall_ms) const;
 
   // Makes the code of a link, in place of an earlier one for the same token.

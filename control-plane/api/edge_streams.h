@@ -42,7 +42,7 @@ class EdgeStreams final : private LogObserver {
   EdgeStreams(const EdgeStreams&) = delete;
   EdgeStreams& operator=(const EdgeStreams&) = delete;
 
-  // How far a follower has read, as it says.
+  // The position that a follower reports.
   struct Position {
     std::uint64_t seq = 0;
     std::optional<std::uint64_t> chain;

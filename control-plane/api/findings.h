@@ -35,13 +35,13 @@ struct Finding {
   std::uint64_t of = 0;
   double share = 0;                           // of answers that are errors, or of an edge's capacity
   bool is_of_origin = false;                  // most of a site's errors are its origins'
-  std::optional<std::int64_t> began_ms = {};  // if what was found says that itself
+  std::optional<std::int64_t> began_ms = {};  // if the finding has its own start time
   bool was_before = false;                    // it began before this node could see it
   std::int64_t since_ms = 0;                  // see FindingTimes
   bool operator==(const Finding&) const = default;
 };
 
-// How bad it is, from 0 to 100. From kUrgent on users are hurt, or will be soon.
+// The severity, from 0 to 100. From kUrgent on users are affected, or will be soon.
 double weight_of(const Finding& finding);
 inline constexpr double kUrgent = 60;
 void write(const Finding& finding, wire::JsonWriter& to);
@@ -56,15 +56,15 @@ struct FleetSight {
   const SiteHistory& sites;
   std::int64_t now_ms = 0;
 };
-// The verdict in force on a region; nullptr: it was never lost, or nobody observes it, and the verdict may be
-// out of date.
+// The verdict in force on a region; nullptr: it was never lost, or the region is not observed, so that the
+// verdict may be out of date.
 const KeptVerdict* verdict_on(const std::string& region, const RegionSum& sum, const State& state,
                               bool has_health);
 // Worst first, and without `since_ms`.
 std::vector<Finding> findings_of(const FleetSight& sight);
 
-// When each finding began. One that comes back within a minute goes on: a number near its limit is no news
-// each time. A finding that is present at the first check began before it.
+// When each finding began. One that returns within a minute counts as the same, so that a number near its
+// limit does not make a new finding each time. A finding that is present at the first check began before it.
 class FindingTimes {
  public:
   static constexpr std::int64_t kGapMs = 60'000;

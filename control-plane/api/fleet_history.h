@@ -13,7 +13,7 @@
 
 namespace meridian::control {
 
-// The last hour of the regions, as this node has heard it from the edges: for a console without Prometheus.
+// The last hour of the regions, as the edges have reported it to this node: for a console without Prometheus.
 // In memory only, so it begins when the node does. On the log's loop.
 class FleetHistory {
  public:

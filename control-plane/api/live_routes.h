@@ -11,7 +11,7 @@
 
 namespace meridian::control {
 
-// The routes by which operators look at live requests. Edges hear of the questions in the answers to their
+// The routes by which operators look at live requests. Edges get the questions in the answers to their
 // reports, and so each node can ask all edges. Nothing of this is in the log. On the log's loop.
 class LiveRoutes final : public RouteHandler, private LogObserver {
  public:
@@ -28,7 +28,7 @@ class LiveRoutes final : public RouteHandler, private LogObserver {
   std::string questions_for(std::string_view edge) const;
   // Takes the answer of an edge. False: this node does not ask the edge this question.
   bool take(std::string_view edge, std::string_view question, live::Answer answer);
-  // Clients that came while as many looked as may.
+  // Clients that were refused because the limit of viewers was reached.
   std::uint64_t refused_viewers() const { return refused_viewers_; }
 
  private:
@@ -37,7 +37,7 @@ class LiveRoutes final : public RouteHandler, private LogObserver {
   void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) override;
   void on_reset(const std::shared_ptr<const State>& state) override;
 
-  // The wish of a request. An error is a sentence for the client.
+  // Parses the parameters of a request. An error is a sentence for the client.
   [[nodiscard]] Result<LiveViewer::Wish> read(const ApiRequest& request, bool is_top) const;
   [[nodiscard]] Result<void> check(const LiveScope& scope) const;
   void begin(const ApiRequest& request, bool is_top);

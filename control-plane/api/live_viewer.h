@@ -44,7 +44,7 @@ class LiveViewer {
   bool is_over(std::int64_t now_ms) const { return wish_.until_ms && *wish_.until_ms <= now_ms; }
 
   void take(const std::string& edge, live::Answer answer);
-  // Tells the client what has come since, and of edges that do not answer. Call this every second.
+  // Sends the client the new answers, and the edges that do not answer. Call this every second.
   void tell(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
 
  private:

@@ -51,7 +51,7 @@ class LogRoutes final : public RouteHandler {
   const Parts parts_;
   PastStates past_states_;
   LogReadQueue reads_;
-  std::string told_;  // the damage that standard error heard of last
+  std::string told_;  // the damage last reported on standard error
   bool draining_ = false;
 };
 

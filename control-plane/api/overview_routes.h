@@ -33,7 +33,7 @@ class OverviewRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  // How often findings are looked for while nobody asks: they begin then, too.
+  // How often findings are computed without a request, so that their start times are known.
   static constexpr std::int64_t kLookMs = 2000;
 
   void show(const ApiRequest& request);
@@ -52,7 +52,7 @@ class OverviewRoutes final : public RouteHandler {
   const SiteHistory& site_history_;
   const HealthController& health_;
   BlockingThread* const thread_;
-  const std::int64_t settled_ms_;  // when this node has heard every edge that runs
+  const std::int64_t settled_ms_;  // when every running edge has reported to this node
   FleetHistory history_;
   FindingTimes finding_times_;
   Timer look_;

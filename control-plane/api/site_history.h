@@ -14,15 +14,15 @@
 
 namespace meridian::control {
 
-// The last hour of each site, as the edges tell it to this node. In memory only, some 16 KiB for a site that
-// has requests, so it begins when the node does. On the log's loop.
+// The last hour of each site, as the edges report it to this node. In memory only, some 16 KiB for a site
+// that has requests, so it begins when the node does. On the log's loop.
 class SiteHistory final : private ReportObserver {
  public:
   static constexpr std::int64_t kStepMs = 30'000;
   static constexpr std::int64_t kMostSteps = 120;
-  // Edges tell of requests up to so long after them, so that younger steps are not complete.
+  // Edges report requests up to this long after them, so newer steps are incomplete.
   static constexpr std::int64_t kLateMs = 12'000;
-  // Further ones are added up under the name that edges give to sites without numbers of their own.
+  // Further sites are added up under the name that edges give to sites without metrics of their own.
   static constexpr std::size_t kMostSites = 1000;
   static constexpr std::string_view kOther = "other";
 
@@ -35,14 +35,15 @@ class SiteHistory final : private ReportObserver {
 
   // When the last complete step ended, by the wall clock.
   std::int64_t until_ms() const;
-  // The complete steps that this node has heard, oldest first. All zero: of a site without requests.
+  // The complete steps that this node has received, oldest first. All zero: of a site without requests.
   std::vector<wire::SiteCounts> steps_of(std::string_view site) const;
   // The last minute of each site that had requests in it.
   static constexpr std::int64_t kRecentSteps = 2;
   void for_each_recent(const std::function<void(const std::string&, const wire::SiteCounts&)>& take) const;
-  // How long that is: less, while this node has not listened for a minute.
+  // The length of that period: less than a minute while this node has not run for that long.
   std::int64_t recent_ms() const;
-  // When a state began that the last steps are in, by the wall clock; nothing: before this node listened.
+  // The wall-clock time at which the state of the last steps began; nothing: before this node received
+  // reports.
   std::optional<std::int64_t> since_ms(std::string_view site,
                                        const std::function<bool(const wire::SiteCounts&)>& is_so) const;
 

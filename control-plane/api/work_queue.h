@@ -16,7 +16,7 @@ namespace meridian::control {
 // queue ends all without an answer.
 class WorkQueue {
  public:
-  // Asked when the turn of a piece of work has come: whether somebody still waits for it.
+  // Called when it is the turn of a piece of work. Returns whether a caller still waits for the result.
   using IsWanted = std::function<bool()>;
   template <class Result>
   using Done = std::function<void(Result)>;
@@ -41,7 +41,7 @@ class WorkQueue {
   }
 
   // The same for a computation on a thread, which outlives the queue; nullptr: on the loop. `work` may run
-  // when all else has gone, and so owns what it looks at.
+  // after everything else is destroyed, so it must own the data that it reads.
   template <class Work, class Then>
   [[nodiscard]] bool compute(BlockingThread* thread, IsWanted is_wanted, Work work, Then done) {
     using Result = std::invoke_result_t<Work&>;
@@ -54,7 +54,7 @@ class WorkQueue {
         std::move(done));
   }
 
-  // How often too many waited.
+  // How often work was refused because the queue was full.
   std::uint64_t refused() const { return refused_; }
 
  private:

@@ -23,8 +23,8 @@ struct DrainForecast {
   double all = 0;                   // requests/s of all clients
   double moved = 0;                 // of those who leave the region
   double moved_elsewhere = 0;       // of others, who make room
-  std::int64_t least_ms = 0;        // nobody can have moved everybody earlier
-  std::vector<std::string> doubts;  // what it does not know
+  std::int64_t least_ms = 0;        // the shortest time in which all clients can move
+  std::vector<std::string> doubts;  // the unknowns of the forecast
 };
 
 // An error says why the region should not be drained now: another one is lost, drains, or has no room.

@@ -6,7 +6,7 @@
 
 namespace meridian::cli {
 
-// Puts milliseconds in place of a duration as configurations have it; says what is wrong with it, or "". A
+// Replaces a duration in the format of configurations by milliseconds. Returns an error message, or "". A
 // bare number is refused, as it would be taken for seconds.
 inline std::string take_duration(std::string& text) {
   if (const auto ms = config::parse(config::Milliseconds{}, text)) {

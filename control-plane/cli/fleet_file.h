@@ -24,7 +24,7 @@ const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const s
 [[nodiscard]] Result<const config::SiteConfig*> site_named(const config::FleetConfig& fleet,
                                                            const std::string& name);
 
-// Knows the places of the document, and what these database files say.
+// A locator for the places of the document and these database files.
 [[nodiscard]] Result<geo::Locator> locator_of(const config::FleetConfig& fleet,
                                               const std::vector<std::string>& databases);
 

@@ -19,8 +19,8 @@ struct FleetMap {
   control::steering::Snapshot now;
   steering::Map map;
   control::steering::ClientLoad load = {};  // that edges have counted; empty: it is estimated
-  // The entry of the log with the map, which the control plane goes by now, and since when. Nothing: the map
-  // follows from the document alone.
+  // The log entry with the control plane's current map, and its time. Nothing: the map follows from the
+  // document alone.
   std::optional<std::uint64_t> seq = std::nullopt;
   std::int64_t since_ms = 0;
 };

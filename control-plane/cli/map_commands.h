@@ -5,7 +5,7 @@
 
 namespace meridian::cli {
 
-// The commands `meridian map ...`: by a fleet's document, or by what the control plane goes by now.
+// The commands `meridian map ...`: by a fleet's document, or by the control plane's current state.
 [[nodiscard]] Result<void> show_map(const Options& options);
 [[nodiscard]] Result<void> compare_maps(const Options& options);
 

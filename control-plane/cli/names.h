@@ -8,11 +8,11 @@
 
 namespace meridian::cli {
 
-// Prints what has a name of the kind `options.kind`, one a line: for scripts and for completion in shells.
+// Prints all names of the kind `options.kind`, one a line: for scripts and for completion in shells.
 [[nodiscard]] Result<void> print_names(Session& session, const Options& options);
 
-// Says so on standard error when the fleet's configuration has no such site. A mistyped name would look like
-// one with nothing in it; but edges may have sites of their own.
+// Warns on standard error when the fleet's configuration has no such site, because a mistyped name would look
+// like an empty site. This is only a warning: edges may have sites of their own.
 void warn_of_unknown_site(Session& session, const std::string& site);
 
 }  // namespace meridian::cli

@@ -14,7 +14,7 @@ void print(const std::string& text);
 // Whether everything printed so far has arrived. A command with endless output stops when it has not: `head`
 // closes a pipe when it has enough.
 bool has_printed_all();
-// An error if a file has not got all of it, as on a full disk. The reader of a pipe may go when he likes.
+// Returns an error if the output did not reach its file, as on a full disk. A closed pipe is not an error.
 [[nodiscard]] Result<void> check_printed();
 
 Failure wrong(std::string sentence);

@@ -14,7 +14,7 @@ namespace meridian::control {
 // fleet's document has `acme`. In memory only; `now_ms` is a steady clock. On one thread.
 class CertificateFollowers {
  public:
-  // A node that has run for so long has heard all such edges.
+  // A node that has run for this long has reports from all such edges.
   static constexpr std::int64_t kSettleMs = 10'000;
 
   explicit CertificateFollowers(std::int64_t now_ms) : settled_ms_(now_ms + kSettleMs) {}

@@ -24,7 +24,7 @@ struct Command {
   // The idempotency key, which makes a retry harmless. Empty: the command gets a random one, by which it is
   // recognised when the store's answer was lost.
   std::string key = {};
-  // Not 0: the command counts only in this epoch. For what only the leader may write.
+  // Not 0: the command counts only in this epoch. For entries that only the leader may write.
   std::uint64_t epoch = 0;
   // Not empty: the id of the caller's token. The command is refused when the token has been revoked while the
   // command waited.
@@ -39,7 +39,7 @@ struct Receipt {
   bool repeated = false;  // the key had been used for this command before
 };
 
-// Hears of each change of the log, in order, on the log's loop.
+// Is notified of each change of the log, in order, on the log's loop.
 class LogObserver {
  public:
   // `entries` have led to `state` from the one before.
@@ -51,7 +51,7 @@ class LogObserver {
   ~LogObserver() = default;
 };
 
-// Whether a client that follows something may go on: its token or certificate may have been revoked.
+// Whether a client that follows something may continue: its token or certificate may have been revoked.
 using MayFollow = std::function<bool(const State&)>;
 // Whether an entry may have changed who may follow. Purges, of which there are many, never do.
 inline bool may_revoke(const Entry& entry) { return entry.kind != "purge"; }
@@ -71,7 +71,7 @@ class ClusterLog {
   struct Counts {
     std::uint64_t appends = 0;      // that were acknowledged
     std::uint64_t entries = 0;      // by this node, in them
-    std::uint64_t conflicts = 0;    // appends that another node's came before, and that were tried again
+    std::uint64_t conflicts = 0;    // appends that were retried because another node appended first
     std::uint64_t unavailable = 0;  // without an answer from the store
     std::uint64_t full = 0;         // commands refused because too many waited
     std::uint64_t expired = 0;      // commands given up

@@ -13,7 +13,7 @@
 
 namespace meridian::control {
 
-// Hears of each report of an edge.
+// Is notified of each report of an edge.
 class ReportObserver {
  public:
   virtual void on_report(const std::string& edge) = 0;
@@ -67,7 +67,7 @@ class EdgeReports {
   };
 
   void add(const wire::Report& report, std::string from, std::int64_t now_ms, std::int64_t wall_ms);
-  // A new era has begun: what edges have applied belongs to the one before.
+  // A new era has begun: the positions that edges have applied belong to the previous era.
   void forget_applied();
   // Forgets the edges that are not, or no longer, in the log.
   void keep_only(const Membership::Edges& edges);
@@ -78,7 +78,7 @@ class EdgeReports {
 
   enum class Presence : std::uint8_t {
     kNotJoined,    // not yet, or not again since it was revoked
-    kUnreachable,  // this node hears no reports from it
+    kUnreachable,  // this node gets no reports from it
     kLate,         // it reports, but has not applied an entry in time
     kDraining,
     kUp,

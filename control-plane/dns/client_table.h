@@ -10,7 +10,7 @@
 namespace meridian::name_server {
 
 // The answer for clients from `first` up to the next range. Addresses count in networks of /24 (IPv4) and /56
-// (IPv6), as resolvers tell no more of them.
+// (IPv6), because resolvers send no longer prefixes.
 struct AnswerRange {
   std::uint64_t first = 0;
   std::uint16_t answer = 0;

@@ -21,8 +21,8 @@
 namespace meridian::name_server {
 
 // Follows the fleet's document and the health of its regions at the control plane (see lib/wire/event.h).
-// When a node is silent, it asks the next one; until one answers, whoever owns this goes on with what it has.
-// On one loop.
+// When a node is silent, it asks the next one; until one answers, the owner keeps using the last state. On
+// one loop.
 class FleetStream {
  public:
   struct Take {
@@ -46,7 +46,7 @@ class FleetStream {
 
   // Whether a node sends events.
   bool is_up() const { return is_up_; }
-  // Whether the node reaches its store too. Else there may be no leader, and what came last may be old.
+  // Whether the node reaches its store too. Else there may be no leader, and the last events may be old.
   bool hears_leader() const { return is_up_ && is_current_; }
 
  private:

@@ -8,7 +8,7 @@
 #include "lib/probe/observed_edges.h"
 #include "lib/wire/verdict.h"
 
-// The files in `control.data`: what the control plane said last, for a start without it.
+// The files in `control.data`: the last state from the control plane, for a start without it.
 namespace meridian::name_server {
 
 struct Kept {

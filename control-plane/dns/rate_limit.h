@@ -8,9 +8,9 @@
 
 namespace meridian::name_server {
 
-// Counts answers by the network that they go to, so that nobody can have many of them sent to a forged
-// address. Networks that share a counter share its limit; which ones do is different in each process. Any
-// thread; no locks.
+// Counts answers by the network that they go to, so that an attacker cannot have many of them sent to a
+// forged address. Networks that share a counter share its limit; which ones do is different in each process.
+// Any thread; no locks.
 class RateLimit {
  public:
   // `per_second`: to one network, /24 or /56; 0: no limit.

@@ -14,7 +14,7 @@
 namespace meridian::name_server {
 
 // Answers by TCP, on one loop. A client may send many queries without waiting; answers keep their order. When
-// there are too many connections, the one that has been quiet for longest has to go.
+// there are too many connections, the one that has been idle the longest is closed.
 class TcpServer {
  public:
   struct Limits {

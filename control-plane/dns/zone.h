@@ -25,8 +25,8 @@ struct SteeredAddresses {
   std::shared_ptr<const ClientTable> clients;
   // The answer for a private address that asks for itself.
   std::uint16_t otherwise = 0;
-  // By the numbers of the table. Empty: no client gets an address of this family, because resolvers keep a
-  // "no" for all of their clients.
+  // By the numbers of the table. Empty: no client gets an address of this family, because resolvers cache a
+  // negative answer for all of their clients.
   std::vector<dns::Answer> v4;
   std::vector<dns::Answer> v6;
 };
@@ -49,7 +49,7 @@ class Zone {
     dns::Name name;
     dns::Name contact;
     std::uint32_t serial = 0;
-    std::uint32_t ttl_s = 30;  // of the zone's own records, and of a "no"
+    std::uint32_t ttl_s = 30;  // of the zone's own records, and of negative answers
     std::vector<Server> servers;
     std::vector<dns::Record> records;  // names and types do not clash; a CNAME is alone
     std::vector<SteeredAddresses> steered;

@@ -11,10 +11,10 @@
 
 namespace meridian::control {
 
-// Decides when a count of votes becomes a verdict. A region that is down is so at once. An improvement, or a
+// Decides when a count of votes becomes a verdict. A region is declared down at once. An improvement, or a
 // change that concerns only some places, must last for a while, and longer after each relapse, so that a
-// region which comes and goes stays away. The verdicts in force are in the log, and this class keeps only
-// since when something else would be right. The caller gives the time, by a monotonic clock. Pure.
+// region which flaps stays out. The verdicts in force are in the log, and this class keeps only the time
+// since which the votes have differed from them. The caller gives the time, by a monotonic clock. Pure.
 class Judge {
  public:
   // A region that becomes worse so soon after it has become better has had a relapse, whatever its state.
@@ -24,7 +24,7 @@ class Judge {
   static constexpr std::int64_t kMostHoldMs = 320'000;
 
   // `interval_ms`: between two probes of an observer. `listen_ms`: how long a node that has just started only
-  // listens, because the first voices that it hears need not be those of the majority.
+  // listens, because the first votes that it receives need not be those of the majority.
   Judge(std::int64_t interval_ms, std::int64_t listen_ms)
       : settle_ms_(2 * interval_ms), listen_ms_(listen_ms) {}
   void use_interval(std::int64_t interval_ms) { settle_ms_ = 2 * interval_ms; }
@@ -47,7 +47,7 @@ class Judge {
     wire::RegionState state = wire::RegionState::kUp;  // in force
     std::vector<std::string> unreachable_from;
     bool has_improved = false;  // by the last change
-    std::string other;          // what would be right instead; empty: nothing
+    std::string other;          // the state that the votes give instead; empty: none
     std::int64_t other_since_ms = 0;
   };
   std::int64_t wait_ms(const wire::Verdict& in_force, const Count& count) const;

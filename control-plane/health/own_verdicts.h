@@ -12,9 +12,9 @@
 
 namespace meridian::control {
 
-// Which regions name servers find dead themselves, so that a region leaves the map also when the leader died
-// with it. The votes count as the leader counts them. Everything else that a verdict says is the leader's.
-// Pure; the caller gives the time, by a monotonic clock.
+// The regions that the name servers themselves find dead, so that a region leaves the map also when the
+// leader died with it. The votes count as the leader counts them. Everything else that a verdict says is the
+// leader's. Pure; the caller gives the time, by a monotonic clock.
 class OwnVerdicts {
  public:
   // How long a node that has just started only listens: by then each neighbour has told it twice.
@@ -23,11 +23,11 @@ class OwnVerdicts {
   OwnVerdicts();
   void use_interval(std::int64_t interval_ms) { judge_.use_interval(interval_ms); }
 
-  // Regions that somebody has found dead, the leader or this node in an earlier run, are so until the votes
-  // say something else.
+  // Regions that the leader, or this node in an earlier run, has found dead stay dead until the votes say
+  // otherwise.
   void adopt(std::span<const wire::Verdict> verdicts, std::int64_t now_ms);
-  // The leader is heard, and these are its verdicts. Where nobody votes, its word counts from now on, also
-  // when it is silent again.
+  // Takes the verdicts of a reachable leader. For regions without votes they apply from now on, also when the
+  // leader is unreachable again.
   void heed(std::span<const wire::Verdict> leaders);
   // True: something has changed. Regions that are not among these are forgotten.
   bool count(std::span<const Witness> witnesses, std::span<const std::string> regions, std::int64_t now_ms);

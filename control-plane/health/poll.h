@@ -14,9 +14,9 @@ namespace meridian::control {
 
 // The votes about one region, and what follows from them.
 struct Count {
-  // Nobody votes, or a single voice does that may not decide: what was true before stays true.
+  // No region votes, or only one that may not decide alone: the previous verdict stays.
   bool is_open = true;
-  // Nobody has to be waited for: several regions vote, or the accused one no longer speaks for itself.
+  // No further votes are needed: several regions vote, or the region in question no longer reports.
   bool is_sure = false;
   wire::RegionState state = wire::RegionState::kUp;
   std::vector<std::string> unreachable_from;  // regions; none while the region is dead
@@ -24,19 +24,19 @@ struct Count {
   std::vector<std::string> abstain;           // observers that see too little themselves
 };
 
-// Counts what observers have found. Each region has one voice, by the majority of its observers. A region is
-// down when most voices say so, and these are at least two. A single voice, as in a fleet of two regions,
-// does not decide while its edges try in vain to reach something outside the two. One whose edges have not
-// tried, as in an idle standby region, decides; one without edges must have reached something. An observer
-// that reaches fewer than half of the other regions which are known to live is lost itself, and abstains. An
-// "ill" or "dead" from observers in a region that is dead for the fleet counts only where nobody else votes:
+// Counts the findings of observers. Each region has one vote, by the majority of its observers. A region is
+// down when most votes say so, and these are at least two. A single vote, as in a fleet of two regions, does
+// not decide while its edges try in vain to reach something outside the two. One whose edges have not tried,
+// as in an idle standby region, decides; one without edges must have reached something. An observer that
+// reaches fewer than half of the other regions which are known to live is lost itself, and abstains. An "ill"
+// or "dead" from observers in a region that is dead for the fleet counts only where no other region votes:
 // when it was cut off and returns, they need some time to find the others alive. Pure; lives no longer than
 // the witnesses.
 class Poll {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
-  // `dead`: the regions that are so by the verdicts in force.
+  // `dead`: the regions that are dead by the verdicts in force.
   explicit Poll(std::span<const Witness> witnesses, Regions dead = {});
   Count of(std::string_view region) const;
 

@@ -13,8 +13,9 @@ namespace meridian::control {
 struct Witness {
   std::string observer;
   std::string region;
-  std::optional<bool> sees_outside;  // more than this region and the node that it has told; nothing: unknown
-  bool is_late = false;              // its next report is overdue
+  // Whether the observer reaches more than this region and the node that it reports to; nothing: unknown.
+  std::optional<bool> sees_outside;
+  bool is_late = false;  // its next report is overdue
   std::vector<wire::Observation> saw;
   // Whether its reports show that its region lives. A control node or a name server may outlive the edges
   // there.

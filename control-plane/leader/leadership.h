@@ -43,7 +43,7 @@ class Leadership final : private LogObserver {
   void resign(std::function<void()> done);
 
   bool leads() const { return lease_.has_value(); }
-  // Whether the log takes what only a leader may write, as far as this node knows.
+  // Whether the log accepts leader-only entries from this node, as far as this node knows.
   bool may_write() const { return leads() && log_.is_current() && log_.state()->epoch() == epoch(); }
   // 0 while another node leads.
   std::uint64_t epoch() const { return lease_ ? lease_->epoch : 0; }

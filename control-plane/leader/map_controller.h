@@ -15,16 +15,16 @@
 
 namespace meridian::control {
 
-// The map of the log, which goes on while the leader makes the next one; or the first one, if there is none
-// that this release can read. Pure.
+// The map of the log, which stays in use while the leader makes the next one; or the first one, if there is
+// none that this release can read. Pure.
 steering::Map current_map(const std::shared_ptr<const std::string>& logged, const steering::Snapshot& now);
 
 // Makes the map that says which region serves whom. While this node leads, it writes to the log each map that
-// sends clients elsewhere than the one before, so that all who follow the log answer alike, and the next
-// leader goes on from there. On the log's loop; owns neither the log nor the thread.
+// sends clients elsewhere than the one before, so that all followers of the log answer alike, and the next
+// leader continues from there. On the log's loop; owns neither the log nor the thread.
 class MapController final : private LogObserver {
  public:
-  // Between two maps, and between two looks while clients are on their way.
+  // The time between two maps, and between two checks while clients are moving.
   static constexpr std::int64_t kStepMs = 1000;
 
   // `thread` makes the maps; nullptr: the loop does.

@@ -39,7 +39,7 @@ class CertificateLog {
   const std::string& thumbprint() const { return thumbprint_; }
   const std::string& account_key() const { return account_key_; }
 
-  // Each change of a record gets the next revision, so that a reader can ask for what is new.
+  // Each change of a record gets the next revision, so that a reader can ask for the changes.
   struct Kept {
     std::uint64_t revision = 0;
     wire::ManagedCertificate record;

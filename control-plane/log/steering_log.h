@@ -23,8 +23,8 @@ struct KeptDrain {
   std::string author;
 };
 
-// Where clients are sent, as far as the log says it: the last map of a leader, the load that it reckoned
-// with, and the regions that drain. Part of State: a pure fold of the entries of kind "map", "client-load"
+// Where clients are sent, as far as the log says it: the last map of a leader, the load that it was computed
+// from, and the regions that drain. Part of State: a pure fold of the entries of kind "map", "client-load"
 // and "region-drain", which are written only while the fleet's document has `steering`. Older ones are
 // forgotten. A value whose copies share the large parts.
 class SteeringLog {

@@ -16,7 +16,7 @@ namespace meridian::control {
 struct RolloutDecision {
   enum class Kind : std::uint8_t {
     kNone,
-    kStage,     // lets the next stage in
+    kStage,     // begins the next stage
     kFinish,    // every edge has it
     kHalt,      // halts until somebody resumes it
     kRollBack,  // restores the version before

@@ -13,8 +13,8 @@
 
 namespace meridian::control::steering {
 
-// How many requests come from each area, and how long the way from there to each region is, by what edges
-// have counted. These counts replace the estimate from an area's population.
+// How many requests come from each area, and the latency from there to each region, as edges have measured
+// them. These counts replace the estimate from an area's population.
 //
 // A load that grows counts after some minutes, and one that falls is remembered for days: a map that fits the
 // busiest hour needs no change in a quiet night. In the first day of counting, the estimate counts too, less
@@ -27,10 +27,10 @@ class ClientLoad {
   void pass(std::int64_t now_ms);
 
   bool empty() const { return since_ms_ == 0; }
-  // Sets the demand of each area, and the ways that have been measured.
+  // Sets the demand of each area, and the measured latencies.
   void apply(Snapshot& to) const;
 
-  // As JSON, for whoever goes on from here.
+  // As JSON, for a node that continues from this state.
   std::string to_text() const;
   [[nodiscard]] static Result<ClientLoad> parse(std::string_view text);
 

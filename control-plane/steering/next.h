@@ -24,7 +24,7 @@ namespace meridian::control::steering {
 Map next(const Map& before, const Snapshot& now);
 inline constexpr unsigned kStep = 25;
 
-// The map when everybody has moved, if nothing else happens until then. The snapshot's time moves on.
+// The final map after all clients have moved, if nothing else changes. Advances the snapshot's time.
 Map settled(Map map, Snapshot& now);
 
 // Whether time alone changes nothing any more, if next() has just made `after` of `before`: all clients have
@@ -34,7 +34,7 @@ bool is_settled(const Map& before, const Map& after, const Snapshot& now);
 // Whether both send every client to the same region, also those whose region was named by hand and is out.
 bool serve_alike(const Map& a, const Map& b);
 
-// Only removes dead regions: for a node that goes by the leader's map, which may lack the last verdicts, or
+// Only removes dead regions: for a node that uses the leader's map, which may lack the last verdicts, or
 // regions and classes of a new document.
 Map without_dead(const Map& before, const Snapshot& now);
 

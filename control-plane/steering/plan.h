@@ -19,7 +19,7 @@ class Plan {
   // `ramps`: by region, percent of the clients that it would get if it had never been away.
   Plan(const World& world, const Map& before, const std::vector<unsigned>& ramps);
 
-  // Finds a region for everybody who has none.
+  // Finds a region for all clients that have none.
   void settle();
   // Moves clients that could stay, at most kStep parts of an area. False: none has to move, or can.
   bool step();
@@ -52,9 +52,9 @@ class Plan {
     double use = 1;  // the share of its capacity up to which a region takes clients
     double nearer_than = std::numeric_limits<double>::infinity();
   };
-  // Clients that would rather be elsewhere.
+  // Clients that should move to another region.
   struct Wish {
-    double loss = 0;  // how much farther they will have it; those who lose least go first
+    double loss = 0;  // how much farther the other region is; those that lose least go first
     std::size_t cell = 0;
     Share from;
     Search search;

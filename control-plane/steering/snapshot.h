@@ -41,7 +41,7 @@ struct SiteClass {
   std::vector<double> demand;  // requests/s by area; 0 where it ends
 };
 
-// A measured way, in place of one estimated from the distance.
+// A measured latency, which replaces the estimate from the distance.
 struct Latency {
   std::string region;
   geo::AreaId area = 0;

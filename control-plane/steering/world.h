@@ -13,7 +13,7 @@ namespace meridian::control::steering {
 // Where a region lies: as the document says, or in the middle of its country.
 std::optional<geo::Coordinates> place_of(const Region& region);
 
-// A snapshot in an order of its own, with what follows from it. Refers to the snapshot.
+// A snapshot in a canonical order, with values derived from it. Refers to the snapshot.
 class World {
  public:
   using RegionId = std::uint16_t;
@@ -29,18 +29,19 @@ class World {
   // By name.
   const std::vector<const Region*>& regions() const { return regions_; }
   std::optional<RegionId> region_named(std::string_view name) const;
-  // By fence, each once. The first one allows all regions, also if no site is so free.
+  // By fence, each once. The first one allows all regions, even if every site has a fence.
   const std::vector<Class>& classes() const { return classes_; }
   std::size_t areas() const { return areas_; }
 
-  // How far a region is from an area, in milliseconds there and back: measured or estimated. Below 0 where it
-  // comes first by order.
+  // How far a region is from an area, as a round-trip time in milliseconds: measured or estimated. Below 0
+  // where the region is configured to come first.
   double cost(RegionId region, geo::AreaId area) const { return costs_[area * regions_.size() + region]; }
   // All regions, the nearest first.
   std::span<const RegionId> by_cost(geo::AreaId area) const {
     return std::span(by_cost_).subspan(area * regions_.size(), regions_.size());
   }
-  // False: clients there are taken to be as cut off from the region as the region next to them is.
+  // False: the region closest to the area cannot reach this region, so the area's clients presumably cannot
+  // either.
   bool reaches(RegionId region, geo::AreaId area) const {
     return unreachable_.empty() || !unreachable_[area * regions_.size() + region];
   }

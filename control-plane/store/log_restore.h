@@ -20,8 +20,8 @@ struct RestoredLog {
 // checked first. A crash leaves one of the two logs in place, whole.
 [[nodiscard]] Result<RestoredLog> restore_backup(const std::string& backup, const std::string& path);
 
-// Begins a new era in a log that has been replaced: it gives out numbers again that lost entries had, and
-// edges must not take what they have stored for newer than that. Returns the number of the entry that says
+// Begins a new era in a log that has been replaced: the log reuses the numbers of lost entries, and edges
+// must not treat their stored responses as newer than its purges. Returns the number of the entry that says
 // so; 0: the log is empty, and needs none.
 [[nodiscard]] Result<std::uint64_t> begin_era_of_backup(SqliteFile& file, const std::string& node,
                                                         std::int64_t wall_ms);

@@ -48,8 +48,8 @@ class SqliteFile {
   // Begins the next epoch. No other process can have the file open, so the lease is always free.
   [[nodiscard]] Result<std::uint64_t> next_epoch();
 
-  // Whether somebody has put this file in the place of another log, by whose numbers its next entries would
-  // go (sqlite_replaced.h); until a new era has begun.
+  // Whether this file has replaced another log, whose numbers its next entries would reuse
+  // (sqlite_replaced.h). True until a new era has begun.
   bool is_replaced() const { return is_replaced_; }
   void on_new_era();
   // Begins a copy at `path`. This file has to outlive the copying.
@@ -72,7 +72,7 @@ class SqliteFile {
   Result<std::string> ask(std::string_view sql);
   Result<void> store_head(const Head& head);
   Result<void> store_base(const Base& base);
-  // Moves what the write-ahead log has into the file. False: not all of it.
+  // Moves the content of the write-ahead log into the file. Returns false if a part remains.
   bool checkpoint();
   // The last error of SQLite as a sentence. Notes an error after which the file cannot be used.
   Failure failed(std::string_view doing);

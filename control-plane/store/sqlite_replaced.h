@@ -5,8 +5,8 @@
 
 #include "lib/base/result.h"
 
-// Notices that somebody has put another file in the place of a log, a backup for example. SQLite does not: it
-// plays a write-ahead log that a crash has left over whatever file lies beside it.
+// Notices that another file has replaced a log, a backup for example. SQLite does not: it plays a write-ahead
+// log that a crash has left over whatever file lies beside it.
 //
 // A node notes the epoch of its lease in the file `PATH-epoch`, as soon as the log's file itself has that
 // epoch. From then on a file with an older epoch is another one. So is a file beside a write-ahead log whose

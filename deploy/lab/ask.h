@@ -7,7 +7,7 @@
 // Short questions to servers within the lab, by a client in a network. They wait for a second at most.
 namespace meridian::lab {
 
-// Whether somebody accepts connections there.
+// Whether a server accepts connections there.
 bool accepts(const Network& network, const std::string& ip, unsigned port);
 
 // Sends a GET. status_in() waits for the answer's status, and closes the connection; 0 if there is no answer.

@@ -30,7 +30,7 @@ class Brownout {
   std::string next();
 
  private:
-  // Clients that were led away. The older half is forgotten when there are too many.
+  // The limit of remembered clients that were diverted. The older half is forgotten when there are too many.
   static constexpr std::size_t kMostClients = 50'000;
   bool is_in_use() const { return is_on_ || !recent_.empty(); }
   bool is_led_away(std::uint64_t client) const { return recent_.contains(client) || older_.contains(client); }

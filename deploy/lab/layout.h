@@ -60,7 +60,7 @@ struct Layout {
 };
 Layout lay_out(config::WorldConfig world);
 
-// The way between two networks: what the file says, or a delay that follows from the distance.
+// The link between two networks: as the file sets it, or a delay that follows from the distance.
 LinkShape shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b);
 
 }  // namespace meridian::lab

@@ -16,7 +16,7 @@ inline std::size_t place_of_destination(std::string_view packet, std::size_t mos
   return place_of_address(destination_of(packet), most);
 }
 
-// The TCP segment of a packet. Options of IPv4 are passed over, extension headers of IPv6 are not.
+// The TCP segment of a packet. Options of IPv4 are skipped, extension headers of IPv6 are not.
 class Segment {
  public:
   // Nothing if the packet has none, or only a piece of one.
@@ -24,7 +24,7 @@ class Segment {
 
   std::uint16_t source_port() const { return number(tcp_); }
   std::uint16_t destination_port() const { return number(tcp_ + 2); }
-  // These also mend the checksum.
+  // These also update the checksum.
   void set_source_port(std::uint16_t port) { replace(tcp_, port); }
   void set_destination_port(std::uint16_t port) { replace(tcp_ + 2, port); }
   // The address and the port of the sender or the receiver, as bytes that differ where they do.

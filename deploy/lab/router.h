@@ -15,8 +15,8 @@
 namespace meridian::lab {
 
 // Carries packets between networks, on a thread of its own, with the delay, the loss and the bandwidth of
-// their links. Packets for addresses of no network go where the routes lead that BIRD has learned in the
-// sender's. Other functions than the constructor may be called from any thread.
+// their links. Packets for addresses of no network go by the routes that BIRD has learned in the sender's
+// network. Other functions than the constructor may be called from any thread.
 class Router {
  public:
   // The networks must outlive the router. The caller has blocked the signals that it handles itself.
@@ -46,7 +46,8 @@ class Router {
   const std::vector<Network>& networks_;
   std::vector<std::string> names_;
   std::deque<LearnedRoutes> learned_;  // one for each network; used by the thread alone
-  // Guards what packets pass through. Held for one turn of the loop: some hundred packets of each network.
+  // Guards the links that packets pass through. Held for one turn of the loop: some hundred packets of each
+  // network.
   Mutex mutex_;
   std::vector<Way> ways_
       GUARDED_BY(mutex_);  // from each network to each other one; those to itself stay unused

@@ -46,7 +46,7 @@ class Way {
     std::string bytes;
   };
 
-  // When the last bit of a packet has left that comes now; nothing if the queue is full.
+  // The time at which the last bit of a packet that arrives now has left; nothing if the queue is full.
   std::optional<std::int64_t> take_turn(std::size_t bytes, std::int64_t now_ns);
 
   Random& random_;

@@ -17,8 +17,8 @@ class World {
   World(const Layout& layout, Router& router, Services& services)
       : layout_(layout), router_(router), services_(services) {}
 
-  // Runs `fault KIND REGION`, `heal REGION`, or a command of the router. `client` is who has asked; the
-  // region gets well when end_client() names the same one.
+  // Runs `fault KIND REGION`, `heal REGION`, or a command of the router. `client` identifies the caller; the
+  // region is healed when end_client() names the same one.
   [[nodiscard]] Result<std::string> command(std::string_view line, int client);
   void end_client(int client);
 

@@ -55,7 +55,7 @@ class KeySource {
   FileStamp stamp() const EXCLUDES(mutex_);
   // A fetch that has failed leaves the content as it is, if `may_keep`.
   void take_fetched(const Result<std::string>& text, bool may_keep) EXCLUDES(mutex_);
-  // Takes a key set that an earlier process has fetched. False: the text is none.
+  // Takes a key set that an earlier process has fetched. Returns false if the text is not a key set.
   bool restore(const std::string& text) EXCLUDES(mutex_);
   // Blocks until the source has been read or fetched once, with whatever result, or until `end`.
   void await_first_attempt(std::chrono::steady_clock::time_point end) const EXCLUDES(mutex_);
@@ -71,7 +71,7 @@ class KeySource {
   const Place place_;
   std::atomic<std::uint64_t> version_{0};
   std::atomic<bool> is_wanted_{false};
-  // Guards what was read last. Held to copy or replace it; a request asks only for what it has to verify.
+  // Guards the latest content. Held to copy or replace it; a request asks only for what it has to verify.
   mutable Mutex mutex_;
   std::shared_ptr<const Content> content_ GUARDED_BY(mutex_);
   std::string problem_ GUARDED_BY(mutex_);
@@ -84,8 +84,8 @@ class KeySource {
 // forgets neither fetched keys nor what was verified. Any thread.
 class KeyBook {
  public:
-  // A file must be good when it is first named. One that is in use and has gone bad stands in the way of no
-  // other change of the configuration.
+  // A file must be valid when it is first named. A file that is in use and has become invalid does not block
+  // other changes of the configuration.
   [[nodiscard]] Result<std::shared_ptr<KeySource>> open(const KeySource::Place& place) EXCLUDES(mutex_);
   // While this is on, open() takes a missing or broken file too. Requests that need the file get 503.
   void accept_bad_files(bool on) { accepts_bad_files_.store(on, std::memory_order_relaxed); }

@@ -80,7 +80,7 @@ class KeyWatch {
   std::string said_;
   std::uint64_t stored_version_ = 0;  // of the content that was stored last
   std::int64_t store_again_ms_ = 0;
-  std::string unstored_;  // why that has failed, until it is said
+  std::string unstored_;  // why storing has failed, until that is reported
 };
 
 }  // namespace meridian::edge

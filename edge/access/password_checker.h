@@ -56,7 +56,7 @@ class PasswordChecker {
   // nullptr: the checker ends.
   Job* await_job() EXCLUDES(mutex_);
 
-  // Guards the jobs and what they have found. Held to add, take and end a job; hashing runs outside.
+  // Guards the jobs and their results. Held to add, take and end a job; hashing runs outside.
   Mutex mutex_;
   CondVar changed_;
   std::list<Job> jobs_ GUARDED_BY(mutex_);

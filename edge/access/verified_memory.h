@@ -24,7 +24,8 @@ struct Verified {
 
 // Credentials that were verified, each under a name that holds all that the verification depended on, the
 // version of the keys included. Names are compared whole. There are two generations: when the younger one has
-// half of the memory, the older one is dropped with whatever nobody has used since. One thread at a time.
+// half of the memory, the older one is dropped with all entries that were not used since. One thread at a
+// time.
 class VerifiedMemory {
  public:
   // nullptr: not known. Valid until the next call.

@@ -18,7 +18,7 @@ namespace meridian::edge {
 
 // Puts the service addresses of an edge on network devices, and thereby tells BIRD how to announce them
 // (config/announced.h). An address comes to the next device before it leaves the last one, and stays on one
-// until nobody is sent there any more. On the main thread; does nothing without a configuration.
+// until no client is sent there any more. On the main thread; does nothing without a configuration.
 class Announcer {
  public:
   using Say = std::function<void(const std::string&)>;
@@ -31,8 +31,8 @@ class Announcer {
   void follow_predecessor() { sharing_ = Device::Sharing::kWithPredecessor; }
   // Makes the addresses local, so that listeners can open, and announces none that is not announced yet.
   [[nodiscard]] Result<void> prepare(const std::optional<config::AnnounceConfig>& next);
-  // The edge serves. Call again whenever something has changed; what other programs have done to the devices
-  // is mended then. The name of the devices stays what it was at first.
+  // The edge serves. Call again whenever something has changed; changes that other programs have made to the
+  // devices are then undone. The name of the devices stays what it was at first.
   [[nodiscard]] Result<void> announce(const std::optional<config::AnnounceConfig>& config, Wishes wishes);
   // Before listeners close: lowers the preference, then withdraws, and calls `done` when routers have had the
   // time to follow. Calls it at once if nothing is announced.
@@ -54,7 +54,7 @@ class Announcer {
   struct Place {
     SocketAddress address;
     config::Preference preference = config::Preference::kNone;
-    std::int64_t until_ms = 0;  // of one that nobody wishes for any more; 0: it stays
+    std::int64_t until_ms = 0;  // of one that is no longer wanted; 0: it stays
   };
   const Place* place_of(const SocketAddress& address, const std::vector<Place>& among) const;
   [[nodiscard]] Result<void> arrange();
@@ -71,7 +71,7 @@ class Announcer {
   config::Preference most_ = config::Preference::kNone;  // that any address may have now
   std::vector<Place> places_;
   std::array<std::optional<Device>, 3> devices_;  // by preference
-  std::int64_t changed_ms_ = 0;                   // when routers last got something to follow
+  std::int64_t changed_ms_ = 0;                   // when the announcements last changed
   std::string trouble_;
   bool is_ending_ = false;
   std::function<void()> retreated_;

@@ -8,9 +8,9 @@
 
 namespace meridian::edge {
 
-// A network device (TUN) that exists to have addresses. No packet passes through it: what is for its
-// addresses is for this machine. The kernel removes it, and BIRD withdraws its routes, when the last process
-// that has it open closes it or dies. Owns a descriptor.
+// A network device (TUN) that exists to have addresses. No packet passes through it: packets for its
+// addresses are delivered to this machine. The kernel removes it, and BIRD withdraws its routes, when the
+// last process that has it open closes it or dies. Owns a descriptor.
 class Device {
  public:
   // During an upgrade two processes of an edge have the device open, so that there is no moment without it.

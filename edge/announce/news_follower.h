@@ -12,7 +12,7 @@
 
 namespace meridian::edge {
 
-// Follows what the control plane says that changes announcements: whether this edge or its region is drained,
+// Follows the control plane's events that affect announcements: whether this edge or its region is drained,
 // which regions are dead, and where edges are observed. Events come on the thread of the control state.
 class NewsFollower final : public ControlSubscriber {
  public:
@@ -38,7 +38,7 @@ class NewsFollower final : public ControlSubscriber {
   std::map<std::string, wire::FollowedEdge> edges_;
   std::set<std::string> dead_;
   steering::DrainingRegions draining_;
-  // Guards what is told. Held while it is copied or compared.
+  // Guards the result of news(). Held while it is copied or compared.
   mutable Mutex mutex_;
   FleetNews news_ GUARDED_BY(mutex_);
 };

@@ -31,7 +31,7 @@ class CertificateFolder {
   // Whether a file was written since read_all() began.
   bool has_changed() const;
 
-  // Leaves out the files that cannot be read, and complains of each.
+  // Leaves out the files that cannot be read, and reports each.
   std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& complain);
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);

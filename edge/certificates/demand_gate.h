@@ -32,7 +32,7 @@ class DemandGate {
 
   // Whether a handshake for this host has a reason to wait. Pure.
   static bool may_come(const std::string& host, const acme::Settings& settings);
-  // Sees to it that the handshakes get a certificate, or go on without one.
+  // Resumes the waiting handshakes, with a certificate or without one.
   void take(const std::string& host, const acme::Settings& settings);
   // Asks the app, and has the certificate ordered if it agrees.
   void ask(const std::string& host, const acme::OnDemand& on_demand);

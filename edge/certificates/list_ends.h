@@ -18,7 +18,7 @@ class ListEnds {
   ListEnds() = default;
   explicit ListEnds(const config::EdgeConfig& config);
 
-  // Both tell only of lists that end soon (config::trouble_of()): many live for fewer days than the alerts
+  // Both report only lists that expire soon (config::trouble_of()): many live for fewer days than the alerts
   // about certificates allow.
   std::vector<std::string> warnings(std::int64_t now_ms) const;
   void report(stats::Scrape& to, std::int64_t now_ms) const;

@@ -20,9 +20,9 @@
 
 namespace meridian::edge {
 
-// Receives what the control plane sends besides purges: configuration, membership, authorities. Called
-// with everything that is known at the start, and again when this process takes over the state from another
-// one. Receiving the same data twice must do no harm. On the thread that calls ControlState.
+// Receives the control plane's data other than purges: configuration, membership, authorities. Called with
+// everything that is known at the start, and again when this process takes over the state from another one.
+// Receiving the same data twice must do no harm. On the thread that calls ControlState.
 class ControlSubscriber {
  public:
   using Members = std::vector<std::pair<std::string, std::string>>;  // name and JSON

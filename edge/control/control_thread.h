@@ -31,7 +31,7 @@ class ControlThread {
     std::string edge_name;
     PurgeIndex& index;
     bool has_lasting_tiers = false;
-    // On this thread, which goes on while this object is destroyed.
+    // Called on this thread, which keeps running while this object is destroyed.
     std::function<void(wire::Report&, const LinkStatus&)> fill_report;
     std::function<void(const std::string&)> say;
     // Called first on the thread that calls open(), and then on this one. Must outlive this object.
@@ -72,7 +72,8 @@ class ControlThread {
   bool has_servers() const { return !parts_.config.servers.empty(); }
   // Whether another process of this edge acknowledges purges. This process may not have received them yet.
   bool is_guest() const { return is_guest_.load(std::memory_order_acquire); }
-  // Whether the event stream is open, and this edge has come to its end: then it knows how the fleet is.
+  // Whether the event stream is open, and this edge has caught up, so that it knows the fleet's current
+  // state.
   bool is_following() const { return is_following_.load(std::memory_order_relaxed); }
   LinkStatus status() const EXCLUDES(mutex_);
   void report(stats::Scrape& to) const;

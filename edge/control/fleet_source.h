@@ -33,7 +33,8 @@ class FleetSource {
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Makes a new version the one that load() uses: checks it together with the edge's own file, and stores it.
   // Then `swap` puts it in force. If this version is refused, or `swap` fails, the version before stays, and
-  // load() adds the requirements of the refused one to it: no path is open that the operator has closed.
+  // load() adds the requirements of the refused one to it: a path that the operator has protected never stays
+  // open.
   [[nodiscard]] Result<void> apply(const std::shared_ptr<const FleetOverlay>& overlay,
                                    const std::function<Result<void>()>& swap) EXCLUDES(mutex_);
   // Adds these requirements to a configuration that was loaded before. Returns whether it lacked any.

@@ -56,7 +56,7 @@ class Follower {
   void raise_floor(std::uint64_t number) { floor_ = std::max(floor_, number); }
   // Purges up to this seq are not remembered and not used to compare histories.
   std::uint64_t forgotten() const { return forgotten_; }
-  // The largest number that anything stored here can bear, of this history or one before.
+  // The largest number that any object stored here can have, of this history or an earlier one.
   std::uint64_t highest() const;
   // Classifies an event: a delta, a heartbeat, or a snapshot together with the result of parse_snapshot().
   // `is_answer`: the event is the beginning of a node's answer to our position. The node has then read at

@@ -17,7 +17,7 @@
 
 namespace meridian::edge {
 
-// Which region serves whom, and which regions take no clients, as the control plane said last. Immutable.
+// Which region serves whom, and which regions take no clients, by the control plane's last events. Immutable.
 struct SteeredRegions {
   std::shared_ptr<const steering::Map> map;  // never nullptr
   std::map<std::string, wire::Verdict, std::less<>> unwell;
@@ -27,8 +27,8 @@ struct SteeredRegions {
   bool takes_clients(std::string_view region, std::string_view from, bool has_health) const;
 };
 
-// Follows at the control plane where clients are steered. Events come on the thread of the control state; any
-// thread reads what follows from them.
+// Follows the control plane's steering of clients. Events come on the thread of the control state; any thread
+// reads the result.
 class MapSight final : public ControlSubscriber {
  public:
   // `changed` is called on the thread of the events, when regions() may differ.
@@ -48,7 +48,8 @@ class MapSight final : public ControlSubscriber {
 
   const std::function<void()> changed_;
   std::atomic<bool> has_map_{false};
-  // Guards what follows. Held while events are applied, and while a map is read, which takes milliseconds.
+  // Guards the members below. Held while events are applied, and while a map is read, which takes
+  // milliseconds.
   Mutex mutex_;
   wire::LoggedMap logged_ GUARDED_BY(mutex_);
   std::map<std::string, wire::Verdict, std::less<>> unwell_ GUARDED_BY(mutex_);

@@ -25,7 +25,7 @@ class QuestionLink {
     std::int64_t timeout_ms = 5000;
     std::uint64_t most = 16;  // questions that are answered at the same time
   };
-  // How often workers are asked for what they have.
+  // How often the workers' answers are collected.
   static constexpr std::int64_t kCollectMs = 500;
 
   QuestionLink(EventLoop& loop, ControlServers& servers, live::Source& source, const Options& options);
@@ -35,7 +35,7 @@ class QuestionLink {
 
   // Takes the body of a node's answer to a report; "": it asks nothing.
   void take(std::size_t server, std::string_view body);
-  // Questions that came while as many were answered as may be.
+  // Questions that were refused because the limit was reached.
   std::uint64_t refused() const { return refused_; }
 
  private:

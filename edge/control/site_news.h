@@ -21,7 +21,7 @@ class SiteNews {
 
   explicit SiteNews(std::int64_t now_ms) : looked_ms_(now_ms) {}
 
-  // Adds what there is to a report, at most as much as it may have. `count` may be nullptr.
+  // Adds the pending counts to a report, as many as it may have. `count` may be nullptr.
   void add_to(wire::Report& report, const Count& count, std::int64_t now_ms);
   // The node has taken the last report.
   void on_taken();

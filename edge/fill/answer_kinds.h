@@ -13,16 +13,15 @@ inline constexpr std::string_view kPermissionField = "Access-Control-Allow-Origi
 
 // Remembers for each kind of request whether its last response could be shared: what to expect where nothing
 // is stored. Requests are of one kind if they have the same path, whatever the query, or ask for files of one
-// folder with the same extension, and if their askers are alike. Its size is fixed: a kind may take the place
-// of another one, which is then unknown. Shared by all workers; thread-safe,
-// without locks.
+// folder with the same extension, and if their clients are of the same type. Its size is fixed: a kind may
+// take the place of another one, which is then unknown. Shared by all workers; thread-safe, without locks.
 class AnswerKinds {
  public:
   enum class Last : std::uint8_t { kUnknown, kShared, kAlone };
 
   enum class Asker : std::uint8_t {
     kStranger,
-    kPerson,     // whom the app may know, so that the response may be his alone
+    kPerson,     // a client that the app may know, so that the response may be personal
     kOtherSite,  // a script of another site, which may read the response only if that permits it
   };
   // The part of a request's kind that does not depend on its asker. `key`: the cache key.

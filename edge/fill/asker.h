@@ -23,13 +23,14 @@ struct ClientRequest {
   std::string_view authority;  // never empty
   // The address of the client that spoke to this CDN: to this edge, or to the edge that asks this one.
   std::string direct_client;
-  bool trusts_client = false;   // a proxy, whose word about its own client counts
+  bool trusts_client = false;   // a trusted proxy, which may name its client
   std::string_view request_id;  // empty: neither the origin nor another edge is told
   bool has_body = false;
   std::optional<std::uint64_t> body_length;
-  wire::HopRole hop_role = wire::HopRole::kNone;  // as what another edge asks this one; kNone: a client does
-  bool skips_peers = false;  // the response is known not to be for others: no other edge need be asked
-  // The number of the edge that has the response stored: nobody else is asked, nor does that edge ask others.
+  // The role in which another edge asks this one; kNone: a client asks.
+  wire::HopRole hop_role = wire::HopRole::kNone;
+  bool skips_peers = false;  // the response is known not to be shareable: no other edge need be asked
+  // The number of the edge that has stored the response. Only that edge is asked, and it asks no others.
   std::optional<std::uint16_t> holder = {};
   // Follows the attempts of the fetch for a trace; nullptr: there is none.
   std::shared_ptr<upstream::AttemptWatcher> watcher = {};
@@ -47,7 +48,7 @@ class FetchAsker {
   virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin, Slice early) = 0;
   // More of the request's body may be sent.
   virtual void on_request_writable() = 0;
-  // An answer has come, or none will; so long have the parts of the last attempt taken.
+  // Reports the durations of the last attempt's phases, when a response has come or the fetch has failed.
   virtual void on_phases(const upstream::Phases&) {}
   // The response has broken off behind its head. Returns trailer fields by which it can end in order, and
   // tell the client of the failure. Empty: there are none, so the response is cut.

@@ -68,7 +68,7 @@ class BodyKeeper {
   void store();
   void store_part(std::vector<Slice> body);
   void put(Ref<Object> object);
-  // Whether a client's request has brought another response in front of one that nobody has asked for.
+  // Whether a client's request has stored another response while this prefetch ran.
   bool is_late(const Object& object) const;
   void finish_ssd(SsdFill::Write written);
   void keep_what_came();

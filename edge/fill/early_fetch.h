@@ -16,7 +16,7 @@
 namespace meridian::edge {
 
 // Fetches a response that no client has asked for here from the edge that has it stored. Never asks the
-// origin. Destroying it leaves a running fetch to itself. On one loop.
+// origin. Destroying it lets a running fetch continue. On one loop.
 class EarlyFetch final : private FetchAsker {
  public:
   enum class Outcome : std::uint8_t {
@@ -47,8 +47,8 @@ class EarlyFetch final : private FetchAsker {
   void on_request_writable() override {}
   void on_fetch_gone() override;
 
-  // The site with its rules, for a request of nobody in particular. SiteTable::kNone: the response may differ
-  // by what the request does not show, or is not to be fetched.
+  // The site with its rules, for an anonymous request. SiteTable::kNone: the response may differ by what the
+  // request does not show, or is not to be fetched.
   std::size_t choose_site(const http::RequestHead& head, SiteView& view);
   bool is_kept() const;
 

@@ -27,11 +27,11 @@ struct FetchPlan {
   std::uint64_t hash = 0;
   // The key of the variant or spelling that the request selects; empty: the primary key itself.
   std::string variant;
-  std::string collapse_key;  // where askers find the fill; empty: nobody else may join
+  std::string collapse_key;  // the key under which requests find the fill; empty: no other request may join
   bool may_store = false;
   bool validate = false;    // the cache takes part: the client's conditionals are not sent, our own may be
   Ref<const Object> stale;  // validated with its own validators
-  bool stale_if_error = false;  // if the origin fails, who asked may be given `stale` instead
+  bool stale_if_error = false;  // if the origin fails, the requests may get `stale` instead
   // The client's Range goes along with the validation: should the representation have changed, the origin
   // sends no more of it than was asked for.
   bool validate_range = false;
@@ -40,9 +40,10 @@ struct FetchPlan {
   // The fetch brings the rest of a response to clients that were too slow for a shared fetch of it: they
   // share it although it is not stored.
   bool is_rest = false;
-  // The client's own conditionals are sent after all: the answer is not expected to be one for others.
+  // The client's own conditionals are forwarded, because the response is not expected to be shareable.
   bool client_validates = false;
-  // No client has asked for it: what a client's request has brought meanwhile stays in the store.
+  // No client has asked for this fetch. A response that a client's request has stored meanwhile is not
+  // replaced.
   bool is_early = false;
   bool unsafe = false;  // success invalidates what is stored
   bool tunnel = false;
@@ -77,16 +78,17 @@ struct FetchScope {
 
   const SiteUse& use() const { return *view->sites[site_index]; }
   const Site& site() const { return *use().site; }
-  // Whether the answer comes from the edge of this region that keeps the key: a copy of it is a hot one.
+  // Whether the response comes from the edge of this region that owns the key, so that a local copy is a hot
+  // copy.
   bool is_hot_copy() const { return peer != nullptr && peer->is_from_here && !peer->is_handed_on; }
   stats::Tier tier() const;
 
   // No purge that matches the answer, and no invalidation, has come since the fetch began.
   bool still_valid() const;
-  // A purge has come since then that matches the answer, or may do so: the answer is for those who asked
-  // before the purge, and for nobody else.
+  // Whether a purge that matches the response, or may match it, has come since the fetch began. The response
+  // is then only for requests from before the purge.
   bool is_overtaken() const;
-  // As of which purge the answer is: the last one that was applied where the origin was asked.
+  // The response's age relative to purges: the last purge applied by the edge that asked the origin.
   PurgeAge age() const;
   // The same for a stored body that the answer confirms. The body is from before any purge that another edge
   // has applied and this one has not.
@@ -95,8 +97,8 @@ struct FetchScope {
   // Later requests for the key do not join this fetch.
   void close_to_askers();
   void count_not_stored(http::NotStored reason);
-  // A hot copy is asked about again after `hot_copy`, whatever may be served stale: the edge that keeps the
-  // key answers that at once. Other copies stay as they are.
+  // Makes a hot copy expire after `hot_copy`, whatever may be served stale. The key's owner answers the
+  // revalidation at once. Other copies stay as they are.
   void shorten_hot_copy(ObjectMeta& meta) const;
 };
 

@@ -29,12 +29,12 @@ struct FillHead {
   std::string block;         // field lines for clients, without framing, Age and Cache-Status
   std::string stored_block;  // what is stored instead, when some fields may not be (no-cache="x"); else empty
   EdgeFields own;            // fields for the edge alone, stored beside those for clients
-  ObjectMeta meta;           // freshness, also of what is not stored
+  ObjectMeta meta;           // freshness, also if the response is not stored
   std::optional<std::uint64_t> length;
   bool no_body = false;
-  bool stored = false;                      // the body is being kept
-  bool sliced = false;                      // what is kept of it are slices, which others find in the store
-  bool may_keep = false;                    // a shared cache may store it, whether or not this one does
+  bool stored = false;    // the body is being kept
+  bool sliced = false;    // the body is stored as slices, which other requests find in the store
+  bool may_keep = false;  // a shared cache may store it, whether or not this one does
   stats::Tier tier = stats::Tier::kOrigin;  // where it comes from
   std::string_view reason = {};             // why it is not stored, as a NotStored token
   std::string vary;                         // canonical names; empty when there is no Vary
@@ -61,8 +61,8 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // A reader's place in the body.
   struct Cursor {
     std::uint64_t offset = 0;
-    bool is_left = false;                   // the fill has gone on without this reader
-    std::optional<std::uint64_t> digest{};  // when it did: of all in front of `offset`, if known
+    bool is_left = false;                   // the fill continues without this reader
+    std::optional<std::uint64_t> digest{};  // after that: of all bytes before `offset`, if known
   };
   struct View {
     Verdict verdict = Verdict::kPending;
@@ -84,13 +84,13 @@ class Fill : public std::enable_shared_from_this<Fill> {
   static constexpr std::uint8_t kAsksNoEdge = 255;
   void set_asks(std::uint8_t role) { asks_.store(role, std::memory_order_relaxed); }
   std::uint8_t asks() const { return asks_.load(std::memory_order_relaxed); }
-  // Somebody has waited for its head for as long as `stale_wait` allows: others need not.
+  // Notes that a request has waited `stale_wait` for the head, so that others need not wait.
   void set_slow() { slow_.store(true, std::memory_order_relaxed); }
   bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
   // The response is probably for the request that started the fill alone: others do not wait for its head.
   void set_doubtful() { doubtful_.store(true, std::memory_order_relaxed); }
   bool is_doubtful() const { return doubtful_.load(std::memory_order_relaxed); }
-  // A reader has got all that it wanted, perhaps without the body (304): the fetch was not for nothing.
+  // Notes that a reader has got all that it wanted, perhaps without the body (304), so the fetch was useful.
   void set_served() { served_.store(true, std::memory_order_relaxed); }
   bool has_served() const { return served_.load(std::memory_order_relaxed); }
   FillBoard& owner() const { return owner_; }
@@ -112,16 +112,17 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // that makes room. Never true while the whole body is retained.
   bool should_pause();
   static constexpr std::uint64_t kWindow = 512 * 1024;
-  // The same for a single reader: what it does not take is held for it alone.
+  // The window for a single reader, for which alone the unread bytes are held.
   static constexpr std::uint64_t kSoleWindow = 32 * 1024;
   std::size_t reader_count() const;
-  // How many have ever read it, those who left included.
+  // The number of readers so far, including those that have left.
   std::size_t readers_so_far() const;
   std::uint64_t produced_bytes() const;
-  // From now on memory holds only what some reader still needs: the body will not be stored. A reader may be
-  // a window behind the fastest one, or more while there is room for that; then the fill goes on without it.
-  // Where there is a `room`, that happens to no more readers than it allows, and to none that could not tell
-  // whether a rest belongs to what it has (`has_validator`: by the head): the producer waits for the others.
+  // From now on memory holds only the bytes that some reader still needs: the body will not be stored. A
+  // reader may be a window behind the fastest one, or more while there is room. Beyond that the fill drops
+  // the reader. With a `room`, the fill drops no more readers than the room allows, and none that could not
+  // verify that a later fetch has the same body (`has_validator`: the head allows that). The producer waits
+  // for the others.
   void stop_retaining(std::unique_ptr<LagRoom> room = nullptr, bool has_validator = false);
   // The first `readable` bytes can also be read from `body` (see Object::detached_body()). No reader holds up
   // the producer then: one that falls a window behind reads there. An empty `body` ends that.
@@ -148,14 +149,14 @@ class Fill : public std::enable_shared_from_this<Fill> {
   void advance(Cursor& cursor, std::uint64_t bytes);
   // The reader needs so many bytes once more, and there is a backing().
   void go_back(Cursor& cursor, std::uint64_t bytes);
-  // The reader takes nothing, perhaps `for_long`. True: the fill goes on without it, as others wait for it or
-  // memory is held for it alone.
+  // Notes that the reader has stalled, perhaps `for_long`. Returns true if the fill drops the reader, because
+  // others wait for it or memory is held for it alone.
   bool leave_still(Cursor& cursor, bool for_long);
   // Whether a reader may join there: no byte from `offset` on is gone.
   bool has_from(std::uint64_t offset) const;
   // Whether all of the body has come, and is here.
   bool is_kept_whole() const;
-  // Whether all that has come of the body is here, and stays.
+  // Whether all of the body received so far is in memory, and stays there.
   bool is_kept() const;
   // See set_kept_object(); empty: there is none.
   Ref<const Object> kept_object() const;
@@ -236,7 +237,7 @@ class Fill : public std::enable_shared_from_this<Fill> {
   std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);
   std::unique_ptr<LagRoom> lag_ GUARDED_BY(mutex_);
   bool has_validator_ GUARDED_BY(mutex_) = false;
-  std::size_t left_ GUARDED_BY(mutex_) = 0;                  // readers that it has gone on without
+  std::size_t left_ GUARDED_BY(mutex_) = 0;                  // readers that were dropped
   std::unique_ptr<RunningHash> dropped_ GUARDED_BY(mutex_);  // of everything before first_offset_
   std::size_t joined_ GUARDED_BY(mutex_) = 0;
   std::vector<Place> places_ GUARDED_BY(mutex_);

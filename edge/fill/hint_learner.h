@@ -15,9 +15,9 @@ namespace meridian::edge {
 
 // Learns the early hints of a page from one fetch: from the links of the origin's 103s and of its response.
 //
-// No visitor may get another one's personal links. A response that the cache may give to everybody teaches at
-// once. Other responses count only if they go to strangers, unless a header of the request has chosen them,
-// and then only the links that two different visitors got in a row.
+// No visitor may get another one's personal links. A response that the cache may give to everybody counts at
+// once. Other responses count only if they go to anonymous visitors, unless a header of the request has
+// chosen them, and then only the links that two different visitors got in a row.
 class HintLearner {
  public:
   // The request that the fetch is for.

@@ -18,7 +18,7 @@ namespace meridian::edge {
 // The links that responses for one page have named for early hints. Immutable once it is in the table.
 struct PageHints {
   std::string name;  // of the page: all that selects it
-  // By these purges find it, as they find a stored response.
+  // Purges find the hints by these members, as they find a stored response.
   std::string key;
   std::uint32_t site = 0;
   std::string tags;  // TagWords

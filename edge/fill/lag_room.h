@@ -12,10 +12,10 @@ namespace meridian::edge {
 class LagRoom {
  public:
   enum class For : std::uint8_t {
-    kAll,   // who is too slow gets the rest by a fetch that such readers share
-    kSlow,  // this is such a fetch: it leaves few of them, and only those who stand still
+    kAll,   // a reader that is too slow gets the rest by a fetch that such readers share
+    kSlow,  // this is such a fetch: it drops few readers, and only stalled ones
   };
-  // `in_all`: what all of them take. With more than `most_bytes` of that, none may take memory for slow
+  // `in_all`: the memory that all such bodies take. Above `most_bytes`, none may take memory for slow
   // readers.
   LagRoom(std::atomic<std::uint64_t>& in_all, std::uint64_t most_bytes, For readers = For::kAll)
       : in_all_(in_all), most_bytes_(most_bytes), readers_(readers) {}
@@ -26,15 +26,14 @@ class LagRoom {
   // The share (one in so many) of the memory for bodies on their way into the cache.
   static constexpr std::uint64_t kShare = 2;
 
-  // The body takes so much now.
+  // Sets the memory that the body takes now.
   void hold(std::uint64_t bytes) {
     in_all_.fetch_add(bytes - held_bytes_, std::memory_order_relaxed);
     held_bytes_ = bytes;
   }
   bool is_used_up() const { return in_all_.load(std::memory_order_relaxed) > most_bytes_; }
   bool is_for_slow() const { return readers_ == For::kSlow; }
-  // Whether one more reader may be left that stands still, of all that have `joined`: each may cause another
-  // fetch.
+  // Whether one more stalled reader may be dropped, of all that have `joined`. Each may cause another fetch.
   bool may_leave(std::size_t left, std::size_t joined) const {
     constexpr std::size_t kLeftShare = 8;
     return !is_for_slow() || left < std::max<std::size_t>(1, joined / kLeftShare);

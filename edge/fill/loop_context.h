@@ -75,18 +75,18 @@ class LoopContext {
   EventLoop& loop() { return loop_; }
   stats::Sheet& sheet() { return sheet_; }
   std::int64_t now_s() const { return loop_.wall_ms() / 1000; }
-  // When this loop began: what was removed before is not known by time.
+  // The start time of this loop. The times of earlier removals are unknown.
   std::int64_t began_s() const { return began_s_; }
   std::string_view http_date() { return date_.at(now_s()); }
   // For ids and boundaries, which need to be different, not secret.
   std::uint64_t random() { return ids_.u64(); }
   QuickRandom& ids() { return ids_; }
-  // Memory for a text that is used up before anybody else is called.
+  // Memory for a temporary text, which must be consumed before other code is called.
   std::string& scratch() { return scratch_; }
 
   CurrentSites& sites() { return sites_; }
   ClientPlaces& places() { return places_; }
-  // nullptr: nobody is sent to other regions.
+  // nullptr: no client is redirected to another region.
   const SteeredRegions* regions() const { return regions_.get(); }
   void use(std::shared_ptr<const SteeredRegions> regions) { regions_ = std::move(regions); }
   // nullptr: no request is traced.
@@ -98,9 +98,9 @@ class LoopContext {
   const std::string& cache_name() const { return view()->peers ? view()->peers->table().self() : name(); }
 
   Store& store() { return store_; }
-  // Counts a request for something that is stored, or is now: a hit, or the end of a miss.
+  // Counts a request for a stored response: a hit, or the end of a miss that stored it.
   void record_use(std::uint64_t hash, const Object& object) {
-    // A body that stays on SSD is nothing that more RAM would hold.
+    // More RAM would not hold a body that stays on SSD.
     if (object.detached_body() == nullptr && miss_ratio_.wants(hash)) {
       miss_ratio_.take(hash, object.footprint_bytes());
     }

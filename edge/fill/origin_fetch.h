@@ -23,7 +23,8 @@
 namespace meridian::edge {
 
 // One request to the origin: produces a fill, and stores what may be stored. Owned by the loop that started
-// it; goes on without the request that started it where others read the fill or the cache wants the response.
+// it; continues without the request that started it where others read the fill or the cache wants the
+// response.
 class OriginFetch final : public RunningFetch,
                           public upstream::FetchHandler,
                           public FillProducer,
@@ -36,7 +37,7 @@ class OriginFetch final : public RunningFetch,
   // Sends `request` to the origin. `asker` gets the events of the fetch; nullptr: no request waits for the
   // response, as in a background refresh.
   void start(ClientRequest&& request, FetchAsker* asker);
-  // The same for a response that no client has asked for; `asker` hears when the fetch is over.
+  // The same for a response that no client has asked for; `asker` is notified when the fetch is over.
   void start_early(ClientRequest&& request, FetchAsker& asker) {
     start(std::move(request), nullptr);
     asker_ = &asker;
@@ -44,7 +45,7 @@ class OriginFetch final : public RunningFetch,
   // That asker has gone.
   void leave_alone() { asker_ = nullptr; }
 
-  // The response teaches the early hints of this page. Before start().
+  // Learns the early hints of this page from the response. Call this before start().
   void learn_hints(HintLearner::Visit visit) {
     hints_ = std::make_unique<HintLearner>(scope_, rules_, std::move(visit));
   }
@@ -55,11 +56,11 @@ class OriginFetch final : public RunningFetch,
   }
   void finish_body(std::string_view trailers);
   bool body_writable() const { return fetch_ && fetch_->writable(); }
-  // Gives up for a reason of the asker's.
+  // Ends the fetch with an error of the asker.
   void fail(const Error& error) { on_error(error); }
   // The asker has gone. Without the rest of its request's body there is nothing to wait for.
   void forget_request();
-  // The asker has been answered with what is stored: the fetch goes on as a refresh.
+  // The asker has got the stored response. The fetch continues as a background refresh.
   void go_on_behind();
 
  private:
@@ -109,7 +110,7 @@ class OriginFetch final : public RunningFetch,
   bool sent_whole_body_ = false;  // of the request
   bool no_body_ = false;          // the response has none
   bool paused_ = false;
-  bool is_left_ = false;       // all readers have gone, and it goes on
+  bool is_left_ = false;       // all readers have gone, and the fetch continues
   bool has_all_ = false;       // of the response
   std::string trailer_block_;  // kept while the disk lags
   std::unique_ptr<upstream::Fetch> fetch_;

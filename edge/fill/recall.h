@@ -21,8 +21,8 @@ class Recall {
   Recall& operator=(const Recall&) = delete;
 
   // `hash` is that of `key`; `generation` is that of the primary key now (see FillTable): an object that is
-  // invalidated before the recall ends is not found, nor is one that `rules`, the site's of today, would not
-  // store. `asker` is told at the end, perhaps inside this call.
+  // invalidated before the recall ends is not found, nor is one that `rules`, the site's current ones, would
+  // not store. `asker` is told at the end, perhaps inside this call.
   void start(RecallAsker& asker, const http::StorePolicy& rules, std::uint64_t hash, std::string_view key,
              std::uint64_t primary_hash, std::uint32_t generation);
   // The asker has gone and is not told.

@@ -25,9 +25,9 @@ struct DrainedPlace {
   auto operator<=>(const DrainedPlace&) const = default;
 };
 
-// Fetches what the clients of a region or edge that drains request most, before they come here
-// (docs/steering.md): asks each edge there for its list, and then that edge for those responses on it which
-// this edge owns in its own region and lacks. The lists are gone through side by side, the most requested
+// Fetches the responses that clients of a draining region or edge request most, before these clients come
+// here (docs/steering.md): asks each edge there for its list, and then that edge for those responses on it
+// which this edge owns in its own region and lacks. The lists are processed side by side, the most requested
 // first. Never asks an origin. Bounded by `peers.prefetch` and `peers.prefetch_rate`. Destroying it ends
 // that. On one loop.
 class RegionPrefetch {

@@ -24,7 +24,7 @@ class ResponseRules {
 
   // `is_update`: the head is a stored one as a 304 or a HEAD has updated it.
   http::StoreDecision decide(const http::ResponseHead& head, bool is_update = false) const;
-  // Whether this edge keeps what may be stored: the edge that owns the key does so in any case.
+  // Whether this edge stores a storable response. The key's owner always does.
   bool keeps_here(std::optional<std::uint64_t> length) const;
   // Whether a 206 may begin an object that is held slice by slice.
   bool may_slice(const http::ResponseHead& head) const;

@@ -21,9 +21,9 @@ class Revalidation {
   // A purge may have come since the response was looked up. If one has made it stale, tells the purges that
   // it is about to be renewed.
   Judgement note_purges();
-  // The same; and what a purge has killed is not asked about.
+  // The same. A response that a hard purge matches is not revalidated.
   void check_purges();
-  // Appends its validators, where it has any that tell enough.
+  // Appends the stored response's validators, if they are sufficient.
   void append_validators(std::string& lines);
   // Whether validators were appended.
   bool is_conditional() const { return is_conditional_; }

@@ -21,7 +21,7 @@ namespace meridian::edge {
 
 // Fetches one slice that is missing from the body of a stored response (docs/tiers.md). All requests that
 // wait for the slice share the fetch. Every answer must have the validator of the stored response. A fetch
-// that breaks off asks for the rest. Owned by its loop, and goes on without the request that started it.
+// that breaks off asks for the rest. Owned by its loop, and continues without the request that started it.
 class SliceFetch final : public RunningFetch, public upstream::FetchHandler, public FillProducer {
  public:
   // `plan.stale` is the stored response and `span` the part. `keep`: it may be stored.

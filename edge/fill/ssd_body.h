@@ -30,10 +30,10 @@ class SsdBody {
   SsdFill::Write commit();
   // commit() has failed because of a purge or an invalidation.
   bool is_overtaken() const { return ssd_->overtaken(); }
-  // Lets others find what has come so far, though the rest will not come. Empty: not possible.
+  // Makes the part received so far visible, although the rest will not come. Empty: not possible.
   Ref<const DetachedBody> publish() { return body_ && ssd_->publish() ? body_ : Ref<const DetachedBody>(); }
-  // Gives up what is not committed or published. Readers that have fallen behind have nothing left to read
-  // from, and are cut.
+  // Drops the data that is not committed or published. Readers that have fallen behind have nothing left to
+  // read from, and are cut.
   void close();
   bool is_open() const { return ssd_ != nullptr; }
   // The disk has no room yet: no more of the body should come.

@@ -4,8 +4,8 @@
 
 namespace meridian::edge {
 
-// Answers the question of an observer (lib/probe/observed_host.h), from memory. False: the request is another
-// one, and nothing has happened.
+// Answers the question of an observer (lib/probe/observed_host.h), from memory. Returns false, and does
+// nothing, for any other request.
 bool answer_observer(http::Exchange& exchange);
 
 }  // namespace meridian::edge

@@ -13,12 +13,12 @@ namespace meridian::edge {
 // observes none never does. On one thread.
 class CutSight {
  public:
-  // Takes the regions after each look at them. Like those who count the votes, an edge that reaches fewer
-  // than half of the others takes itself for the one that is cut off.
+  // Takes the regions after each look at them. As in the count of votes, an edge that reaches fewer than half
+  // of the others takes itself for the one that is cut off.
   bool ends(const std::vector<probe::Observer::Seen>& seen) {
     const auto answer = static_cast<std::size_t>(
         std::count_if(seen.begin(), seen.end(), [](const probe::Observer::Seen& region) {
-          // In doubt: the last answer speaks against it.
+          // In doubt: the last answer contradicts the state.
           return region.observation.state != wire::RegionState::kDead || region.is_in_doubt;
         }));
     const bool is_cut_off = 2 * answer < seen.size();

@@ -8,7 +8,7 @@
 
 namespace meridian::edge::limits {
 
-// Reads the messages in which other edges tell their counts. These are no requests of a site: they are
+// Reads the messages in which other edges tell their counts. These are not requests to a site: they are
 // neither logged nor counted, and never refused for overload. One per worker; outlives its connections.
 class CountInbox {
  public:

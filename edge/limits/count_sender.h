@@ -13,7 +13,7 @@
 
 namespace meridian::edge::limits {
 
-// Tells one other edge what has passed here, by one message at a time. A message is sent again until it is
+// Sends this edge's counts to one other edge, one message at a time. A message is sent again until it is
 // answered. Without counts an empty one goes as a sign of life. On one loop.
 class CountSender {
  public:

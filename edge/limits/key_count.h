@@ -7,7 +7,7 @@
 
 namespace meridian::edge::limits {
 
-// Where one key stands with its limit.
+// The status of one key against its limit.
 struct Standing {
   std::uint32_t remaining = 0;  // requests that may pass now
   std::int64_t wait_ms = 0;     // until one more may; 0: nothing counts against the key

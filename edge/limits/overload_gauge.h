@@ -19,7 +19,7 @@ namespace meridian::edge::limits {
 class OverloadGauge {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
-  // The cache in RAM, which gives way when memory is short.
+  // The cache in RAM, which shrinks when memory is short.
   struct Cache {
     std::function<std::uint64_t()> held_bytes;
     std::function<void(std::uint64_t)> bound;  // to so many bytes, or to `cache.ram` if that is less
@@ -38,7 +38,7 @@ class OverloadGauge {
   bool is_enabled() const { return is_enabled_; }
   OverloadJudge::Bounds bounds() const { return {lag_us_, queue_}; }
   double memory() const { return memory_; }
-  // 0 while closing idle connections is the cure; see `reserve`.
+  // 0 as long as closing idle connections frees enough descriptors; see `reserve`.
   double descriptors() const { return pressing_descriptors_; }
   // Tells operators, now and then, that requests are refused.
   void tell(Refusal cause, std::int64_t now_ms);

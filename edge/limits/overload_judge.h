@@ -6,10 +6,10 @@
 
 namespace meridian::edge::limits {
 
-// Decides from what one worker measures how much it refuses. Knows neither clock nor loop.
+// Decides from one worker's measurements how much load it sheds. Knows neither clock nor loop.
 //
-// Lag is the processor time of one round through all that waits. A process that is stopped, or gets no
-// processor, has none. Only a queue that stands counts: a burst is worked off. The shares that are refused
+// Lag is the processor time of one round through all waiting work. A process that is stopped, or gets no
+// processor, has none. Only a persistent queue counts: a burst is worked off. The shares that are refused
 // grow with the lag, so the queue settles where the worker is just able to serve the rest.
 class OverloadJudge {
  public:

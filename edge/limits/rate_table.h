@@ -15,7 +15,7 @@ namespace meridian::edge::limits {
 //
 // A key has its place in one set of kWays. A new key in a full set takes the place of the one that has used
 // the least of its quota, but never of one that is limited. Where all are, the new key passes uncounted. So a
-// flood of keys frees nobody and shuts nobody out.
+// flood of keys neither resets a limited client nor blocks any other.
 class RateTable {
  public:
   static constexpr std::size_t kWays = 16;
@@ -55,7 +55,7 @@ class RateTable {
   };
   using Set = std::vector<Entry>;  // the key that came first stands first
   struct alignas(64) Shard {
-    // Guards the sets and what is untold of them. Held to search one set and to change one key.
+    // Guards the sets and their unsent counts. Held to search one set and to change one key.
     Mutex mutex;
     std::vector<Set> sets GUARDED_BY(mutex);  // empty until the first key comes
     std::unordered_map<std::uint64_t, wire::LimitCount> untold GUARDED_BY(mutex);

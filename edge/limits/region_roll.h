@@ -12,8 +12,8 @@
 
 namespace meridian::edge::limits {
 
-// Which other edges of the region tell this one their counts. A silent edge may still serve clients, so its
-// share of every limit is left to it. Times are monotonic. Any thread.
+// Tracks which other edges of the region send their counts to this one. A silent edge may still serve
+// clients, so its share of every limit is left to it. Times are monotonic. Any thread.
 class RegionRoll {
  public:
   static constexpr std::int64_t kSilentMs = 3000;
@@ -32,14 +32,14 @@ class RegionRoll {
   Message hear(std::string_view edge, std::uint64_t id, std::int64_t now_ms) EXCLUDES(mutex_);
   // The edge has no limit across the region, and so needs no share.
   void excuse(std::string_view edge, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Whether that is the last that is known of it.
+  // Whether the edge's last known state is that it needs no share.
   bool is_excused(std::string_view edge) const EXCLUDES(mutex_);
 
-  // This process has not run for so long, which is no silence of the others.
+  // Notes that this process has not run for this long. The pause does not count as silence of the others.
   void note_pause(std::int64_t paused_ms, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Makes share() follow the time.
+  // Updates share() for the current time.
   void judge(std::int64_t now_ms) EXCLUDES(mutex_);
-  // The part of a limit that this edge and those that it hears may use together.
+  // The part of a limit that this edge and those that report to it may use together.
   double share() const { return share_.load(std::memory_order_relaxed); }
 
  private:

@@ -32,7 +32,7 @@ struct HopAsking {
   wire::HopAsk hop;                                   // the role is set for each edge that is asked
   std::shared_ptr<upstream::AttemptWatcher> watcher;  // see upstream::Request
   std::uint64_t key_hash = 0;
-  // Whether the purges that this edge knows let the answer of another edge be used.
+  // Whether the purges that this edge knows allow the use of another edge's answer.
   std::function<bool(const http::ResponseHead& head, const wire::HopFill& fill)> is_usable = {};
 };
 
@@ -52,7 +52,7 @@ class HopFetch final : public upstream::Fetch {
   struct Answer {
     wire::HopFill fill;
     bool is_from_here = false;  // from an edge of this region
-    bool is_handed_on = false;  // from one that this edge has taken the key from
+    bool is_handed_on = false;  // from the key's previous owner
     std::int64_t delay_ms = 0;  // since its last sign of life: the answer may be so old
   };
   const Answer* answer() const { return answer_ ? &*answer_ : nullptr; }
@@ -78,7 +78,7 @@ class HopFetch final : public upstream::Fetch {
   void launch(const HopStep& step);
   void launch_origin();
   void attempt(const HopStep& step, upstream::Group& to, upstream::Request& request);
-  // Nobody is left to ask.
+  // Whether no edge or origin is left to ask.
   bool is_at_end() const { return next_ >= route_.size + (origin_ ? 1 : 0); }
   void set_hedge(const HopAttempt& attempt);
   void hedge();

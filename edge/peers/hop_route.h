@@ -26,7 +26,7 @@ struct RegionRing {
 };
 
 // The regions of a fleet, of which one stands in for a region that is lost: for each key another one, so that
-// none gets all of its work, and every edge thinks of the same one.
+// none gets all of its work, and every edge chooses the same one.
 struct StandIns {
   wire::Ring ring;                         // of regions
   std::vector<const RegionRing*> regions;  // by place in the ring; nullptr: the one that this edge is in
@@ -46,7 +46,7 @@ struct RouteQuestion {
   double shield_share = 1;                    // of the keys for which the shield is asked; 0: it is lost
   const StandIns* stand_ins = nullptr;        // nullptr: nobody stands in
   // Without another region as shield: the part of the keys for which this region asks the origin by itself.
-  // For the others it asks whoever stood in for it while it was lost.
+  // For the others the region asks its stand-in from the time while it was lost.
   double own_share = 1;
   std::int64_t wall_ms = wire::Ring::kSettled;  // the time, which decides who owns a key for now
   unsigned choices = 2;                         // of each region
@@ -67,7 +67,7 @@ struct HopRoute {
 
   std::array<HopStep, 3 * kMostChoices> steps = {};
   std::size_t size = 0;
-  // How many edges are passed over, as their breaker is open or their load too high.
+  // How many edges are skipped, as their breaker is open or their load too high.
   unsigned broken = 0;
   unsigned loaded = 0;
 

@@ -20,7 +20,7 @@ class RegionSight {
   static constexpr std::int64_t kReturnMs = 60'000;
   // How long it fills its caches from the regions that stood in for it. Most of its clients return meanwhile.
   static constexpr std::int64_t kRefillMs = 600'000;
-  // How long an edge that was away takes its region for one that returns, unless the fleet tells it sooner.
+  // How long an edge that was away treats its region as returning, unless it gets the fleet's verdict sooner.
   static constexpr std::int64_t kDoubtMs = 30'000;
 
   bool is_lost() const { return is_lost_.load(std::memory_order_relaxed); }
@@ -68,7 +68,7 @@ class RegionSight {
 };
 
 // Follows the verdicts in the control plane's stream. Only a dead region is lost: one that is ill still
-// answers, and taking its work away could make the next one ill too. An edge that is cut off goes by the last
+// answers, and taking its work away could make the next one ill too. An edge that is cut off uses the last
 // verdicts. Written on the thread of the control state.
 class LostRegions final : public ControlSubscriber {
  public:
@@ -81,7 +81,7 @@ class LostRegions final : public ControlSubscriber {
 
   // This edge was away, and its region may have been dead meanwhile. Any thread.
   void doubt() EXCLUDES(mutex_);
-  // At this time the fleet had told this edge all that there was. Any thread.
+  // Notes that this edge had all of the fleet's verdicts at this time. Any thread.
   void settle(std::int64_t heard_ms) EXCLUDES(mutex_);
 
   void on_members(std::uint64_t seq, const Members& members, bool is_other_history) override;

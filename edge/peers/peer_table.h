@@ -29,7 +29,7 @@ struct OtherEdge {
   std::shared_ptr<LatencySketch> latency;        // until its first sign of life
   // The verdict on the peer's region, if that is another one; nullptr: there are no verdicts.
   std::shared_ptr<const RegionSight> sight = {};
-  // When it gave up its keys, since it drains; see wire::RingMember.
+  // When the edge gave up its keys because it drains; see wire::RingMember.
   std::int64_t until_ms = 0;
 };
 
@@ -69,13 +69,14 @@ class PeerTable {
   }
   // The edges of this region that have begun to drain a short time ago.
   std::vector<std::string> leaving(std::int64_t wall_ms) const;
-  // The ring of a site's shield; nullptr: it has none, or this region is it.
+  // The ring of a site's shield; nullptr: it has none, or this region is the shield.
   const RegionRing* shield_of(const config::SiteConfig& site) const;
-  // Adds this shield, of a site, and who stands in for it. `may_refill`: without a shield, other regions are
-  // asked for what this one has missed while it was lost.
+  // Adds a site's shield and its stand-ins. `may_refill`: without a shield, other regions are asked for what
+  // this one has missed while it was lost.
   void add_shield(const RegionRing* shield, bool may_refill, std::int64_t now_ms, RouteQuestion& to) const;
   EdgeState state_of(std::uint16_t edge, std::int64_t now_ms) const;
-  // How long to wait for the edge's first sign of life before another edge is asked too; nothing: for ever.
+  // How long to wait for the edge's first sign of life before another edge is asked too; nothing: no other
+  // edge is asked.
   std::optional<std::int64_t> hedge_after_ms(std::uint16_t edge) const;
   // Whether the Cache-Status of a response says that one of these edges had it, or shared a fetch for it.
   bool has_cached(const http::FieldList& response) const;

@@ -28,7 +28,7 @@ class PeerView {
   upstream::Group& group(std::uint16_t edge) { return *groups_[edge]; }
   EdgeState state_of(std::uint16_t edge) const { return table_->state_of(edge, loop_.now_ms()); }
 
-  // Keeps an attempt until its edge gives a sign of life, or the time for that has passed.
+  // Keeps an attempt until its edge responds, or the time for that has passed.
   void keep_late(std::unique_ptr<HopAttempt> attempt);
   // Destroys such an attempt, whose edge has shown itself or failed.
   void end_late(HopAttempt& attempt);

@@ -22,7 +22,7 @@ struct SelectedPath {
     return std::tie(text, is_beginning) < std::tie(other.text, other.is_beginning);
   }
 };
-// "/blog/.*", "^/(a|b)$", ".*". Without "$", a path goes on in any way.
+// "/blog/.*", "^/(a|b)$", ".*". Without "$", the path is a prefix.
 std::optional<std::vector<SelectedPath>> select_paths(std::string_view expression);
 
 // Whole names, in order; `all`: everything that has any.

@@ -95,7 +95,7 @@ class PurgeIndex {
   PurgeIndex(const PurgeIndex&) = delete;
   PurgeIndex& operator=(const PurgeIndex&) = delete;
 
-  // --- for who follows the log
+  // --- for the code that follows the log
   // Puts the purges in force, but does not report them as applied yet.
   void apply(std::span<const SeqPurge> purges) EXCLUDES(writers_);
   void apply(std::uint64_t seq, const wire::Purge& purge, std::int64_t time_s) EXCLUDES(writers_);
@@ -115,7 +115,7 @@ class PurgeIndex {
   // Objects that another edge has checked against the marks remain.
   void forget_sites(std::span<const SiteMark> marks) EXCLUDES(writers_);
 
-  // --- for who looks something up
+  // --- for lookups
   std::uint64_t applied_seq() const { return applied_.load(std::memory_order_acquire); }
   Judged judge(const PurgeSubject& subject, PurgeAge age) const {
     if (age.fill_seq >= newest_.load(std::memory_order_acquire)) return {};
@@ -151,8 +151,8 @@ class PurgeIndex {
   void note_dropped(std::uint64_t seq, std::uint64_t bytes);
   void note_renewed(std::uint64_t seq) { count_hit(seq); }
 
-  // --- for who tells of it
-  // How many objects each of the last kRecent purges that hit any has hit here so far, in no order.
+  // --- for reports
+  // The number of objects hit so far by each of the last kRecent purges that hit any, in no order.
   struct Hits {
     std::uint64_t seq = 0;
     std::uint64_t objects = 0;
@@ -175,7 +175,7 @@ class PurgeIndex {
   enum class Kind : std::uint8_t {
     kUrl,
     kPrefix,
-    kWithin,  // a folder within which, and not with it, some prefix ends
+    kWithin,  // a folder that contains the end of a longer prefix
     kTag,
     kAnyTag,  // without a name: the newest purges of a tag
     kSite,    // without a name
@@ -195,7 +195,7 @@ class PurgeIndex {
   // The lengths of prefixes, modulo 64.
   struct Lengths {
     std::atomic<std::uint64_t> in_use{0};
-    std::array<std::uint64_t, 64> newest = {};  // the writers'
+    std::array<std::uint64_t, 64> newest = {};  // used by writers only
     void note(std::size_t length, std::uint64_t seq);
     void forget_below(std::uint64_t floor);
   };

@@ -16,9 +16,9 @@
 
 namespace meridian::edge {
 
-// Decides whether a request has what the site and its rules require, and takes the credentials out of it
-// (docs/access.md). Addresses come first, then signatures and tokens, and passwords last: a client that is
-// refused anyway is not asked for one, and costs no hashing.
+// Decides whether a request meets the requirements of the site and its rules, and takes the credentials out
+// of it (docs/access.md). Addresses come first, then signatures and tokens, and passwords last: a client that
+// is refused anyway is not asked for one, and costs no hashing.
 class AccessCheck {
  public:
   AccessCheck(LoopContext& context, RequestState& state, Caller& caller, RuleChoice& rules, HopService& hops,

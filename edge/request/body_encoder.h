@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// Sends the body of one response in a streamed form. At the end of a turn of the loop it has all that has
-// come compressed and flushed, so nothing that the origin has sent is held back.
+// Sends the body of one response in a streamed form. At the end of a turn of the loop all received bytes are
+// compressed and flushed, so nothing that the origin has sent is held back.
 class BodyEncoder {
  public:
   // The most plain bytes of one piece. The pieces of other responses wait a millisecond or two for it.

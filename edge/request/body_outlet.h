@@ -23,12 +23,12 @@ class BodyOutlet {
   void encode_by(std::unique_ptr<BodyEncoder> encoder) { encoder_ = std::move(encoder); }
   // nullptr: bytes go out as they are.
   BodyEncoder* encoder() const { return encoder_.get(); }
-  // `offset`: of the piece in the body that the plan speaks of.
+  // `offset`: of the piece in the body that the plan refers to.
   void send(Slice piece, std::uint64_t offset) {
     if (plan_.everything()) return emit(std::move(piece));
     plan_.take(piece, offset, [this](Slice bytes) { emit(std::move(bytes)); });
   }
-  // The same of memory that others wait for: a small part of it is copied.
+  // The same for memory that others wait for: a small part of it is copied.
   void send_lent(Slice piece, std::uint64_t offset) {
     const std::size_t small_bytes = piece.size / 4;
     if (plan_.everything()) return emit(std::move(piece));
@@ -36,13 +36,13 @@ class BodyOutlet {
       emit(bytes.size <= small_bytes ? Slice::copy_of(bytes.view()) : Slice(bytes));
     });
   }
-  // A range, or several, and nothing of it is left.
+  // Whether all requested ranges have been sent.
   bool has_enough() const { return !plan_.everything() && plan_.done(); }
   // Queued, and not yet taken by the kernel.
   std::size_t waiting_bytes() const { return state_.exchange->queued_bytes(); }
-  // How much may wait of a body that others use too.
+  // The most bytes that may be queued of a shared body.
   static constexpr std::size_t kSharedBytes = http::Exchange::kHighWater;
-  // The same of one that goes out in chunks, which cannot be taken back.
+  // The same for a chunked body, which cannot be taken back.
   static constexpr std::size_t kChunkedBytes = 16 * 1024;
   // The same limit for a body that is held for this client alone.
   static constexpr std::size_t kOwnBytes = 4 * 1024;
@@ -54,7 +54,7 @@ class BodyOutlet {
     if (most_bytes < kSharedBytes) state_.exchange->wait_for_room(most_bytes);
     return false;
   }
-  // The head has promised what cannot be kept: only a cut connection tells the client so.
+  // Cuts the connection: the only way to tell the client that the announced body will not come.
   void cut(std::string why) {
     state_.outcome.error = std::move(why);
     is_cut_ = true;

@@ -46,8 +46,7 @@ class BodyPlan {
   // True when the next part lies before `offset`: the source must be read again from next_offset().
   bool must_rewind(std::uint64_t offset) const { return !done_ && !everything() && next_offset() < offset; }
 
-  // Takes what is wanted of a piece that stands at `offset` of the source; emit(Slice) for each run of bytes
-  // or text.
+  // Selects the wanted bytes of a piece at `offset` of the source; emit(Slice) for each run of bytes or text.
   template <class Emit>
   void take(const Slice& piece, std::uint64_t offset, Emit&& emit);
 

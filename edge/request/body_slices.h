@@ -24,13 +24,13 @@ class BodySlices final : public FillReader {
   BodySlices(LoopContext& context, RequestState& state, Caller& caller, LimitCheck& limit_check,
              HopService& hops, FillFinder& finder, BodyOutlet& outlet, StepWalker& walker);
 
-  // Whether what lacks of the body of the request's object, a detached one, can be fetched by slices.
+  // Whether the missing parts of the request's object, which has a detached body, can be fetched by slices.
   bool can_fill() const;
   // Before the head goes out: kDeliver once it is known that the origin still has the representation that the
-  // head speaks of, or that the first slice is held.
+  // head describes, or that the first slice is held.
   Step prepare();
   bool is_prepared() const { return is_prepared_; }
-  // Looks into the store again, in place of an object that is no more.
+  // Repeats the lookup, because the object no longer exists.
   Step restart();
 
   // --- while the body is sent
@@ -39,16 +39,17 @@ class BodySlices final : public FillReader {
   // fetch runs.
   Place send_held(std::uint64_t next);
   bool is_fetching() const { return seat_.is_taken(); }
-  // Sends what has come of the slice that is being fetched. False: the client or the origin is waited for, or
-  // the response is cut; true: see what comes next.
+  // Sends the received part of the slice that is being fetched. False: the body waits for the client or the
+  // origin, or the response is cut. True: continue with the next part.
   bool send_fetched();
-  // The client takes nothing: leaves the fetch of a slice that is found in the store afterwards. False:
-  // nobody else has what comes of it.
+  // For a stalled client: leaves the fetch of a slice that will be in the store afterwards. Returns false if
+  // the slice would not be available from elsewhere.
   bool leave_kept();
-  // The disk has lost the chunk with this byte: it is fetched in place of that. False: it cannot be.
+  // Fetches the chunk with this byte again, because the disk has lost it. Returns false if that is
+  // impossible.
   bool replace_lost(std::uint64_t at);
   // The fetch that the response came from has broken off. Where the store holds a part of the very same
-  // representation, the response goes on with that, and `fill` is left. False: it does not.
+  // representation, the response continues from that part, and `fill` is left. Returns false otherwise.
   bool take_over(FillSeat& fill);
 
   void leave() { seat_.leave(); }

@@ -25,16 +25,16 @@ class Caller {
   const wire::HopAsk* edge() const { return edge_ ? &*edge_ : nullptr; }
   void set_edge(wire::HopAsk edge);
 
-  // The client's address: its connection's, or what the trusted proxies in front of this CDN say of it. Not
+  // The client's address: its connection's, or the one that trusted proxies in front of this CDN report. Not
   // valid when another edge has named none.
   SocketAddress client() const;
   std::string client_address() const;
-  // Where that client is.
+  // The location of that client.
   const geo::Place& place() const { return context_.places().find(client()); }
-  // The address that spoke to this CDN, a proxy of the client's perhaps: to this edge, or to the one that
-  // asks it.
+  // The address that connected to this CDN (to this edge, or to the edge that asks). This may be the client's
+  // proxy.
   std::string direct_client() const;
-  // Whether that is a proxy whose word about its own client counts.
+  // Whether that address is a trusted proxy, which may name its client.
   bool is_trusted() const;
   // "http" or "https": how the client came.
   std::string_view scheme() const;
@@ -47,15 +47,15 @@ class Caller {
   // The request's part of a trace; nullptr: it has none yet.
   const Trace* trace() const { return trace_.get(); }
   Trace* trace() { return trace_.get(); }
-  // Begins it, where there is a tracer. `is_drawn`: see there.
+  // Begins the trace if there is a tracer. For `is_drawn`, see the tracer.
   Trace& begin_trace(bool is_drawn);
-  // Whether the request says to which trace it belongs, and that counts: the word of another edge that
-  // traces, or of a trusted proxy. No stranger decides what is traced.
+  // Whether the request names its trace and comes from a trusted sender: another edge that traces, or a
+  // trusted proxy. Untrusted clients cannot decide what is traced.
   bool brings_trace() const;
 
   // How far the request's own directives on stored responses count.
   http::ReusePolicy reuse_policy() const;
-  // The request as the fetch for it may know it.
+  // The description of the request that its fetch gets.
   ClientRequest for_fetch();
   void reset();
 

@@ -37,11 +37,11 @@ class CatchUpQueue final : public PurgeIndex::Watcher {
 
   EventLoop& loop_;
   PurgeIndex& purges_;
-  std::deque<Waiting> waiting_;  // who came first, first; all wait for the same time
+  std::deque<Waiting> waiting_;  // oldest first; all wait for the same time
   std::deque<Waiting> due_;      // they are being told
   std::atomic<bool> has_any_{false};
   Timer timer_;
-  // Gone with this: what was posted does nothing then.
+  // Expires with this object, so that posted work then does nothing.
   std::shared_ptr<CatchUpQueue*> self_ = std::make_shared<CatchUpQueue*>(this);
 };
 

@@ -22,7 +22,7 @@ class ClientPurge {
       : context_(context), state_(state), caller_(caller), response_(response), walker_(walker) {}
 
   Step begin();
-  // An answer that is still owed is not waited for any more.
+  // Stops waiting for a pending answer.
   void reset() { ticket_.reset(); }
 
  private:

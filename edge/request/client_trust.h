@@ -22,8 +22,8 @@ struct TrustedNetworks {
 };
 
 // The address of the client behind a connection from `peer`. Reads X-Forwarded-For from its end, the nearest
-// hop, as long as each hop is trusted, because only a trusted hop's word on the one before it counts. An
-// entry that is not an address ends the walk.
+// hop, as long as each hop is trusted, because only a trusted hop may name the one before it. An entry that
+// is not an address ends the walk.
 SocketAddress client_behind(const http::FieldList& request, const SocketAddress& peer,
                             const TrustedNetworks& trusted);
 

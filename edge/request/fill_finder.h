@@ -18,21 +18,21 @@ class FillFinder {
   FillFinder(LoopContext& context, const RequestState& state, Caller& caller)
       : context_(context), state_(state), caller_(caller) {}
 
-  // Whether a range is asked for of a response of which nothing is stored.
+  // Whether the request asks for a range of a response of which nothing is stored.
   bool asks_for_range() const { return !state_.object && state_.wants_range(); }
   // The name under which requests find the fill that answers this one.
   std::string shared_key() const;
-  // Whether a response can be expected that others may have too: then this request may wait for the head of
-  // another one's, and others for its own.
+  // Whether the response is expected to be shareable. Then this request may wait for the head of another
+  // request's fetch, and others may wait for its own.
   bool expects_shared() const;
-  // Whether the app is known to answer each visitor with a response of his own: no other edge has one for
-  // him, and what his browser holds is for the app to confirm.
+  // Whether the app is known to give each visitor a personal response. Then no other edge has it, and only
+  // the app can confirm the browser's copy.
   bool expects_personal() const;
   // The running fill of that name, or a new one: then `joined` is false, and the caller must start its
   // fetch.
   std::shared_ptr<Fill> join_or_make(const std::string& key, bool& joined);
-  // The same for the rest of a response, which clients share that were let go of: `name` tells them from
-  // those of other bodies, and this one begins at byte `from` of the fill.
+  // The same for the rest of a response, which readers share that a fill has dropped. `name` distinguishes
+  // them from readers of other bodies. This reader begins at byte `from` of the fill.
   std::shared_ptr<Fill> join_or_make_rest(std::string_view name, std::uint64_t from, bool& joined);
   // A new fill that no other request can find.
   std::shared_ptr<Fill> make_alone() { return make(std::string()); }
@@ -40,9 +40,9 @@ class FillFinder {
   std::shared_ptr<Fill> find_shared();
   // The running fill of the whole response from which this request's range can be served soon; else nullptr.
   std::shared_ptr<Fill> find_whole();
-  // Whether there is something to wait for: a response that is known to be for all, or is expected to be.
+  // Whether waiting is worthwhile: the response is known or expected to be shareable.
   bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shared(); }
-  // This request has waited in vain: its like need not.
+  // Notes that this request has waited in vain, so that similar requests do not wait.
   void note_vain_wait();
   // Whether waiting for this request's range is better than asking for it.
   bool serves_range(const Fill& fill) const;
@@ -53,8 +53,8 @@ class FillFinder {
   bool validates_range() const;
   // The fetch that produces `fill`; it does nothing before OriginFetch::start().
   OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
-  // Validates what is stored without having the client wait (stale-while-revalidate, RFC 5861 section 3),
-  // unless a fetch for it is running.
+  // Validates the stored response without having the client wait (stale-while-revalidate, RFC 5861 section
+  // 3), unless a fetch for it is running.
   void refresh();
 
  private:

@@ -32,7 +32,7 @@ class FillSeat {
 
   bool is_taken() const { return fill_ != nullptr; }
   bool leads() const { return leads_; }
-  // While it is taken:
+  // Valid while the seat is taken:
   Fill& fill() const { return *fill_; }
   Fill::View view() const { return fill_->view(); }
   std::uint64_t offset() const { return cursor_.offset; }

@@ -32,7 +32,7 @@ class FormChoice {
   Step begin_object();
   // Answers from the fill at this seat, whose head is `source`.
   Step begin_fill(FillSeat& seat, const Response::Source& source);
-  // Step::kForm: what the request waits for may have come.
+  // Step::kForm: continues when the awaited event may have happened.
   Step go_on();
   // The request is over.
   void reset() {

@@ -26,8 +26,8 @@ class HopService {
     return state_.head().fields.has(http::FieldId::kMeridianHop) ||
            (state_.view->peers && PeerTable::shows_certificate(*state_.exchange));
   }
-  // Takes the word of an edge; from anybody else the field is as if it were not there. False: the request is
-  // refused.
+  // Accepts the Meridian-Hop field from an edge, and ignores it from any other sender. Returns false if the
+  // request is refused.
   bool admit();
   // Leaves the request to another edge.
   Step refuse(wire::HopRefusal refusal);
@@ -41,11 +41,11 @@ class HopService {
   void show_progress() {
     if (caller_.edge() != nullptr) send_progress();
   }
-  // Whether what this edge knows of a response goes along with it, beside its fields: to another edge, and to
-  // a client who has purged something.
+  // Whether the response carries this edge's metadata about it: for another edge, and for a client that
+  // verifies a purge.
   bool describes_fill() const { return caller_.edge() != nullptr || shows_fill_seq_; }
   void describe(const ObjectMeta& meta, const Judged& judged, const EdgeFieldsView& own, bool may_keep);
-  // The field lines of it.
+  // The field lines with that metadata.
   const std::string& lines() const { return lines_; }
   // For an answer of the edge's own, in place of describe().
   void describe_refusal(std::string& block);

@@ -18,7 +18,7 @@ class NeighbourQuestion {
   // Whether the request is such a question, where an edge makes it.
   bool is_asked() const { return state_.head().path.starts_with("/.meridian/"); }
   Step answer();
-  // An answer that is still owed is not waited for any more.
+  // Stops waiting for a pending answer.
   void reset() { ticket_.reset(); }
 
  private:

@@ -8,14 +8,14 @@ namespace meridian::edge {
 
 // Sends clients that DNS has brought to another region than theirs to an edge of their own, by a redirect to
 // the name that the site has there (config/region_hosts.h). A request for such a name is always answered, so
-// that nobody is sent twice, whatever the edges think of where the client belongs.
+// that no client is redirected twice, even if edges disagree on its region.
 class RegionRedirect final {
  public:
   RegionRedirect(LoopContext& context, RequestState& state, Caller& caller)
       : context_(context), state_(state), caller_(caller) {}
 
-  // For a request whose host is no site's own. If it is the name of a site in a region, the request goes on
-  // as one for the site's host, and nothing behind this shows the difference. False: no site has the host.
+  // For a request whose host is no site's own. If it is the name of a site in a region, the request continues
+  // as one for the site's host, and later steps see no difference. False: no site has the host.
   bool arrive();
   // Whether the client is to go to another region, and can; then the state has the address.
   bool applies();

@@ -37,7 +37,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
   Request(const Request&) = delete;
   Request& operator=(const Request&) = delete;
 
-  // Takes the exchange and walks.
+  // Takes the exchange and runs the steps.
   void begin(http::Exchange& exchange);
   void walk(Step step) override;
   // Purges that it waited for are applied, or the time for that has passed; see CatchUpQueue.
@@ -50,7 +50,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
   void reset();
 
  private:
-  // Each step, behind what must hold for it.
+  // Each step with its precondition.
   using StepFunction = Step (*)(Request&);
   static const StepFunction kSteps[static_cast<std::size_t>(Step::kWait)];
   template <auto kHolds, auto kTake>
@@ -85,7 +85,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
   RequestPool& pool_;
   RequestState state_;
   bool has_waited_ = false;  // for purges that the edge which asks has applied
-  bool is_purged_ = false;   // what was stored is gone by a hard purge
+  bool is_purged_ = false;   // a hard purge has removed the stored response
 
   Caller caller_;
   RegionRedirect region_;

@@ -27,16 +27,16 @@ class RequestPool {
   RequestPool(const RequestPool&) = delete;
   RequestPool& operator=(const RequestPool&) = delete;
 
-  // Before the first request: who counts where clients are.
+  // Call this before the first request: sets the counter of client locations.
   void use(ClientTraffic& traffic) { traffic_ = &traffic; }
   void begin(http::Exchange& exchange);
   // The exchange is over.
   void release(Request& request, bool completed);
   // A request was refused before it was read whole.
   void log_refused(const http::BadRequest& bad, const SocketAddress& client);
-  // Hands over what is there of the access log.
+  // Hands the buffered lines to the access log.
   void flush_log();
-  // Looks at the requests that end from now on for operators who ask this.
+  // Answers these queries of operators from the requests that end from now on.
   void answer(const live::OpenQuestions& questions);
   // The answers to those questions since the last call.
   std::vector<live::PartialAnswer> take_answers();

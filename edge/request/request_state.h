@@ -23,11 +23,11 @@
 
 namespace meridian::edge {
 
-// How often a request may look into the store again, because the fill that it followed was of another variant
-// or what was stored has changed, before it asks for itself.
+// How often a request may repeat its lookup before it fetches for itself. A lookup is repeated when the
+// followed fill was for another variant, or the stored response has changed.
 inline constexpr unsigned kMaxRounds = 3;
 
-// The facts about one request that its parts share. Each part writes what it finds out.
+// The facts about one request that its parts share. Each part records its results here.
 struct RequestState {
   http::Exchange* exchange = nullptr;  // nullptr: the request is over
   std::shared_ptr<SiteView> view;
@@ -40,12 +40,12 @@ struct RequestState {
   std::string variant;  // the key of the variant or spelling that is selected; empty: the primary key itself
 
   std::vector<Ref<const Object>> recalled;  // from cold tiers; RAM need not have them
-  Ref<const Object> object;                 // what is delivered, or what is being validated
-  Judged judged;                            // what purges have made of it
+  Ref<const Object> object;                 // the response that is delivered or being validated
+  Judged judged;                            // the effect of purges on `object`
   http::Reuse reuse;                        // whether it may be used
-  bool is_partly_held = false;              // slices of its body may lack
+  bool is_partly_held = false;              // slices of its body may be missing
 
-  // The client's, with the Client-Geo of this edge where the site wants one, and with the site's own host.
+  // The client's request, with this edge's Client-Geo if the site wants one, and with the site's own host.
   const http::RequestHead* request = nullptr;
   http::RequestHead edited_head;
   std::string placed_geo;       // viewed by edited_head
@@ -63,7 +63,7 @@ struct RequestState {
   // Not every client may have the response, so no cache behind the edge may share it.
   bool is_private = false;
 
-  // Has the rate limits of this request, where these are not those of `site`.
+  // The site that has the rate limits of this request, if that is not `site`.
   const Site* limiting_site = nullptr;
   const std::vector<limits::RateLimit>& rate_limits() const {
     return (limiting_site != nullptr ? limiting_site : site)->limits;
@@ -76,7 +76,7 @@ struct RequestState {
       false;  // the key's responses may not be shared: its requests do not wait for one another
   bool skips_peers =
       false;            // the response is known not to be for others, so that no other edge need be asked
-  unsigned rounds = 0;  // how often kLookup was gone back to
+  unsigned rounds = 0;  // how often the request has returned to kLookup
 
   bool awaits_form = false;    // the progress of its fill goes on with Step::kForm
   bool sends_form = false;     // `object` has been replaced by the form that the client gets
@@ -98,7 +98,7 @@ struct RequestState {
   http::RangeLimits range_limits() const { return {cache().max_ranges}; }
   // The request has no-store: its response is not shared, and other requests do not wait for it.
   bool says_no_store() const;
-  // The same may be true although nothing says so.
+  // The response may be personal although no header says so.
   bool may_be_personal() const { return http::may_be_personal(head().fields, cache().cookies.ignore); }
   AnswerKinds::Asker asker() const {
     return may_be_personal() ? AnswerKinds::Asker::kPerson : AnswerKinds::Asker::kStranger;
@@ -124,17 +124,17 @@ struct RequestState {
   }
   // Puts this Client-Geo in place of any that the client has sent; "": there is none.
   void place(std::string client_geo);
-  // Makes it a request for this host and port.
+  // Changes the host and port of the request.
   void rename(std::string authority);
   // Goes on as if the client had not sent this field.
   void remove_field(std::string_view name) { edit_head().fields.remove(name); }
-  // The head to change; what is put into it must last as long as the request.
+  // The head, for changes. Values that are put into it must live as long as the request.
   http::RequestHead& edit_head();
 
   Step refuse(int status, Error error);
-  // With the status that tells a client of this failure.
+  // Refuses the request with the status that corresponds to this failure.
   Step refuse_for(Error error);
-  // Looks for another one.
+  // Drops the object, so that another one can be looked up.
   void forget_object();
   void forget_key();
   // For the next request; the memory stays.

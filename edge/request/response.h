@@ -45,10 +45,10 @@ class Response {
   Step send_not_modified(std::string_view block, std::int64_t age_s);
 
   Step send_error();
-  // Where the site, or one of its rules, sends this request.
+  // Sends the redirect that the site, or one of its rules, sets for this request.
   Step send_redirect();
   Step send_redirect(int status, std::string_view location);
-  // To the region where the client belongs.
+  // Redirects the client to its own region.
   Step send_to_region();
   // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
   Step send_options();

@@ -22,21 +22,21 @@ namespace meridian::edge {
 // stopped.
 class ResponseBody {
  public:
-  // `fill`: the fill that the response comes from, where it is taken. `rest`: what follows when this request
-  // has had to leave where the body came from.
+  // `fill`: the fill that the response comes from, where it is taken. `rest`: supplies the remainder if this
+  // request has to leave the body's source.
   ResponseBody(LoopContext& context, RequestState& state, BodyOutlet& outlet, FillSeat& fill,
                RestOfBody& rest, BodySlices& slices, StepWalker& walker);
 
   enum class Progress : std::uint8_t {
     kAll,      // the whole body is queued
-    kWaiting,  // for the client, the disk or an origin, which go on with kBody
+    kWaiting,  // for the client, the disk or an origin; continues with kBody
     kGone,     // the rest cannot be had: the connection is cut
   };
-  // Sends what is there, as far as the client takes it.
+  // Sends the available data, as far as the client accepts it.
   Progress pump();
   // The client has taken what was queued.
   void on_drained() { is_resting_ = false; }
-  // The client has taken nothing for `still_ms`: memory that is held for it alone goes to others.
+  // The client has read nothing for `still_ms`: memory that is held for it alone goes to others.
   void on_stalled(std::int64_t still_ms);
   // The block of trailer fields of a complete fill.
   const std::string& trailers() const { return trailers_; }
@@ -61,7 +61,7 @@ class ResponseBody {
   void stop_reading();
   bool may_read() const { return !is_reading_ && !outlet_.is_cut(); }
 
-  // --- of a client that stands still (stalled_body.cc)
+  // --- for a stalled client (stalled_body.cc)
   void note_framing();
   bool turn_into_object();
   void let_go_of_fill(bool for_long);
@@ -86,7 +86,7 @@ class ResponseBody {
   bool is_chunked_ = false;  // the response is, and its first source has been left
   bool is_reading_ = false;
   bool is_asking_ = false;       // inside the call that asks for it
-  bool is_resting_ = false;      // the client has been let go of, and has taken nothing since
+  bool is_resting_ = false;      // the stalled client was detached, and has read nothing since
   std::optional<LagRoom> room_;  // for an object that is nowhere else any more
   std::string trailers_;
 };

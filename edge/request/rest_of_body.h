@@ -18,7 +18,7 @@
 namespace meridian::edge {
 
 // The rest of a response whose source this client had to leave: a shared fetch for which it was too slow, or
-// a body that was held for it alone while it took nothing. When the client goes on, the rest comes from the
+// a body that was held for it alone while it was stalled. When the client continues, the rest comes from the
 // store; else from a fetch that such clients share, by a range, or, where the origin sends the whole again,
 // by skipping what the client has. The rest is sent only if it belongs to the same body.
 class RestOfBody {
@@ -34,7 +34,8 @@ class RestOfBody {
   bool remember(const Object& object, std::uint64_t sent);
   // Whether the body of a stored object is the one that was remembered.
   bool is_body_of(const Object& object) const;
-  // The source is left, and the outlet's plan has what lacks. The plan speaks of the whole body from now on.
+  // Call this when the source is left and the outlet's plan has the missing ranges. The plan refers to the
+  // whole body from now on.
   void begin();
 
   bool is_needed() const { return phase_ != Phase::kNone; }
@@ -46,7 +47,7 @@ class RestOfBody {
     kHere,     // the seat's fill brings it
     kLost,     // the origin has another body now, or cannot be asked
   };
-  // Looks for it once the outlet has room, and judges what comes.
+  // Looks for the rest once the outlet has room, and checks what arrives.
   Phase settle();
 
   // --- once a fill brings it
@@ -84,7 +85,7 @@ class RestOfBody {
   std::uint64_t digest_end_ = 0;
   std::optional<RunningHash> hash_;  // of the same bytes as they come again
   std::uint64_t base_ = 0;
-  bool is_alone_ = false;              // there was nobody to share with
+  bool is_alone_ = false;              // no other client could share the fetch
   Timer again_;                        // runs until the origin is asked once more
   std::int64_t patience_ends_ms_ = 0;  // 0: it has not been asked yet
 };

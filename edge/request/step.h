@@ -4,27 +4,27 @@
 
 namespace meridian::edge {
 
-// The steps of a request, in walking order. A step decides and names the next one; kWait ends the walk until
-// an event goes on with a step by name. The table of what each needs and does is Request::kSteps.
+// The steps of a request, in their order. A step decides and names the next one; kWait suspends the request
+// until an event resumes it at a named step. The table of what each needs and does is Request::kSteps.
 enum class Step : std::uint8_t {
-  kSite,     // which site has this host
-  kRules,    // what the site's rules change for it
-  kAccess,   // may this method and body be served here
-  kRequire,  // has the client what the site requires
-  kAdmit,    // does it bypass the cache
-  kKey,      // the normalised key
-  kLookup,   // what is stored
-  kRecall,   // a cold tier may have it
-  kJudge,    // may it be used
-  kDeliver,  // answer from the stored object
-  kSlices,   // only slices of its body are held: is the first that is wanted there
-  kAsk,      // join a running fetch or start one
-  kStream,   // answer from a fetch
-  kForm,     // is the body whole, so that its compressed form can be made
-  kBody,     // send what there is of the body
+  kSite,     // finds the site of the host
+  kRules,    // applies the site's rules
+  kAccess,   // checks whether this method and body may be served here
+  kRequire,  // checks the site's requirements
+  kAdmit,    // decides whether the request bypasses the cache
+  kKey,      // makes the normalised key
+  kLookup,   // looks for a stored response
+  kRecall,   // asks the cold tiers
+  kJudge,    // decides whether the stored response may be used
+  kDeliver,  // answers from the stored object
+  kSlices,   // for a sliced body: makes sure that the first wanted slice is there
+  kAsk,      // joins a running fetch or starts one
+  kStream,   // answers from a fetch
+  kForm,     // waits until the compressed form can be made of the whole body
+  kBody,     // sends the available part of the body
   kFinish,   // all of the response is queued
-  kTunnel,   // join two streams after a 101
-  kRefuse,   // answer with an error page
+  kTunnel,   // joins two streams after a 101
+  kRefuse,   // answers with an error page
   kWait,
 };
 

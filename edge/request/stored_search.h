@@ -11,8 +11,8 @@
 
 namespace meridian::edge {
 
-// Finds what is stored for a request: in RAM at once, and in the tiers that need time to answer (SSD, the
-// region's memcached) by a recall.
+// Finds the stored response for a request: in RAM at once, and in the tiers that need time to answer (SSD,
+// the region's memcached) by a recall.
 class StoredSearch final : public FillReader, public RecallAsker {
  public:
   StoredSearch(LoopContext& context, RequestState& state, StepWalker& walker);
@@ -22,13 +22,12 @@ class StoredSearch final : public FillReader, public RecallAsker {
   // Whether a cold tier may have what was not found: then recall() asks for it.
   bool wants_recall(const Lookup& found);
   Step recall();
-  // A stored part (206) of the response, that no hard purge has killed; `judged` is what purges have made of
-  // it.
+  // A stored part (206) of the response that no hard purge matches. `judged` is the effect of purges on it.
   Ref<const Object> find_part(Judged& judged) const;
   // Notes the tier that the request's object came from, for Cache-Status, metrics and the log.
   void note_source_tier();
 
-  // Whether a recall is under way. The request goes on with Step::kBody where the head is out already.
+  // Whether a recall is under way. The request continues with Step::kBody where the head is out already.
   bool is_waiting() const { return recall_ != nullptr || joined_.is_taken(); }
   // The request is over, or does not wait any more.
   void leave();

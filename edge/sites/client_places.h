@@ -24,16 +24,16 @@ class ClientPlaces {
 
  private:
   struct Known {
-    SocketAddress client;  // without a port; not valid: nobody
+    SocketAddress client;  // without a port; not valid: the entry is unused
     geo::Place place;
-    std::optional<geo::AreaId> area;  // nothing: nobody has asked yet
+    std::optional<geo::AreaId> area;  // nothing: not computed yet
   };
   Known& known(SocketAddress client);
 
   static constexpr std::size_t kKept = 1024;
 
   std::shared_ptr<const geo::Locator> locator_ = std::make_shared<const geo::Locator>();
-  std::vector<Known> known_;  // each where its hash says; empty: nobody has asked yet
+  std::vector<Known> known_;  // indexed by hash; empty until the first lookup
 };
 
 }  // namespace meridian::edge

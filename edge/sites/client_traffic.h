@@ -9,7 +9,7 @@
 
 namespace meridian::edge {
 
-// Counts where in the world the clients of one loop are, and how long the way to them is, for steering.
+// Counts where in the world the clients of one loop are, and the round-trip time to them, for steering.
 // Samples one request in 64, and one new connection in 64, on average. Belongs to that loop; another thread
 // reads the sums.
 class ClientTraffic {
@@ -23,13 +23,13 @@ class ClientTraffic {
     std::uint64_t round_trips_us = 0;
   };
 
-  // `is_wanted`: whether anybody wants to know; outlives this.
+  // `is_wanted`: whether the counts are needed; outlives this.
   explicit ClientTraffic(const std::atomic<bool>& is_wanted);
 
   // Whether the next request, or connection, is one of the sample.
   bool takes_request() { return --requests_left_ == 0 && draw(requests_left_); }
   bool takes_connection() { return --connections_left_ == 0 && draw(connections_left_); }
-  // Clients of whom nobody knows where they are do not count.
+  // Clients with an unknown location do not count.
   void add_request(const geo::Place& client);
   void add_round_trip(const geo::Place& client, std::uint64_t us);
 

@@ -15,7 +15,7 @@
 
 namespace meridian::edge {
 
-// The sites of one table as their rules make them. Each combination of rules that a request meets is made
+// The sites of one table with their rules applied. Each combination of rules that a request meets is made
 // once, for all workers.
 class RuleOutcomes {
  public:
@@ -57,7 +57,8 @@ class RuleOutcomes {
   const std::shared_ptr<upstream::HealthBoard> health_;
   const std::vector<Origins> earlier_;
   SiteFiles files_;
-  // Guards what has been made. Held to look it up and to add to it; a worker asks once for each combination.
+  // Guards the sites made so far. Held to look one up and to add one; a worker asks once for each
+  // combination.
   mutable Mutex mutex_;
   std::vector<Origins> origins_ GUARDED_BY(mutex_);
   std::unordered_map<std::string, std::shared_ptr<const Site>> made_ GUARDED_BY(mutex_);

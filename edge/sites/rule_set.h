@@ -21,9 +21,8 @@ class RuleSet {
   // The rules that apply to a request, ascending.
   struct Match {
     std::vector<std::uint32_t> rules;
-    // By other rules for this path the origin is asked something else, or something else is stored, for
-    // reasons that the cache key does not show. A stored response is then only for requests with the same
-    // selector().
+    // Other rules for this path change the request to the origin, or what is stored, for reasons that the
+    // cache key does not show. A stored response is then only for requests with the same selector().
     bool is_selective = false;
     // The rules change how the query enters the cache key.
     bool changes_query = false;
@@ -31,11 +30,11 @@ class RuleSet {
   // `path`: that of the cache key, without the query. Fills `match`, whose memory is used again.
   void match(std::string_view path, const RuleSubject& subject, Match& match) const;
   std::string selector(const Match& match) const;
-  // The match as another edge with the same rules can repeat it, which does not see all that this one sees of
-  // the client. Empty where the match is not selective.
+  // The match as text, so that another edge with the same rules can repeat it without knowing the client.
+  // Empty where the match is not selective.
   std::string choice(const Match& match) const;
-  // As the edge that asks has judged the request. Whether it has the same rules shows when choice() of the
-  // result is the same text.
+  // Repeats the match of the asking edge. That edge has the same rules if choice() of the result is the same
+  // text.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
   bool has_limits() const { return has_limits_; }
@@ -75,7 +74,7 @@ class RuleSet {
   };
   static Traits traits_of(const config::RuleConfig& rule);
   std::string version_of_rules() const;
-  // `applies`: whether a rule with conditions does.
+  // `applies` returns whether a rule with conditions applies.
   template <class Applies>
   void match_if(std::string_view path, const Applies& applies, Match& match) const;
 

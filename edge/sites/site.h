@@ -30,7 +30,7 @@ struct Site {
   std::shared_ptr<SiteSeries> series;  // where its requests count
   upstream::GroupOptions origin_options;
   double budget_share = 1;                    // see budget_share.h
-  bool needs_place = false;                   // where clients are matters to each request
+  bool needs_place = false;                   // each request needs the client's location
   bool compresses = false;                    // `compress`, unless `response_headers` rule it out
   bool checks_connection = false;             // `https.only` or `client_certificate`
   bool edits_responses = false;               // clients may get other header fields than are stored
@@ -41,7 +41,7 @@ struct Site {
   std::shared_ptr<const RuleSet> rules;      // nullptr: none, or this is a site as its rules make it
   std::shared_ptr<const SiteAccess> access;  // nullptr: neither the site nor a rule requires anything
   std::vector<limits::RateLimit> limits;
-  // Set for a site as its rules make it; see RuleSet::Match.
+  // Set for a site with rules applied; see RuleSet::Match.
   std::shared_ptr<const RuleSet> made_by;
   std::optional<std::string> selector;
   std::string rule_choice;                  // see RuleSet::choice()
@@ -54,7 +54,7 @@ struct Site {
                                                       SiteFiles& files);
 // How the site, with its rules, brings queries into the keys of this path.
 http::UriPolicy uri_policy_of(const Site& site, std::string_view path);
-// Whether groups with these options may be one.
+// Whether groups with these options can be shared.
 bool same_origins(const upstream::GroupOptions& a, const upstream::GroupOptions& b);
 
 }  // namespace meridian::edge

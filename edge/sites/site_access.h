@@ -15,8 +15,8 @@
 
 namespace meridian::edge {
 
-// All that a site and its rules require, and for which paths. Other keys of a rule go by the path in the
-// cache key; a requirement goes by every path that an app may take the request for. Immutable.
+// All that a site and its rules require, and for which paths. Other keys of a rule match the path in the
+// cache key; a requirement matches every path that an app may read from the request. Immutable.
 class SiteAccess {
  public:
   // nullptr: nothing is required. `rules` may be nullptr; `reach`: see make_requirement().

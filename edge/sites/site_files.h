@@ -20,8 +20,8 @@ class SiteFiles {
  public:
   using Pages = std::map<int, std::string>;  // by status; for a whole class by its first digit
 
-  // A hash of what the files hold. Those that are not set or cannot be read count as empty: whoever uses them
-  // says so.
+  // A hash of what the files hold. Those that are not set or cannot be read count as empty: the code that
+  // uses them reports the error.
   std::uint64_t hash_of(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
   // NNN.html and Nxx.html in the folder. A file that cannot be read is an error: the operator meant it.
   [[nodiscard]] Result<Pages> error_pages(const std::string& folder) EXCLUDES(mutex_);
@@ -31,7 +31,7 @@ class SiteFiles {
       EXCLUDES(mutex_);
 
  private:
-  // Guards what has been read. Held while it is looked up; and while a file is read, before requests come.
+  // Guards the contents read so far. Held for a lookup; and while a file is read, before requests come.
   Mutex mutex_;
   std::map<std::string, std::uint64_t, std::less<>> hashes_ GUARDED_BY(mutex_);
   std::map<std::string, Pages, std::less<>> pages_ GUARDED_BY(mutex_);

@@ -16,15 +16,15 @@ namespace meridian::edge {
 // journal and the SSD tier also outlive the process. On the main thread.
 class SiteNames {
  public:
-  // An empty path: nothing is kept. A file that is not there, or cannot be read, leaves it open how sites
-  // named anything before.
+  // With an empty path nothing is saved. If the file is missing or cannot be read, the sites' earlier naming
+  // is unknown.
   explicit SiteNames(std::string file);
 
-  // Takes another table; `newest`: the last purge under the one before. Returns for its sites up to which
-  // purge, if any, what they keep may have been missed: by URLs that they named otherwise, and by tags and
-  // sites while a host was another site's, or the site had another name.
+  // Takes another table; `newest`: the last purge under the previous one. Returns for each site the last
+  // purge, if any, that may have missed its stored responses: URL purges while the site named URLs
+  // differently, and tag or site purges while a host belonged to another site or the site had another name.
   std::vector<SiteMark> take(const SiteTable& table, std::uint64_t newest);
-  // Makes the file say what was taken last.
+  // Saves the names of the last table to the file.
   [[nodiscard]] Result<void> save();
 
  private:

@@ -22,8 +22,8 @@ struct TableParts {
   // Where origins with `health_check` find out which of them are down; nullptr: nobody probes them.
   std::shared_ptr<upstream::HealthBoard> health = {};
   LostRegions* lost = nullptr;   // as PeerTable takes it; outlives the table
-  SeriesBook* series = nullptr;  // keeps what sites count over tables; nullptr: nobody does
-  KeyBook* keys = nullptr;       // keeps keys and users over tables; nullptr: nobody does
+  SeriesBook* series = nullptr;  // keeps the sites' counters across tables; nullptr: they are not kept
+  KeyBook* keys = nullptr;       // keeps keys and users across tables; nullptr: they are not kept
 };
 
 // All sites, and the site of each host. Immutable: a reload makes a new table and swaps it in whole.

@@ -20,14 +20,14 @@
 
 namespace meridian::edge {
 
-// A site, or what its rules make of it, as one worker uses it.
+// A site, perhaps with rules applied, as one worker uses it.
 struct SiteUse {
   std::shared_ptr<const Site> site;
   std::shared_ptr<upstream::Group> group;  // this worker's connections to the site's origins
   http::UriPolicy uri_policy;
   http::StorePolicy store_policy;
   http::VaryPolicy vary_policy;
-  http::FieldNames hidden_fields;      // of origins' responses: what clients do not get
+  http::FieldNames hidden_fields;      // the fields of origins' responses that clients do not get
   const RegionRing* shield = nullptr;  // nullptr: none, or this region is it
   SiteCells* cells = nullptr;          // where this worker counts its requests; never nullptr
 };
@@ -36,9 +36,9 @@ struct SiteUse {
 // change its rules under way.
 struct SiteView {
   std::shared_ptr<const SiteTable> table;
-  // The sites of the table, then those that rules have made of them. Uses stay where they are.
+  // The sites of the table, then their variants with rules applied. The elements never move.
   std::vector<std::unique_ptr<const SiteUse>> sites;
-  // By site: where what its rules have made of it stands above, by the rules that applied.
+  // By site: the indices in `sites` of its variants, by the rules that applied.
   struct Outcomes {
     std::vector<std::uint32_t> of_one;  // by the only rule; 0: not made yet
     std::unordered_map<std::string, std::size_t> of_more;
@@ -79,8 +79,7 @@ class CurrentSites {
   EventLoop& loop_;
   Resolver& resolver_;
   std::shared_ptr<SiteView> view_;
-  // The last authority that was looked up in view_: most requests name the one that the one before them
-  // named.
+  // The last authority that was looked up in view_: most requests name the same one as the previous request.
   std::string last_authority_;
   std::string last_host_;
   std::size_t last_site_ = SiteTable::kNone;

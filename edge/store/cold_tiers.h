@@ -18,7 +18,7 @@
 
 namespace meridian::edge {
 
-// A slice that RAM has, as SSD keeps it: among the chunks of the very filling that its head belongs to.
+// A slice from RAM in the form that SSD stores: as chunks of the same fill that its head belongs to.
 struct SliceForSsd {
   SsdLarge large;
   std::uint64_t begin = 0;
@@ -39,11 +39,11 @@ class ColdTiers {
   // The index by which everything that is kept is judged. To be set before anything is stored.
   void use_purges(PurgeIndex& purges) { purges_ = &purges; }
   PurgeIndex* purges() const { return purges_; }
-  // The configuration has one, which is not open yet. Before the workers run.
+  // Notes that the configuration has an SSD tier, which is not open yet. Call this before the workers run.
   void expect_ssd() { expects_ssd_ = true; }
-  // Once; the workers come for it by Store::use_ssd(). First removes the keys that were removed while the
-  // tier was not open. False: more was removed than this class remembers, so the tier is not used; the caller
-  // must open it again with an empty file.
+  // Call this once; the workers get the tier by Store::use_ssd(). First removes the keys that were removed
+  // while the tier was not open. False: more was removed than this class remembers, so the tier is not used;
+  // the caller must open it again with an empty file.
   [[nodiscard]] bool set_ssd(std::unique_ptr<SsdTier> ssd) EXCLUDES(missed_mutex_);
 
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }
@@ -56,14 +56,14 @@ class ColdTiers {
   // The copy that SSD has under the key with this hash is removed, or out of date: also when the tier is not
   // open yet.
   void remove_from_ssd(std::uint64_t hash) EXCLUDES(missed_mutex_);
-  // The same for a key that this process has changed, so that another process which uses the tier hears of it
+  // The same for a key that this process has changed, so that another process which uses the tier is notified
   // too. `hash` is hash_of_key(key).
   void outdate_on_ssd(std::uint64_t hash, std::string_view key) EXCLUDES(missed_mutex_) {
     removal_feed_.add(key);
     remove_from_ssd(hash);
   }
 
-  // Whether a purge has killed it.
+  // Whether a hard purge applies to the object.
   bool is_dead(const Object& object) const;
 
   // Takes an object that RAM has evicted; see RamTier::Options::on_evict.
@@ -83,7 +83,7 @@ class ColdTiers {
   bool expects_ssd_ = false;
   // Guards the keys that were removed while the SSD tier was not open. Held while one key is noted.
   Mutex missed_mutex_;
-  // Hashes of what was removed while SSD was not there.
+  // Hashes of the keys that were removed while the SSD tier was not open.
   std::vector<std::uint64_t> missed_ GUARDED_BY(missed_mutex_);
   bool missed_too_many_ GUARDED_BY(missed_mutex_) = false;
 };

@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// How another edge requests this stored response. Nothing: it is none that others can use as it is (a slice,
-// a part, a marker), or it is for one person, or depends on more than a request shows.
+// How another edge requests this stored response. Nothing: other edges cannot use the object as it is (a
+// slice, a part, a marker), or it is for one person, or depends on more than a request shows.
 std::optional<wire::HotObject> hot_object_of(const Object& object);
 
 // Lists the responses in memory that clients request most, for edges of other regions, which get the clients
@@ -36,7 +36,7 @@ class HotList {
   HotList& operator=(const HotList&) = delete;
 
   // Any thread. `done` gets the text of an answer (see wire::HotObject), on `loop`, which outlives this. All
-  // who ask within some seconds get the same text.
+  // callers within some seconds get the same text.
   using Text = std::shared_ptr<const std::string>;
   using Done = std::function<void(const Text&)>;
   void ask(EventLoop& loop, Done done);

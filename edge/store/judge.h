@@ -11,10 +11,10 @@ namespace meridian::edge {
 
 class ColdTiers;
 
-// For what was found under a key whose primary key, and that key's hash, are known already.
+// For an object whose primary key, and that key's hash, are known already.
 Judged judge(const PurgeIndex& purges, const ObjectMeta& meta, std::string_view head,
              std::string_view primary, std::uint64_t primary_hash);
-// An object that was found alive has a note of when, and is not looked at again until purges have changed.
+// An object that was found alive is marked, and is not checked again until the purges have changed.
 inline Judged judge(const PurgeIndex& purges, const Object& object, std::string_view primary,
                     std::uint64_t primary_hash) {
   const std::uint64_t changes = purges.changes();
@@ -29,8 +29,8 @@ inline Judged judge(const PurgeIndex& purges, const Object& object) {
   return judge(purges, object.key(), object.meta(), object.head());
 }
 
-// Takes what was found dead out of RAM, and what SSD has of its key, which is no younger. The region's
-// memcached may have got a younger one.
+// Removes a dead object from RAM, and the SSD copy of its key, which is never newer. The region's memcached
+// may have a newer one.
 void drop_dead(RamTier& ram, ColdTiers* cold, PurgeIndex& purges, const Object& object, const Judged& judged);
 
 }  // namespace meridian::edge

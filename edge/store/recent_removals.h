@@ -23,7 +23,7 @@ class RecentRemovals {
   // Whether a response that came at that time was invalidated since, exactly or (`with_forgotten`) perhaps.
   bool covers(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
 
-  // When it was, if it is remembered.
+  // The time of the invalidation, if it is remembered.
   std::optional<std::int64_t> time_of(std::uint64_t hash) const;
 
   static constexpr std::size_t kMost = 65536;

@@ -13,8 +13,8 @@
 
 namespace meridian::edge {
 
-// The keys that this process removes or replaces while another process uses the SSD tier, which has to hear
-// of them. Purges are no part of it, as each process gets them by itself. Any thread.
+// The keys that this process removes or replaces while another process uses the SSD tier, which must be told
+// of them. Purges are not included, as each process gets them by itself. Any thread.
 class RemovalFeed {
  public:
   // `wake` is called when keys wait to be taken, on the thread that has removed the first of them, so it must
@@ -54,7 +54,7 @@ class RemovalFeed {
 
  private:
   std::atomic<bool> is_on_{false};
-  // Guards the keys that another process has to hear of. Held while one is added, or all are taken.
+  // Guards the keys that another process must be told of. Held while one is added, or all are taken.
   Mutex mutex_;
   std::function<void()> wake_ GUARDED_BY(mutex_);
   std::vector<std::string> keys_ GUARDED_BY(mutex_);

@@ -37,19 +37,20 @@ class SliceGrid {
   std::uint64_t slice_bytes_;
 };
 
-// A body that is announced as longer than this is not sliced: nothing that we keep can count so far.
+// A body that is announced as longer than this is not sliced: the stored formats cannot represent such
+// offsets.
 inline constexpr std::uint64_t kMostSlicedBytes = std::uint64_t{1} << 44U;
 
-// The validator by which parts of one representation are known to be of one (RFC 9110 section 13.1.5): the
-// strong entity tag, else Last-Modified where that is strong by section 8.8.2.2. "" when there is none.
+// The validator by which parts of one representation are known to belong together (RFC 9110 section 13.1.5):
+// the strong entity tag, else Last-Modified where that is strong by section 8.8.2.2. "" when there is none.
 // `received_s` stands in for a Date that the origin did not send (section 6.6.1).
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s);
 
 // The meaning of the origin's answer to the request for a slice.
 enum class SliceAnswer : std::uint8_t {
   kGood,       // a 206 with the bytes that were asked for, of the same representation
-  kChanged,    // the representation is another one, or gone: nothing that is held of the old one counts
-  kNotSliced,  // the origin sends something else than the range, or does not say of what it is a part
+  kChanged,    // the representation has changed or is gone: all stored slices are invalid
+  kNotSliced,  // the origin sends something other than the range, or does not identify the representation
   kFailed,     // nothing is said of the representation: the origin failed, or refused this request
 };
 // `stored`: the head that the slices belong to. `length`: of the whole body.
@@ -57,8 +58,7 @@ SliceAnswer judge_slice(const http::ResponseHead& answer, const Span& asked, con
                         std::uint64_t length, std::int64_t received_s);
 
 // The fields of the request for a slice. If-Range, not If-Match: when the representation has changed the
-// origin says so by a 200 whose body is not read, where If-Match would make every cache on the way step
-// aside.
+// origin says so by a 200 whose body is not read, where If-Match would bypass every cache on the way.
 void append_slice_request(const Span& asked, std::string_view validator, std::string& block);
 
 // The key under which RAM keeps a slice of the object with this key. `fill_id` tells one filling of the key

@@ -19,17 +19,17 @@ namespace meridian::edge {
 
 enum class CopyTime : std::uint8_t { kBackground, kDrain };
 
-// Whether a copy on SSD is likely to answer a request after a restart. In the background only what stays
-// fresh for some time is: the rest would be written again and again. `is_outdated`: SSD has an older head of
-// it, which must not answer after a restart.
+// Whether a copy on SSD is likely to answer a request after a restart. In the background only objects that
+// stay fresh for some time are copied: others would be written again and again. `is_outdated`: SSD has an
+// older head of it, which must not answer after a restart.
 bool is_worth_copying(const ObjectMeta& meta, const Judged& judged, std::int64_t now_s, CopyTime when,
                       bool is_outdated);
 
-// Copies to SSD what only RAM has, so that it is there after a restart: the most requested objects first, and
-// of all objects as much as half of the SSD tier holds. In the background this is a slow walk, which waits
-// while the disk has other writes to do; objects that were requested once are left out if RAM evicts, as its
-// evictions decide about them. When the process drains, the rest follows as fast as the disk takes it. On the
-// main thread's loop.
+// Copies objects that only RAM has to SSD, so that they survive a restart: the most requested objects first,
+// and of all objects as much as half of the SSD tier holds. In the background this is a slow walk, which
+// waits while the disk has other writes to do; objects that were requested once are left out if RAM evicts,
+// as its evictions decide about them. When the process drains, the rest follows as fast as the disk takes it.
+// On the main thread's loop.
 class SsdCopier {
  public:
   struct Options {
@@ -45,10 +45,10 @@ class SsdCopier {
   SsdCopier(const SsdCopier&) = delete;
   SsdCopier& operator=(const SsdCopier&) = delete;
 
-  // Copies what is missing within that time. `done` is called once, never inside this call. Nothing is copied
-  // afterwards, unless resume() or drain() is called. A call during a drain ends with that drain.
+  // Copies the missing objects within that time. `done` is called once, never inside this call. Nothing is
+  // copied afterwards, unless resume() or drain() is called. A call during a drain ends with that drain.
   void drain(std::int64_t most_ms, std::function<void()> done);
-  // Copies in the background again: the process goes on after all.
+  // Resumes copying in the background, because the process continues after all.
   void resume();
 
   const Counts& counts(CopyTime when) const { return counts_[static_cast<std::size_t>(when)]; }

@@ -25,7 +25,7 @@ class SsdKeeper {
   // cannot be used like this.
   [[nodiscard]] bool open_held(std::int64_t most_ms);
   void begin_writing();
-  // A sentence for the log, when something about it has changed that operators want to know.
+  // A sentence for the log, when the tier's state has changed in a way that matters to operators.
   void tell(std::function<void(const std::string&)> say);
   void set_write_budget(std::uint64_t bytes_per_day);
   // No further tries.
@@ -48,7 +48,7 @@ class SsdKeeper {
   std::function<void(const std::string&)> say_;
   std::unique_ptr<SsdOpening> opening_;
   Timer retry_;
-  std::string problem_;  // of the last try; empty while there is hope that it passes at once
+  std::string problem_;  // of the last try; empty while the problem may pass at once
   std::string said_;     // the last problem that was told
   int tries_ = 0;
   bool start_empty_ = false;

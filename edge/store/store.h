@@ -29,7 +29,7 @@ class DetachedBody final : public RefCounted {
     return Ref<const DetachedBody>::adopt(new DetachedBody(std::move(large), on_ssd));
   }
   const SsdLarge& large() const { return *large_; }
-  // False: all that there is of it are slices in RAM.
+  // False: only slices in RAM exist of the body.
   bool on_ssd() const { return on_ssd_; }
   const std::shared_ptr<const SsdLarge>& shared_large() const { return large_; }
   std::size_t footprint_bytes() const noexcept override;
@@ -95,7 +95,7 @@ class Store {
   // Empty: SSD does not take it.
   std::unique_ptr<SsdFill> begin_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                       std::optional<std::uint64_t> length);
-  // Such a fill was committed: what RAM and memcached have of its key is older.
+  // Call this when such a fill was committed: the copies of its key in RAM and memcached are older.
   void filled(std::string_view key);
 
   // --- bodies on SSD: for an object with detached_body()
@@ -117,18 +117,18 @@ class Store {
   // --- bodies that are filled slice by slice, in any order (edge/store/slice_plan.h)
 
   // Makes the head of a body of which no slice is stored yet, in place of `replaces`, which is what RAM has
-  // now under this key, perhaps nothing. Empty: another one came first, or no tier has room for slices of
-  // that size. The functions below take the object that this returns, or one like it.
+  // now under this key, perhaps nothing. Returns an empty Ref if another object came first, or no tier has
+  // room for slices of that size. The functions below take the object that this returns, or one like it.
   Ref<const Object> begin_sliced(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                  std::uint64_t length, std::uint64_t slice_bytes, const Object* replaces,
                                  const std::function<bool()>& still_valid);
-  // Whether the object was begun while SSD was not open, and would be kept better now.
+  // Whether the object was begun while SSD was not open, and would now be better stored there.
   bool belongs_on_ssd(const Object& object) const;
-  // The head of one whose body SSD has in part.
+  // Stores the head of an object whose body is partly on SSD.
   void put_detached(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
     if (object) ram_.put_if(object, still_valid);
   }
-  // The slice that begins there, if RAM has it: an object whose body it is.
+  // The slice that begins at this offset, as an object with the slice as its body, if RAM has it.
   Ref<const Object> find_slice(const Object& object, std::uint64_t begin);
   // Whether `wanted`, some bytes of the slice that begins at `begin`, need not be fetched.
   bool has_of_slice(const Object& object, std::uint64_t begin, const Span& wanted);
@@ -139,14 +139,14 @@ class Store {
   // To RAM, and from there to SSD when it is evicted; to SSD where it is too large for RAM.
   bool put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
                  std::span<const Slice> body, const std::function<bool()>& still_valid);
-  // The object is out of date, with all its slices; one that has taken its place stays.
+  // Removes an outdated object with all its slices. An object that has replaced it stays.
   void drop_sliced(const Object& object);
 
   // --- all tiers
   void remove(std::string_view key);
   // Removes the key from all tiers, unless RAM has another object by now, which is newer.
   void remove_if(const Object& object);
-  // The resource with this primary key was invalidated; to be said before what is kept of it is removed.
+  // Notes that the resource with this primary key was invalidated. Call this before its objects are removed.
   void note_removal(std::uint64_t primary_hash, std::int64_t now_s) {
     if (cold_ != nullptr) cold_->removals().note(primary_hash, now_s);
   }
@@ -156,10 +156,10 @@ class Store {
     return cold_ != nullptr && cold_->removals().covers(primary_hash, response_time_s, false);
   }
 
-  // Whether what has been kept may be older than an invalidation of its resource, under whichever key.
+  // Whether a stored object may be older than an invalidation of its resource, under whichever key.
   bool was_invalidated(const Object& object) const;
 
-  // When it was invalidated, if that is not long ago.
+  // The time of the invalidation, if it was recent.
   std::optional<std::int64_t> removal_time_s(std::uint64_t primary_hash) const {
     return cold_ == nullptr ? std::nullopt : cold_->removals().time_of(primary_hash);
   }
@@ -174,8 +174,8 @@ class Store {
   // recall(); not after the store is gone.
   using Recalled = std::function<void(Ref<const Object>)>;
   void recall(std::uint64_t hash, std::string_view key, Recalled done);
-  // Puts an object of a cold tier into RAM if it is likely to be asked for again soon: what memcached had,
-  // and what SSD serves twice soon. Returns what to serve.
+  // Puts an object of a cold tier into RAM if it is likely to be asked for again soon: any object from
+  // memcached, and one that SSD serves twice in a short time. Returns the object to serve.
   Ref<const Object> promote(Ref<const Object> object, const std::function<bool()>& still_valid);
 
  private:
@@ -194,7 +194,7 @@ class Store {
   EventLoop* loop_ = nullptr;
   std::unique_ptr<SsdReader> ssd_;
   std::unique_ptr<MemcachedTier> memcached_;
-  ReuseDistanceFilter warm_;  // what SSD served
+  ReuseDistanceFilter warm_;  // objects that SSD has served
   VariantLists variant_lists_;
   std::string slice_key_;                        // scratch
   std::unordered_set<std::uint64_t> promoting_;  // bodies that are on their way from SSD to RAM as a whole

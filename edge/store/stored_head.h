@@ -17,9 +17,10 @@ namespace meridian::edge {
 // takes no space.
 struct EdgeFields {
   std::string lines = {};  // our own targeted field
-  std::string tags = {};   // what purges know the response by: TagWords
-  bool more_tags = false;  // and it had more than that
-  // For a response from another edge: the last event that it had applied and judged the response by. Else 0.
+  std::string tags = {};   // the response's tags, for purges: TagWords
+  bool more_tags = false;  // the response had more tags than these
+  // For a response from another edge: the last event that this other edge had applied when it checked the
+  // response. Else 0.
   std::uint64_t vouched_seq = 0;
 
   TagWords tag_words() const { return {tags, more_tags}; }
@@ -43,24 +44,24 @@ std::string pack_head(std::string_view head, const EdgeFields& own, std::string_
 // For heads that are kept as they are: of a part, of a marker.
 void append_edge_fields(const EdgeFields& own, std::string& kept);
 
-// The whole head again: what pack_head took out stands where it does no harm, Date first and our Via last. A
-// view of the object or of `buffer`.
+// Returns the whole head, with the lines that pack_head removed: Date first and our Via last. A view of the
+// object or of `buffer`.
 std::string_view whole_head(const Object& object, std::string_view via_name, std::string& buffer);
-// Without that, as it lies there.
+// Returns the head as stored, without those lines.
 std::string_view lines_of(std::string_view kept);
 
 EdgeFieldsView edge_fields(std::string_view kept);
 inline EdgeFieldsView edge_fields(const Object& object) { return edge_fields(object.head()); }
 
-// Keeps in `to` what two parts of one body have in common.
+// Keeps in `to` the fields that two parts of one body have in common.
 void join_edge_fields(const EdgeFieldsView& other, std::size_t most_tags, EdgeFields& to);
 
 // Between edges: the words of a response's tags in hexadecimal digits, and "more" where they are not all.
 void append_tag_words(const TagWords& tags, std::string& lines);
-// False: what is there makes no sense.
+// Returns false if the text is malformed.
 [[nodiscard]] bool parse_tag_words(const http::FieldList& response, TagList& to);
 
-// The lines that only we read, of a response that has come.
+// Appends the lines of a received response that only edges read.
 void append_own_lines(const http::FieldList& response, std::string& to);
 
 }  // namespace meridian::edge

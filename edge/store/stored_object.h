@@ -28,32 +28,33 @@ enum ObjectFlag : std::uint16_t {
   // A response for this key could not be shared a moment ago: requests do not wait for one another. With
   // a status the bit means something else; see is_packed().
   kObjectHitForMiss = http::kStoredFirstFree << 1U,
-  // Lines that are not in the head but follow from it being a response of ours: see stored_head.h.
+  // Flags for the lines that are left out of a stored head and restored from the metadata: see stored_head.h.
   kObjectDateMask =
       http::kStoredFirstFree << 2U | http::kStoredFirstFree << 3U | http::kStoredFirstFree << 4U,
   kObjectOwnVia = http::kStoredFirstFree << 5U,
 };
 
-// Whether it is no response but a slice of one (edge/store/slice_plan.h): those have no status, and no marks
-// of ours.
+// Whether the object is a slice of a response (edge/store/slice_plan.h). A slice has no status and none of
+// these flags.
 inline bool is_slice(const ObjectMeta& meta) { return meta.status == 0 && meta.flags == 0; }
 
 inline bool is_hit_for_miss(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status == 0;
 }
-// Whether it is no response but one of the two markers.
+// Whether the object is one of the two markers, and not a response.
 inline bool is_marker(const ObjectMeta& meta) {
   return (meta.flags & kObjectVaryIndex) != 0 || is_hit_for_miss(meta);
 }
-// Whether it is a response whose body the edge has compressed (body_note.h). Releases that know nothing of
-// this take it for a hit-for-miss marker when they find it on disk or in memcached, and so never send it.
+// Whether the object is a response whose body the edge has compressed (body_note.h). Releases that know
+// nothing of this take it for a hit-for-miss marker when they find it on disk or in memcached, and so never
+// send it.
 inline bool is_packed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
 
 http::StoredTimes times_of(const ObjectMeta& meta);
-// With what purges have made of it: its freshness ended when a soft one came; what is unsure is validated
-// before it is used, whatever else would be allowed.
+// The object's times after purges. A soft purge ends freshness at the time of the purge. An unsure object is
+// revalidated before use, whatever else would be allowed.
 http::StoredTimes times_of(const ObjectMeta& meta, const Judged& judged, std::int64_t now_s);
 void set_times(ObjectMeta& meta, const http::StoredTimes& times);
 
@@ -64,11 +65,11 @@ struct Lookup {
   Ref<const Object> object;
   http::MissReason reason = http::MissReason::kUriMiss;  // when there is no object
   bool hit_for_miss = false;
-  // Nothing is there under the key that `variant` was left with (empty: under the primary key): a cold tier
-  // may have it.
+  // RAM has nothing under the key in `variant` (empty: under the primary key). A cold tier may have the
+  // response.
   bool absent = false;
-  Judged judged;        // what purges have made of the object
-  bool purged = false;  // something was found that a hard purge has killed; it is as if it were not there
+  Judged judged;        // the effect of purges on the object
+  bool purged = false;  // an object was found, but a hard purge makes it count as missing
   // Parts of the variant may be used: an index that does not list the variant knows nothing of them.
   bool parts = true;
 };
@@ -81,9 +82,8 @@ Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::st
                std::uint64_t hash, const http::FieldList& request, const http::VaryPolicy& policy,
                std::int64_t now_s, std::string& variant);
 
-// Whether what a cold tier had, which outlives an upgrade, may be used under the site's rules of today: a
-// lifetime that was guessed counts only where the site guesses, and nobody gets a cookie that would not be
-// stored.
+// Whether the site's current rules allow an object from a cold tier, which outlives an upgrade. A heuristic
+// lifetime counts only if the site uses heuristics. No client gets a cookie that would not be stored today.
 bool may_still_use(const Object& object, const http::StorePolicy& policy);
 
 // Makes `names` the newest Vary of this key and `variant` its newest variant. Removes the oldest variants
@@ -92,7 +92,7 @@ struct AddVariant {
   std::size_t max = 1;
   std::uint32_t site = 0;
   std::int64_t now_s = 0;
-  std::uint64_t fill_seq = 0;  // of the response that it is
+  std::uint64_t fill_seq = 0;  // of the variant's response
 };
 std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
                         const AddVariant& with);

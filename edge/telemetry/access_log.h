@@ -23,7 +23,7 @@ class AccessLog {
                                                                std::string region = {});
   bool enabled() const { return writer_ != nullptr; }
   config::LogFormat format() const { return format_; }
-  // One of so many requests has a line.
+  // One in this many requests is logged.
   std::uint64_t sample() const { return sample_; }
   // Also where the log is disabled.
   const RecordWriter& records() const { return records_; }
@@ -65,7 +65,7 @@ class LogBuffer {
     ++count_;
     return lines_.size() >= kHandOver ? flush() : 0;
   }
-  // Hands over what is there.
+  // Hands the buffered lines to the log.
   std::uint64_t flush();
   bool enabled() const { return log_.enabled(); }
   std::uint64_t sample() const { return log_.sample(); }

@@ -11,7 +11,7 @@ class HiddenQuery {
  public:
   static constexpr std::string_view kInstead = "***";
 
-  // Capital and small letters are the same.
+  // Names are compared without regard to case.
   explicit HiddenQuery(std::vector<std::string> names);
 
   // The url, or the target of a request, as it may be shown. A view of `url` itself where nothing has to be

@@ -8,7 +8,7 @@
 
 namespace meridian::edge {
 
-// The words of metrics, so that logs, traces and metrics speak of the same things.
+// The label values of metrics, so that logs, traces and metrics use the same words.
 template <class Label>
 std::string_view text_of(Label label) {
   return stats::label_row(stats::LabelTraits<Label>::kSet).values[static_cast<std::size_t>(label)];

@@ -10,7 +10,7 @@
 
 namespace meridian::edge {
 
-// Writes records of finished requests, for everybody who shows them: addresses and query parameters are
+// Writes records of finished requests, for all outputs that show them: addresses and query parameters are
 // hidden as the configuration says. Immutable; any thread.
 class RecordWriter {
  public:

@@ -59,7 +59,7 @@ struct RequestRecord {
   }
 };
 
-// A request that was refused before it was read whole: there is nothing else to say of it.
+// A request that was refused before it was read whole: nothing else is known about it.
 struct RefusedRecord {
   std::string client;  // the address of its connection
   int status = 0;

@@ -10,8 +10,8 @@
 
 namespace meridian::edge {
 
-// Spans on their way from the workers to the collector, each as JSON. Bounded: what has no room is lost, and
-// counted. Thread-safe.
+// Spans on their way from the workers to the collector, each as JSON. Bounded: spans without room are lost,
+// and counted. Thread-safe.
 class SpanQueue {
  public:
   explicit SpanQueue(std::uint64_t most_bytes) : most_bytes_(most_bytes) {}

@@ -24,11 +24,11 @@ class Tracer {
     left_ = draw_gap();
     return true;
   }
-  // Begins a trace, or continues that of the request's traceparent if it is believed, and with it the choice
-  // of whoever began that one.
+  // Begins a trace, or continues that of the request's traceparent if its sender is trusted, together with
+  // that trace's sampling decision.
   std::shared_ptr<Trace> begin(const http::Exchange& exchange, bool is_believed, bool is_drawn);
 
-  // Whether a request that is over is one to look at, whatever was drawn: it has failed, or was slow.
+  // Whether a finished request should be traced regardless of sampling: it has failed, or was slow.
   bool is_notable(const http::Exchange& exchange, const RequestOutcome& outcome, bool completed) const {
     return outcome.status >= 500 || (!completed && !outcome.error.empty()) || is_slow(exchange, outcome);
   }
@@ -40,7 +40,7 @@ class Tracer {
  private:
   std::int64_t draw_gap();
   std::int64_t unix_epoch_us();
-  // One that got no answer has waited until its end.
+  // A request without an answer counts as having waited until its end.
   bool is_slow(const http::Exchange& exchange, const RequestOutcome& outcome) const {
     const std::int64_t waited_ms =
         outcome.status == 0 ? loop_.now_ms() - exchange.started_ms() : outcome.first_byte_ms;

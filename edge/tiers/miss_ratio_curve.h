@@ -73,7 +73,7 @@ class MissRatioCurve {
   static std::size_t bytes_per_sample();
   void request(const Sample& sample) REQUIRES(mutex_);
   void insert(const Sample& sample) REQUIRES(mutex_);
-  // Gives its slot.
+  // Returns the freed slot.
   std::uint32_t drop_highest() REQUIRES(mutex_);
   void halve() REQUIRES(mutex_);
   void place(std::uint32_t slot, std::uint64_t bytes) REQUIRES(mutex_);

@@ -51,8 +51,8 @@ class alignas(64) ObjectShard {
   // that have it. Returns the node to continue with; 0 after the last one.
   NodeId collect(NodeId from, std::size_t most, std::optional<unsigned> frequency,
                  std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
-  // Takes one request from the counts that are at their most, of up to `most` nodes from `from` on. Returns
-  // the node to continue with; 0 after the last one. Any thread.
+  // Decrements the counts that are at their maximum, of up to `most` nodes from `from` on. Returns the node
+  // to continue with; 0 after the last one. Any thread.
   NodeId lower_highest(NodeId from, std::size_t most) EXCLUDES(mutex_);
   // Whether the key of `object` has exactly this object. Any thread.
   bool holds(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);

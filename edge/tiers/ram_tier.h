@@ -70,8 +70,8 @@ class RamTier final : public Tier {
   };
   bool walk(WalkPlace& place, std::vector<Ref<const Object>>& to,
             std::optional<unsigned> frequency = {}) const;
-  // Iterates in the same way, and takes one request from each count that is at its most. So those objects
-  // stand out that are requested again soon. The others lose one of their further rounds before eviction.
+  // Iterates in the same way, and decrements each count that is at its maximum. Objects that are requested
+  // again soon then stand out. The others lose one of their further rounds before eviction.
   bool lower_highest(WalkPlace& place);
 
   std::string_view name() const override { return "ram"; }
@@ -96,7 +96,7 @@ class RamTier final : public Tier {
   ObjectShard& shard_of(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
   ObjectShard::NodeId node_of(EntryId id) const { return id >> shard_bits_; }
 
-  // To the next shard at the end of one. False: there is none.
+  // Moves to the next shard at the end of one. Returns false if there is none.
   bool step_on(WalkPlace& place) const;
   std::uint64_t overhead_bytes() const REQUIRES(writers_);
   std::uint64_t used_bytes() const REQUIRES(writers_) { return overhead_bytes() + object_bytes_; }

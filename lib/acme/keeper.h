@@ -16,7 +16,8 @@
 
 namespace meridian::acme {
 
-// Where records last: a folder, or the log of a control plane. Edges serve what it has taken.
+// The durable store of the records: a folder, or the log of a control plane. Edges serve the certificates
+// that it has saved.
 class Ledger {
  public:
   // Is called once, perhaps inside.
@@ -35,9 +36,9 @@ struct OrderCounts {
   std::atomic<std::uint64_t> failed{0};
 };
 
-// Keeps the wanted hosts in certificates: orders, renews and tries again, as schedule.h says. Only one keeper
-// works on a ledger at a time: that of the edge that has locked the folder, or that of the leader. On one
-// loop.
+// Keeps the wanted hosts supplied with certificates: orders, renews and tries again, as schedule.h says. Only
+// one keeper works on a ledger at a time: that of the edge that has locked the folder, or that of the leader.
+// On one loop.
 class Keeper {
  public:
   static constexpr std::size_t kMostOrders = 8;  // at one time
@@ -93,7 +94,7 @@ class Keeper {
   Web app_;
   std::map<std::string, Host, std::less<>> hosts_;
   std::map<std::string, std::shared_ptr<Job>, std::less<>> jobs_;
-  // A wanted host without a job is in one of the first two, so that no event costs a look at all hosts.
+  // A wanted host without a job is in one of the first two, so that no event needs a scan of all hosts.
   Queue<Rank> due_;
   Queue<std::int64_t> waiting_;
   Queue<std::int64_t> looks_;

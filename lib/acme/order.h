@@ -16,7 +16,7 @@ class Order {
  public:
   // The whole attempt.
   static constexpr std::int64_t kMostMs = 300'000;
-  // After so long the authority is asked to validate, whichever edge lacks the challenge.
+  // After this time the authority is asked to validate, even if an edge lacks the challenge.
   static constexpr std::int64_t kMostSpreadMs = 20'000;
 
   struct Parts {
@@ -55,7 +55,7 @@ class Order {
   bool has_proven_ = false;
   bool has_finalized_ = false;
   bool is_invalid_ = false;
-  std::string refusal_;  // what the authority has said against the order, or against a step of it
+  std::string refusal_;  // the authority's objection to the order, or to a step of it
   std::string challenge_url_;
   std::int64_t pause_ms_ = 50;
   std::int64_t waited_ms_ = 0;  // for the edges

@@ -63,7 +63,7 @@ struct Attempt {
   const Authority* authority = nullptr;      // of the settings
   std::vector<std::string_view> challenges;  // the first one that the authority offers is used
 };
-// Failures go round the authorities, and each round begins with another challenge.
+// Failed attempts rotate through the authorities, and each round begins with another challenge.
 Attempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
 
 // Why an attempt has failed.

@@ -34,7 +34,7 @@ struct Settings {
   std::int64_t retry_ms = 0;
   std::int64_t timeout_ms = 0;
   std::optional<OnDemand> on_demand;
-  Names names;     // of the sites, as far as they get certificates
+  Names names;     // of the sites, if they get certificates
   Names excepted;  // get none, not even on demand
   Names passed;    // whose HTTP-01 challenges are the app's; with "*" and "*.example.test"
 

@@ -3,7 +3,7 @@
 #include <atomic>
 #include <cstdint>
 
-// CHECK stays on in production: a broken invariant ends the process with its place.
+// CHECK stays on in production: a broken invariant ends the process and prints the file and line.
 // DCHECK is for debug builds. BUG_COUNT counts an impossible state that the program survives.
 #define CHECK(condition) \
   (static_cast<bool>(condition) ? void(0) : ::meridian::check_failed(#condition, __FILE__, __LINE__))

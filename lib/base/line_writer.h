@@ -21,7 +21,7 @@ class LineWriter {
   // now and not at the first line.
   [[nodiscard]] static Result<std::unique_ptr<LineWriter>> open(const std::string& path, int standard_stream,
                                                                 std::size_t buffer_bytes);
-  ~LineWriter();  // writes what waits
+  ~LineWriter();  // writes the waiting lines
   LineWriter(const LineWriter&) = delete;
   LineWriter& operator=(const LineWriter&) = delete;
 

@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-// Lets something be told at once, and then once a minute at most. Any thread.
+// Allows a message at once, and then at most once a minute. Any thread.
 class Pacer {
  public:
   bool may_tell(std::int64_t now_ms) {

@@ -20,7 +20,8 @@ class PageRun;
 // written page is never written again. Freed pages are punched out of the file: a socket that still holds a
 // page keeps its content, and what is written at that place later gets a new page. The file is mapped one
 // window at a time. Freed room is handed out again before another window is opened, and a window in which
-// nothing is in use is unmapped: so the mappings follow what is kept, and not what ever came. Thread-safe.
+// nothing is in use is unmapped: so the mappings grow with the data in use, and not with all data ever
+// written. Thread-safe.
 class PageFile : public std::enable_shared_from_this<PageFile> {
  public:
   // Returns nullptr if the kernel does not support such files.
@@ -44,7 +45,7 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   bool open_window() REQUIRES(mutex_);
   void add_free(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
   std::size_t take_free(std::uint64_t offset) REQUIRES(mutex_);
-  // Nobody needs this room any more; what was written there is punched out.
+  // Frees the room, and punches its pages out of the file.
   void give_back(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;

@@ -25,7 +25,7 @@ class Coder {
   Coder(const Coder&) = delete;
   Coder& operator=(const Coder&) = delete;
 
-  // `coding` is kGzip, kBrotli or kZstd. Returns nothing if memory lacks.
+  // `coding` is kGzip, kBrotli or kZstd. Returns nothing if memory is short.
   std::optional<std::string> encode(Coding coding, Effort effort, std::string_view plain);
   // The coding dcz: a header with the SHA-256 of `dictionary`, and a zstd frame.
   std::optional<std::string> encode_delta(Effort effort, std::string_view plain, std::string_view dictionary);

@@ -27,7 +27,7 @@ std::string_view name_of(Coding coding);
 std::optional<Coding> coding_named(std::string_view name);
 
 // The weights in a request's Accept-Encoding (RFC 9110 section 12.5.3). A request without the field accepts
-// no compression. The plain form is always accepted, as other servers have it.
+// no compression. The plain form is always accepted, as by other servers.
 class Accepted {
  public:
   Accepted() = default;
@@ -35,9 +35,9 @@ class Accepted {
 
   bool has(Coding coding) const { return coding == Coding::kPlain || weight(coding) > 0; }
   bool has_compression() const { return for_stored() != Coding::kPlain; }
-  // The coding with the highest weight; of equal ones that which gives the fewest bytes. Never kDelta.
+  // The coding with the highest weight; among equals, the one with the smallest output. Never kDelta.
   Coding for_stored() const { return first_of({Coding::kBrotli, Coding::kZstd, Coding::kGzip}); }
-  // The same, but of equal ones that which takes the least time.
+  // The same, but among equals the fastest one.
   Coding for_stream() const { return first_of({Coding::kZstd, Coding::kBrotli, Coding::kGzip}); }
 
  private:

@@ -18,10 +18,10 @@ class StreamEncoder {
   StreamEncoder(const StreamEncoder&) = delete;
   StreamEncoder& operator=(const StreamEncoder&) = delete;
 
-  // Begins a body; nothing of an earlier one remains. Returns false if memory lacks.
+  // Begins a body; nothing of an earlier one remains. Returns false if memory is short.
   [[nodiscard]] virtual bool begin() = 0;
   // Appends output to `to`, and flushes: the output so far decodes to all input so far. Returns false if
-  // memory lacks; the body is broken then.
+  // memory is short; the body is broken then.
   [[nodiscard]] virtual bool write(std::string_view plain, bool is_last, std::string& to) = 0;
 
  protected:

@@ -13,8 +13,8 @@ namespace meridian::dns {
 inline constexpr std::size_t kClientCookieBytes = 8;
 inline constexpr std::size_t kServerCookieBytes = 16;
 
-// Cookies by which a client shows that it has received an earlier answer, so that its address is no forged
-// one (RFC 7873), in the form of RFC 9018: servers with the same secrets accept each other's. Immutable.
+// Cookies by which a client shows that it has received an earlier answer, so that its address is not forged
+// (RFC 7873), in the form of RFC 9018: servers with the same secrets accept each other's. Immutable.
 class ServerCookies {
  public:
   // The first secret makes cookies; all are accepted. At least one.

@@ -17,12 +17,12 @@
 namespace meridian::geo {
 
 // Keeps a Locator for a program that is running: reads the database files, and reads each again when it has
-// changed. A file that cannot be used changes nothing: what was read before stays in use. On one loop.
+// changed. A file that cannot be used changes nothing: the previous data stay in use. On one loop.
 class Keeper {
  public:
   struct Sources {
     std::vector<PlacedNetwork> by_hand;  // before all files
-    std::vector<std::string> files;      // each adds what those before it do not know
+    std::vector<std::string> files;      // each fills the gaps of the earlier ones
     std::uint64_t most_bytes = 0;        // of one file
   };
   struct File {
@@ -44,7 +44,8 @@ class Keeper {
 
   // At the start: returns when all files have been read.
   void begin(const Sources& sources);
-  // Later. Networks by hand count at once, and changed files as soon as they have been read.
+  // Changes the sources later. Configured networks apply at once, and changed files as soon as they have been
+  // read.
   void use(const Sources& sources);
   const std::vector<File>& files() const { return files_; }
 

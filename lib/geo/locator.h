@@ -13,9 +13,9 @@ namespace meridian::geo {
 // Finds where addresses are. Immutable; any thread. A lookup allocates nothing.
 class Locator {
  public:
-  // Knows nothing.
+  // A locator without data.
   Locator() = default;
-  // The first layer counts most. Each further one adds what is still unknown, but never details of another
+  // The first layer takes precedence. Each further one fills the remaining gaps, but never details of another
   // country than the one that is known by then.
   explicit Locator(std::vector<std::shared_ptr<const Layer>> layers) : layers_(std::move(layers)) {}
 

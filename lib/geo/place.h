@@ -17,7 +17,7 @@ struct Place {
   std::string_view continent;     // "EU"; may be known without a country. "": unknown
   std::optional<Coordinates> at;  // of the place, not of the client
   std::uint32_t asn = 0;          // number of the client's network (AS); 0: unknown
-  // The region that has to serve these clients, if somebody has said so by hand. The text belongs to the
+  // The region that has to serve these clients, if the configuration names one. The text belongs to the
   // Locator that the place is from.
   std::string_view region;
   auto operator<=>(const Place&) const = default;

@@ -37,7 +37,7 @@ class Ranges {
   };
   static constexpr Number kLast = static_cast<Number>(~Number{0});
 
-  // The value holds from this address on, which is none before that of the last call.
+  // The value holds from this address on, which must not be below that of the last call.
   void begin(Number first, std::uint32_t value) {
     if (firsts_.back() == first) {
       values_.back() = value;

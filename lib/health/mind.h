@@ -34,21 +34,21 @@ class Mind {
   static constexpr std::int64_t kLastingMs = 600'000;
 
   explicit Mind(const Rules& rules) : rules_(rules) {}
-  // Other rules for what comes; what it thinks stays.
+  // Changes the rules for later probes. The current opinion stays.
   void use(const Rules& rules) { rules_ = rules; }
-  // The region is asked elsewhere from now on, where other times may be usual.
+  // Forgets the usual response time, because the region is probed at another address from now on.
   void forget_usual();
 
   void take(const Probe& probe);
-  // Whether it has an opinion at all. An observer that has just started must not say "up" of a region that
-  // the others have long found dead.
+  // Whether the observer has an opinion at all. An observer that has just started must not say "up" of a
+  // region that the others have long found dead.
   bool knows() const { return was_good_ || state_ != wire::RegionState::kUp; }
   // Whether the region has ever answered well.
   bool was_good() const { return was_good_; }
   wire::RegionState state() const { return state_; }
   // The last failure; empty while the region is up.
   std::string why() const { return state_ == wire::RegionState::kUp ? std::string() : why_; }
-  // Whether recent probes speak against what it thinks.
+  // Whether recent probes contradict the current opinion.
   bool is_in_doubt() const;
   // From the beginning of one probe to that of the next: a quarter of the interval while in doubt.
   std::int64_t pause_ms() const { return is_in_doubt() ? rules_.interval_ms / 4 : rules_.interval_ms; }

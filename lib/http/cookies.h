@@ -5,15 +5,15 @@
 
 #include "lib/http/message.h"
 
-// The cookies of a request (RFC 6265 section 4.2), and what they say of its answer. `names` are patterns; see
-// lib/http/pattern.h.
+// The cookies of a request (RFC 6265 section 4.2), and whether they make its response personal. `names` are
+// patterns; see lib/http/pattern.h.
 namespace meridian::http {
 
 bool has_cookie(const FieldList& request, const std::vector<std::string>& names);
 // Appends all cookies but those of these names, as the value of one Cookie field. False: there are none.
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request, std::string& to);
 
-// By these fields an app knows its visitors.
+// The fields by which an app identifies its visitors.
 inline constexpr FieldSet kPersonalFields = {FieldId::kAuthorization, FieldId::kCookie};
 // Whether the answer may be for this client alone although nothing says so: the request has credentials, or a
 // cookie other than the `ignored` ones.

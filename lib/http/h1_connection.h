@@ -184,8 +184,8 @@ class H1Connection final : public ServerConnection,
   std::int64_t write_deadline_ms_ = 0;
   std::int64_t left_deadline_ms_ = 0;
   std::int64_t look_ms_ = 0;           // when unconfirmed_bytes_ is to be read
-  std::int64_t stall_ms_ = 0;          // when the handler hears that the client takes nothing
-  std::int64_t taken_ms_ = 0;          // when it last took something, while more is queued
+  std::int64_t stall_ms_ = 0;          // when on_stalled() is due
+  std::int64_t taken_ms_ = 0;          // when the client last accepted data, while more is queued
   std::size_t unconfirmed_bytes_ = 0;  // see takes_what_was_written()
 
   Phase phase_ = Phase::kHead;
@@ -204,7 +204,7 @@ class H1Connection final : public ServerConnection,
   std::uint64_t received_bytes_ = 0;  // not yet reported by take_bytes_received()
   std::uint64_t requests_ = 0;
   Pace body_pace_;   // of the client's bodies
-  Pace write_pace_;  // of what it takes
+  Pace write_pace_;  // of the client's reading
 
   // The exchange.
   RequestHead head_;

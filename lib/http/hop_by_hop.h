@@ -37,7 +37,7 @@ class ConnectionOptions {
   bool lists(const Field& field) const { return !names_.empty() && finds(field); }
   bool close() const { return close_; }
   bool upgrade() const { return upgrade_; }
-  // Takes out what is listed and would not be forwarded: no variant may be chosen by it.
+  // Removes the listed fields that would not be forwarded, so that no variant is chosen by them.
   void remove_listed(FieldList& fields) const {
     for (const std::string_view name : names_) {
       if (!is_hop_by_hop(field_id(name))) fields.remove(name);

@@ -173,7 +173,7 @@ std::string_view reason_phrase(int status);
 
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 std::string_view trim(std::string_view text);  // OWS: spaces and tabs
-// Where the member ends that begins there and has a quoted string, which may hold commas.
+// Returns the end of a list member that has a quoted string, which may hold commas.
 std::size_t end_of_quoted_member(std::string_view list, std::size_t begin);
 // Calls for each member of a comma-separated list, trimmed, quoted strings kept whole, empty members skipped.
 // fn(std::string_view) -> bool: false stops.

@@ -31,9 +31,9 @@ struct MetricsPage {
 };
 
 // Answers scrapes. The sources of the registry are read on the loop, which is quick; the text is made on a
-// thread of its own, which begins with the first scrape, so that nobody else on the loop waits for it.
-// Scrapes that come while one runs share the next one, so there is never more than one at a time, and no
-// client gets numbers from before it asked. On one loop; the registry outlives it.
+// thread of its own, which begins with the first scrape, so that the loop is not blocked. Scrapes that come
+// while one runs share the next one, so there is never more than one at a time, and no client gets numbers
+// from before it asked. On one loop; the registry outlives it.
 class MetricsPages {
  public:
   using Ready = std::function<void(const MetricsPage&)>;

@@ -34,8 +34,8 @@ class OutputQueue {
 
   // Whether the queue holds a little text, perhaps with one slice behind it that is no file for this stream.
   bool is_short(std::size_t least_file_bytes) const;
-  // For a writer that sends such a queue by itself: what to send, and then what became of it. Returns what
-  // flush() would.
+  // For a writer that sends such a queue by itself: the bytes to send, and then the result of sending them.
+  // Returns what flush() would.
   BatchedSend::Message front() const;
   IoResult::Kind note_sent(const IoResult& result);
 
@@ -60,7 +60,7 @@ class OutputQueue {
 
   // Collects what to write next, up to a part that is to be sent as a file, if there is one: `file`.
   int fill(iovec* parts, std::size_t& bytes, std::size_t least_file_bytes, const Part*& file) const;
-  // So much was added to text_.
+  // Notes that this many bytes were added to text_.
   void note_text(std::size_t bytes);
   // The stream has taken only a part. Returns kWouldBlock.
   IoResult::Kind keep_rest();

@@ -5,17 +5,17 @@
 
 namespace meridian::http {
 
-// How fast a client moves bytes while the connection waits for it. Time in which it owes nothing does not
-// count. Owned by one connection.
+// How fast a client moves bytes while the connection waits for it. Time in which no bytes are expected does
+// not count. Owned by one connection.
 class Pace {
  public:
-  // The client is waited for, from now on or still.
+  // Notes that the connection waits for the client, from now on or still.
   void wait(std::int64_t now_ms) {
     if (!waits_) since_ms_ = now_ms;
     waits_ = true;
   }
   bool waits() const { return waits_; }
-  // The client owes no bytes now.
+  // Notes that no bytes are expected from the client now.
   void rest(std::int64_t now_ms) {
     if (waits_) waited_ms_ += now_ms - since_ms_;
     waits_ = false;

@@ -22,7 +22,8 @@ struct Page {
   std::string type = "text/plain; charset=utf-8";
   std::string text = {};
   std::string fields = {};  // further fields (append_field)
-  // In place of all that: the program's metrics. They take a moment, and other requests do not wait for them.
+  // Sends the program's metrics instead of the members above. Other requests do not wait while the metrics
+  // are made.
   bool is_metrics = false;
 };
 // 405; `allowed` as the header Allow has it.
@@ -35,7 +36,7 @@ class PageServer final : ConnectionHost {
   // Connections that operators and scrapers may have open at once.
   static constexpr std::size_t kMostConnections = 256;
   // Bytes of answers that clients have not read yet, all together. Beyond them the oldest answer is cut off:
-  // a client that reads has had its own long before.
+  // a client that keeps reading has received its answer long before.
   static constexpr std::size_t kMostUnreadBytes = 32 * 1024 * 1024;
 
   using Answer = std::function<Page(const RequestHead&)>;
@@ -47,7 +48,7 @@ class PageServer final : ConnectionHost {
 
   const SocketAddress& address() const { return socket_.address(); }
   const ListenSocket& socket() const { return socket_; }
-  // Another process answers at this socket from now on: accepts nobody any more, and closes the connections.
+  // Another process answers at this socket from now on: stops accepting, and closes the connections.
   void hand_over();
 
  private:

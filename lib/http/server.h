@@ -57,8 +57,8 @@ class ExchangeHandler {
   virtual void on_request_body(std::string_view bytes, bool last, const FieldList& trailers) = 0;
   // The queued data went below the low-water mark: more may be sent.
   virtual void on_drained() = 0;
-  // The client has taken nothing of what is queued for `still_ms`. Comes after a second, and again each time
-  // that this has doubled. See Exchange::take_back().
+  // The client has read none of the queued data for `still_ms`. Called after a second, and again each time
+  // the duration has doubled. See Exchange::take_back().
   virtual void on_stalled(std::int64_t still_ms) { static_cast<void>(still_ms); }
   // The exchange is over; the handler must forget it. `completed`: the whole response was handed to the
   // kernel, or stands in front of the answer to a pipelined request that goes out with it. Otherwise the
@@ -101,10 +101,10 @@ class Exchange {
   static constexpr std::size_t kHighWater = 256 * 1024;
   // For a sender that waits although less is queued: on_drained() comes once at most `queued` bytes are.
   virtual void wait_for_room(std::size_t queued) = 0;
-  // For a client that takes nothing: takes up to `bytes` of the body out of the queue again, from its end,
-  // and copies the rest, so that the queue holds no memory of the sender. Returns how many bytes the sender
-  // has to send again, also after finish(), which must then be called once more; on_drained() comes once the
-  // client has taken something. 0 of a body that goes out in chunks: their sizes are announced.
+  // For a stalled client: takes up to `bytes` of the body out of the queue again, from its end, and copies
+  // the rest, so that the queue holds no memory of the sender. Returns how many bytes the sender has to send
+  // again, also after finish(), which must then be called once more; on_drained() comes once the client has
+  // taken something. Returns 0 for a chunked body, because the chunk sizes are already announced.
   virtual std::size_t take_back(std::size_t bytes) {
     static_cast<void>(bytes);
     return 0;
@@ -120,7 +120,7 @@ class Exchange {
   // The blocks hold Connection and Upgrade.
   // After a request with Upgrade (or a CONNECT-like tunnel): sends the 101 head, then gives the raw stream
   // and whatever the client already sent behind its head. The exchange ends; on_closed() is not called.
-  // Afterwards, in the same turn, only what it was may be asked (request, addresses, bytes_sent); tls() is
+  // Afterwards, in the same turn, only the request, the addresses and bytes_sent may be read; tls() is
   // nullptr. In HTTP/2 the stream is that of the request; see lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
@@ -182,13 +182,13 @@ class ServerConnection {
   // Finishes the running exchange with Connection: close, and closes at once when idle; a client that has not
   // sent a request yet may still send its first one for a moment.
   virtual void drain() = 0;
-  // The host cuts what is left after `left_ms`. HTTP/2 tells the client now, as no request gets lost by that.
-  // HTTP/1.1 has no such message, and waits for drain().
+  // The host closes the connection after `left_ms`. HTTP/2 tells the client now, as no request gets lost by
+  // that. HTTP/1.1 has no such message, and waits for drain().
   virtual void announce_end(std::int64_t left_ms) { static_cast<void>(left_ms); }
-  // About how much memory the bodies of its streams hold. Only HTTP/2, which has many, tells.
+  // The approximate memory that the bodies of the connection's streams hold. Only HTTP/2 reports this.
   virtual std::size_t held_bytes() const { return 0; }
   virtual bool idle() const = 0;
-  // Since when, on the loop's monotonic clock; nothing while it is not idle.
+  // The start of the idle period, on the loop's monotonic clock; nothing while the connection is not idle.
   virtual std::optional<std::int64_t> idle_since_ms() const = 0;
   // See Exchange::take_bytes_received().
   virtual std::uint64_t take_bytes_received() = 0;

@@ -13,7 +13,7 @@ enum StoredFlag : std::uint16_t {
   kStoredSMaxage =
       1U << 2U,  // s-maxage: served stale only if the origin allows it (RFC 9111 section 5.2.2.10)
   // The response says nothing of caches, and the site's policy takes it for public: it answers only requests
-  // that do not tell who asks.
+  // that do not identify their user.
   kStoredGuessed = 1U << 3U,
   kStoredNoTransform = 1U << 4U,
   kStoredPartial = 1U << 5U,              // a 206

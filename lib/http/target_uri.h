@@ -44,8 +44,8 @@ std::string_view spelling_of(std::string_view spelled);
 // A key and the positions of its parts; the strings' memory is used again by the next call.
 struct TargetKey {
   std::string text;
-  // Where the origin is asked in another spelling than that of `text`: the key under which the responses to
-  // this spelling are kept, `text` and behind a line feed the spelling. Else empty.
+  // Set if the origin is asked in another spelling than that of `text`: the key for the responses to this
+  // spelling, which is `text`, a line feed and the spelling. Otherwise empty.
   std::string spelled;
   std::uint32_t host_begin = 0;  // behind "://"
   std::uint32_t path_begin = 0;
@@ -58,7 +58,7 @@ struct TargetKey {
     return std::string_view(text).substr(host_begin, path_begin - host_begin);
   }
   std::string_view path() const { return std::string_view(text).substr(path_begin); }  // with the query
-  // Under which responses are kept.
+  // The key under which responses are stored.
   const std::string& entry() const { return spelled.empty() ? text : spelled; }
   // Path and query for the origin.
   std::string_view target() const { return spelled.empty() ? path() : spelling_of(spelled); }
@@ -80,7 +80,7 @@ bool leaves_root(std::string_view target);
 bool host_of(std::string_view authority, std::string& host);
 
 // An http(s) URI reference resolved against a request's target (RFC 3986 section 5.2): for Location and
-// Content-Location. False when it is no http(s) URI or malformed.
+// Content-Location. False if the reference is malformed or not an http(s) URI.
 struct ResolvedUri {
   std::string scheme;
   std::string authority;

@@ -19,8 +19,8 @@ struct VaryPolicy {
   // Sorts the members of Accept-Language with equal weight. Off by default, because some origins use the
   // first one.
   bool sort_languages = false;
-  // By what responses differ besides the request's header fields, if by anything: requests with another text
-  // get another variant.
+  // An additional text by which responses differ, besides the request's header fields; may be empty. Requests
+  // with another text get another variant.
   std::optional<std::string> selector;
   // Fields that the origin does not get from the client: whatever a request has there is as if it were
   // absent.

@@ -21,7 +21,7 @@
 namespace meridian::live {
 
 struct Answer {
-  std::uint64_t requests = 0;  // that the filters took
+  std::uint64_t requests = 0;  // that matched the filters
   std::vector<WeightedLine> lines = {};
   std::vector<KeyCount> top = {};
   std::string problem = {};  // the reason why the edge cannot answer; empty: it does

@@ -34,8 +34,8 @@ struct SeenRequest {
   std::int64_t duration_ms = 0;
 };
 
-// Says which requests somebody wants to know of: those that all of its filters take. Made once, and then
-// asked for every request. Immutable; any thread.
+// Selects the requests that match all of its filters. Made once, and then asked for every request. Immutable;
+// any thread.
 class RequestFilter {
  public:
   static constexpr std::size_t kStatuses = 1024;

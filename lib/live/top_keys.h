@@ -28,8 +28,8 @@ class TopKeys {
   TopKeys(std::size_t most, std::uint64_t seed);
 
   void add(std::string_view key, std::uint64_t count = 1);
-  // The largest first. A count is never above the true one. A count lacks what came before the key got its
-  // counter: at most the share 1 / `most` of everything.
+  // The largest first. A count is never above the true one. A count lacks the occurrences before the key got
+  // its counter: at most the share 1 / `most` of everything.
   std::vector<KeyCount> largest(std::size_t most) const;
 
  private:

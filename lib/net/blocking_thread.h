@@ -11,9 +11,9 @@
 
 namespace meridian {
 
-// One thread that does blocking work for one loop, in order, and brings each result back there. Owned by
-// something on that loop. Destroying it finishes what was asked for; results that have not come back by then
-// are dropped.
+// One thread that does blocking work for one loop, in order, and brings each result back there. Owned by an
+// object on that loop. The destructor finishes the queued work; results that have not come back by then are
+// dropped.
 class BlockingThread {
  public:
   explicit BlockingThread(EventLoop& loop);

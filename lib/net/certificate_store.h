@@ -53,7 +53,7 @@ class CertificateStore {
   // another call.
   using Demand = std::function<bool(const std::string& host)>;
   void set_demand(Demand demand);
-  // No certificate will come for now: the handshakes that wait for the host go on without one.
+  // No certificate will come for now: the handshakes that wait for the host continue without one.
   void give_up(const std::string& host);
 
   // Edges with the same secret resume each other's sessions. At least 32 random bytes, in any encoding.

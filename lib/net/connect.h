@@ -59,7 +59,7 @@ Network& system_network();
 // for kMostGoneMs: many such answers are withdrawn a moment later.
 class Resolver {
  public:
-  // How a question to the name servers has ended.
+  // The outcome of a DNS query.
   struct Lookup {
     enum class End : std::uint8_t {
       kFound,
@@ -70,7 +70,7 @@ class Resolver {
     std::string_view name;
     End end = End::kFound;
     std::string_view why;  // empty for kFound
-    // How long ago the TTL of the addresses ended that go on serving; empty: there are none.
+    // Time since the TTL of the stale addresses in use ended; empty: there are none.
     std::optional<std::int64_t> out_of_date_ms;
     std::int64_t now_ms = 0;
   };

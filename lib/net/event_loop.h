@@ -156,7 +156,7 @@ class EventLoop {
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t least_file_bytes_ = kLeastFileBytes;
   std::unique_ptr<char[]> scratch_;
-  SoonLink soon_;  // the end of the ring of what waits
+  SoonLink soon_;  // the sentinel of the ring of scheduled work
   std::vector<std::function<void()>> end_of_turn_;
   std::vector<std::function<void()>> end_of_turn_running_;
   std::atomic<bool> stopping_{false};

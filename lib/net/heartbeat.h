@@ -15,8 +15,8 @@ namespace meridian {
 // main thread's loop; the other loops outlive it.
 class Heartbeat {
  public:
-  // `interval_ms`: how often systemd wants to hear it; 0: never. `others_work`: whether the threads that have
-  // no loop have worked since it was last asked.
+  // `interval_ms`: how often systemd expects the message; 0: never. `others_work`: whether the threads that
+  // have no loop have worked since it was last asked.
   Heartbeat(EventLoop& main_loop, std::vector<EventLoop*> others, std::int64_t interval_ms,
             std::function<bool()> others_work = nullptr);
 

@@ -43,7 +43,8 @@ class DescriptorKeeper {
  public:
   // Descriptors from this number on are the reserve; see lib/net/descriptors.h.
   virtual int first_kept() const = 0;
-  // Closes connections that can be spared. The client then gets the lowest free number, which may be kept.
+  // Closes connections that can be spared. The client then gets the lowest free number, which may be a
+  // reserved one.
   virtual void make_room() = 0;
   // A client was turned away, as there is no descriptor for it.
   virtual void on_turned_away() = 0;

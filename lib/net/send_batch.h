@@ -41,7 +41,7 @@ class BatchedSend : private SoonLink {
   bool possible() const { return batch_ != nullptr; }
   void schedule();
   bool scheduled() const { return next != this; }
-  // Cancels the send, and returns what has been sent already: kWouldBlock if that is nothing.
+  // Cancels the send, and returns the result so far: kWouldBlock if nothing was sent.
   IoResult withdraw();
 
  private:

@@ -26,7 +26,7 @@ class SniHandshake {
   static void install(SSL_CTX* context);
   // `go_on` continues a handshake that has waited, and may destroy this object.
   void attach(SSL* ssl, std::function<void()> go_on);
-  // The handshake will not go on, or does now.
+  // Call this when the waiting handshake continues, or never will.
   void end_wait();
   // The handshake has succeeded.
   void finish();

@@ -32,7 +32,7 @@ class StreamHandler {
 
 class ShownCertificate;
 
-// Hears of connections that are closed before they can carry a request. Called on their loop.
+// Is notified of connections that are closed before they can carry a request. Called on their loop.
 class RefusalWatcher {
  public:
   // `reason`: a stable token, such as "tls-unknown-name".
@@ -55,7 +55,7 @@ struct TlsInfo {
   std::string_view client_name;      // its common name; "" when that is not one UTF-8 text
   std::string_view client_serial;    // hex, small letters, without leading zeros
   std::int64_t client_until_ms = 0;  // expiry, since the Unix epoch
-  // On a server of SniContext, in place of the fields above: what the client answered when it was asked for a
+  // On a server of SniContext, in place of the fields above: the client's answer to the request for a
   // certificate. Null if the client was not asked.
   const ShownCertificate* shown = nullptr;
 };

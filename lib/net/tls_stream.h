@@ -73,7 +73,8 @@ class TlsStream final : public Stream, private FdHandler {
   StreamHandler* handler_ = nullptr;
   Lifeline lifeline_;
   Phase phase_ = Phase::kHandshake;
-  // For a certificate. kDeaf: the client has sent more meanwhile, so that the socket stays readable.
+  // The state of a handshake that waits for a certificate. kDeaf: the client has sent more meanwhile, so that
+  // the socket stays readable.
   enum class Waiting : std::uint8_t { kNo, kYes, kDeaf } waiting_ = Waiting::kNo;
   bool want_read_ = false;
   bool want_write_ = false;

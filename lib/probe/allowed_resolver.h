@@ -9,8 +9,8 @@
 
 namespace meridian::probe {
 
-// Resolves names, and IP addresses, to those addresses alone that the rules allow: who declares an edge must
-// not make other edges connect to whatever only they can reach. On one loop.
+// Resolves names, and IP addresses, to those addresses alone that the rules allow: declaring an edge must not
+// make other edges connect to addresses that only they can reach. On one loop.
 class AllowedResolver final : public Resolver {
  public:
   AllowedResolver(Resolver& resolver, std::shared_ptr<const AddressRules> rules)

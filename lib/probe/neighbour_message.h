@@ -23,10 +23,10 @@ struct NeighbourMessage {
   bool operator==(const NeighbourMessage&) const = default;
 };
 
-// Encrypts messages and proves that they come from somebody who knows the secret (AES-256-GCM). Immutable.
+// Encrypts messages and proves that they come from a holder of the secret (AES-256-GCM). Immutable.
 class MessageSeal {
  public:
-  // So much fits into one packet everywhere.
+  // This many bytes fit into one packet on any network.
   static constexpr std::size_t kMostBytes = 1232;
 
   // Each line has one secret of 32 hex digits, as DNS cookies have them (lib/dns/server_cookies.h). The first

@@ -17,14 +17,14 @@
 
 namespace meridian::probe {
 
-// Tells neighbours by UDP what this node finds of the regions, twice a second and whenever that changes, and
-// hears the same from them. Each address has one voice, so that a neighbour can lie for itself only. A
+// Sends this node's observations of the regions to its neighbours by UDP, twice a second and whenever they
+// change, and receives theirs. Each address has one vote, so that a neighbour can lie for itself only. A
 // message counts if it was sealed with the secret, is newer than the one before, and is not older than
 // kMostClockMs. On one loop.
 class Neighbours final : FdHandler {
  public:
   static constexpr std::int64_t kTellMs = 500;
-  // By which clocks may differ.
+  // The largest allowed difference between clocks.
   static constexpr std::int64_t kMostClockMs = 30'000;
 
   struct Options {
@@ -53,7 +53,7 @@ class Neighbours final : FdHandler {
   };
   // All that have ever been heard, in the order of the addresses.
   std::vector<Heard> heard() const;
-  // Each address, and whether somebody there is heard. Without that of this node.
+  // Each address except this node's, and whether messages come from it.
   std::vector<std::pair<std::string, bool>> presence() const;
 
  private:

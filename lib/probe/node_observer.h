@@ -13,7 +13,7 @@
 
 namespace meridian::probe {
 
-// A control node or a name server as an observer: it watches regions as edges do, and exchanges what it finds
+// A control node or a name server as an observer: it watches regions as edges do, and exchanges its findings
 // with its neighbours. On the program's main loop.
 class NodeObserver {
  public:

@@ -17,8 +17,8 @@ struct ObservedEdge {
   bool operator==(const ObservedEdge&) const = default;
 };
 
-// Follows which edges take part in observing: all that have joined and do not drain. Where all edges of a
-// region drain, these do, so that its verdict goes on following what is true.
+// Follows which edges take part in observing: all that have joined and do not drain. If all edges of a region
+// drain, they still take part, so that the region's verdict stays current.
 class ObservedEdges {
  public:
   void clear() { edges_.clear(); }

@@ -28,9 +28,9 @@ struct ObserverOrders {
 };
 
 // Watches the regions that this program has to observe (lib/health/observers.h). A control node or name
-// server also watches its own region: its voice does not count there, but shows that the region's silence is
-// no cut way. An observer says nothing of a region that it has never reached, as a firewall may stand
-// between. On one loop.
+// server also watches its own region: its vote does not count there, but shows that the region's silence is
+// not a broken network path. An observer says nothing of a region that it has never reached, as a firewall
+// may stand between. On one loop.
 class Observer {
  public:
   struct Parts {
@@ -51,7 +51,7 @@ class Observer {
   struct Seen {
     wire::Observation observation;
     RegionWatch::Counts counts;
-    bool is_in_doubt = false;  // recent probes speak against the observation
+    bool is_in_doubt = false;  // recent probes contradict the observation
   };
   // The regions of which it knows something, by name.
   std::vector<Seen> seen() const;

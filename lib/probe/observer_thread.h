@@ -22,7 +22,7 @@ class ObserverThread {
     std::string program;
     std::string self;
     std::function<std::uint64_t()> lost_requests;  // see Observer; on the thread
-    std::function<void()> changed;                 // what it thinks of a region; on the thread
+    std::function<void()> changed;                 // the state of a region has changed; on the thread
     std::function<void(const std::string&)> say;   // any thread
     // Takes what it has found, after each probe; on the thread. May be empty.
     std::function<void(const std::vector<Observer::Seen>&)> looked = {};
@@ -57,7 +57,7 @@ class ObserverThread {
   const Parts parts_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Observer> observer_;  // nullptr: it has nothing to do
-  // Guards what the thread is to do, and what it has found. Held while they are copied.
+  // Guards the thread's orders and its results. Held while they are copied.
   mutable Mutex mutex_;
   ObserverOrders orders_ GUARDED_BY(mutex_);
   bool is_on_ GUARDED_BY(mutex_) = false;

@@ -13,8 +13,8 @@
 
 namespace meridian::probe {
 
-// Whether this node reaches any origin, for a node that has nobody else to ask whether it is cut off. The
-// check opens connections, and only while somebody wants to know. On one loop.
+// Whether this node reaches any origin, for a node that has no other way to find out whether it is cut off.
+// The check opens connections, and only while the answer is needed. On one loop.
 class OriginCheck {
  public:
   // How long an answer counts.

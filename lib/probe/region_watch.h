@@ -15,7 +15,7 @@ namespace meridian::probe {
 
 // Observes one region, as its clients would: a new connection to an edge of the region, TLS where the address
 // says so, and a request that needs no site. The edges take turns. After a failure several are asked at once,
-// and the best answer counts: a region is dead only when nobody there answers. On one loop.
+// and the best answer counts: a region is dead only when none of its edges answers. On one loop.
 class RegionWatch {
  public:
   // Edges that are asked at once while in doubt.
@@ -23,7 +23,7 @@ class RegionWatch {
 
   struct Parts {
     EventLoop& loop;
-    std::string agent;  // the User-Agent of each request, for the logs of whoever stands before the region
+    std::string agent;  // the User-Agent of each request, for the logs of proxies in front of the region
     std::shared_ptr<TlsClientContext> tls;
     std::function<void()> probed;                             // after each probe
     std::function<void(const std::string& why)> not_allowed;  // no address may be used
@@ -40,7 +40,7 @@ class RegionWatch {
   // The watch keeps its view of the region, except the usual response time if the addresses change.
   void use(const health::Rules& rules, std::shared_ptr<Resolver> resolver,
            std::vector<std::string> addresses);
-  // Something else has failed there: asks soon, in addition to the regular requests.
+  // Probes soon, in addition to the regular probes, because another request to the region has failed.
   void hurry();
 
   const health::Mind& mind() const { return mind_; }

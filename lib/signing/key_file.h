@@ -26,7 +26,7 @@ inline constexpr std::size_t kMostKeys = 32;
 [[nodiscard]] Result<Keys> read_keys(std::string_view text);
 
 // A JSON Web Key Set (RFC 7517) as an issuer publishes it. Secrets, and keys that are of no use for
-// signatures, are passed over. There is at least one key.
+// signatures, are skipped. There is at least one key.
 [[nodiscard]] Result<Keys> read_published_keys(std::string_view text);
 
 }  // namespace meridian::signing

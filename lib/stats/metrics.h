@@ -78,7 +78,7 @@ struct Histogram {
   }
 };
 
-// A row of the table like any other that is asked for; only table.cc wants its buckets.
+// A row of the table like any other sourced metric; only table.cc needs its buckets.
 #define SOURCED_HISTOGRAM(id, program, name, bounds, labels, help) \
   SOURCED(id, program, kHistogram, name, labels, help)
 #define NONE Labels<>

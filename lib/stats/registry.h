@@ -26,16 +26,16 @@ class Registry {
   virtual void register_labels(LabelSet set, std::span<const std::string_view> values) = 0;
 
   // Called at each scrape, on the thread that calls read_sources(), until the handle is dropped (which waits
-  // for a scrape that runs). Sources read the objects of that thread's loop, so they must be quick: what else
-  // the loop has to do waits for them.
+  // for a scrape that runs). Sources read the objects of that thread's loop, so they must be quick: the
+  // loop's other work waits for them.
   class Source {
    public:
     virtual ~Source() = default;
   };
   [[nodiscard]] virtual std::unique_ptr<Source> add_source(std::function<void(Scrape&)> read) = 0;
 
-  // A scrape has three steps: the sources are read on their thread; read_threads() adds, on any thread, what
-  // all threads have counted and what the system knows of the process; and to_text() makes the text.
+  // A scrape has three steps: the sources are read on their thread; read_threads() adds, on any thread, the
+  // counts of all threads and the process statistics; and to_text() makes the text.
   virtual Reading read_sources() = 0;
   virtual void read_threads(Reading& to) = 0;
   // All three at once.

@@ -46,8 +46,8 @@ class SeriesTaker {
   ~SeriesTaker() = default;
 };
 
-// Hands over what is to be shown: counters and levels from zero on, so that the first event is an increase;
-// of labelled histograms only the combinations that have occurred.
+// Passes on the series to show: counters and levels from zero on, so that the first event is an increase; of
+// labelled histograms only the combinations that have occurred.
 void give_series(const Reading& reading, SeriesTaker& to);
 
 // The two writers of to_text().

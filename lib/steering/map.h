@@ -17,7 +17,7 @@ namespace meridian::steering {
 inline constexpr std::size_t kMostRegions = 1000;
 inline constexpr std::size_t kMostClasses = 64;
 
-// Where sites may be served from: regions that both lists allow. An empty list allows all.
+// The regions that may serve a site: those that both lists allow. An empty list allows all.
 struct Fence {
   std::vector<std::string> regions;
   std::vector<geo::Country> countries;
@@ -73,9 +73,9 @@ class Map {
   // `network`: by network_hash().
   std::uint16_t region_for(ClassId of, geo::AreaId area, std::uint64_t network) const;
 
-  // When clients were last moved that could have stayed for a while.
+  // The last time that the map moved clients whose move could have waited.
   std::int64_t stepped_ms() const { return stepped_ms_; }
-  // Whether it sends every client to the same region as the other one.
+  // Whether this map sends every client to the same region as the other one.
   bool answers_like(const Map& other) const;
   bool operator==(const Map&) const = default;
 

@@ -21,8 +21,8 @@
 // same `seq` and `chain` have seen the same history. If a delta's `prev` is not the edge's own position, or
 // its `chain` differs from the one that the edge has computed, the edge has missed events or follows a
 // different history. The edge then asks for a snapshot. An epoch older than the last one comes from a node
-// that is no longer the leader. A node that does not reach its store is not current: no leader is heard
-// through it, and the log may have gone on elsewhere.
+// that is no longer the leader. A node that does not reach its store is not current: it relays no leader's
+// entries, and the log may have advanced elsewhere.
 namespace meridian::wire {
 
 struct Event {

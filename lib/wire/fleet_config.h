@@ -82,7 +82,7 @@ struct FleetDocument {
 struct Rollout {
   FleetDocument document;
   RolloutPlan plan;
-  std::uint64_t stage = 0;  // the last one that has been let in
+  std::uint64_t stage = 0;  // the last stage that has begun
   bool is_halted = false;
   std::string why;  // why the roll-out was halted; empty unless it was
   std::optional<std::uint64_t> baseline_ppm;

@@ -39,7 +39,7 @@ struct HopAsk {
   std::string rules = {};
   // The request's traceparent is the edge's own, and not what a client has sent.
   bool traced = false;
-  // Names the site's requirements, by which the first edge has let the client in. Empty: the site has none.
+  // Names the site's requirements, by which the first edge has admitted the client. Empty: the site has none.
   std::string access = {};
   bool operator==(const HopAsk&) const = default;
 };

@@ -60,7 +60,7 @@ class Json {
 // The name of a kind as an error says it: "a string".
 std::string_view name_of(Json::Kind kind);
 
-// Appends a string with its quotes; what is not valid UTF-8 becomes U+FFFD.
+// Appends a string with its quotes; invalid UTF-8 becomes U+FFFD.
 void append_json_string(std::string_view text, std::string& to);
 
 // Whether a text is valid UTF-8: no overlong forms, no surrogates (RFC 3629).

@@ -55,7 +55,7 @@ bool can_be_certified(std::string_view name);
 
 // The keys stand in the member "keys".
 void write_members(const ManagedCertificate& certificate, JsonWriter& to);
-// `allows_unknown`: for edges, to which a later release may tell more.
+// `allows_unknown`: for edges, to which a later release may send more members.
 [[nodiscard]] Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allows_unknown);
 
 // "missing", "ending" (less than a sixth of its life is left), "failing" (valid, but not renewed) or "valid".

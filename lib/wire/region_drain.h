@@ -16,8 +16,8 @@ namespace meridian::wire {
 struct RegionDrain {
   std::string region;
   bool draining = true;
-  // Since the Unix epoch; nothing: until somebody restores it. For a drain that the leader ends: this end
-  // alone, as somebody may have prolonged the drain in the meantime.
+  // Since the Unix epoch; nothing: until somebody restores it. When the leader ends a drain, the entry
+  // applies only to a drain with this end time, because an operator may have prolonged it.
   std::optional<std::int64_t> until_ms;
   bool operator==(const RegionDrain&) const = default;
 };

@@ -77,9 +77,10 @@ struct Report {
   std::vector<WidenedPurge> widened;
   std::optional<Sight> sight;      // if the fleet's document has `health`
   std::vector<AreaTraffic> areas;  // while the control plane steers clients, in some of the reports
-  // Where the edge serves /metrics: scheme, host and port. The host may be 0.0.0.0 or [::]: any that it has.
+  // Where the edge serves /metrics: scheme, host and port. The host may be 0.0.0.0 or [::], which means any
+  // address of the edge.
   std::string metrics;
-  // The sites that have had requests since this node was last told, in some of the reports.
+  // The sites that have had requests since the last report on them to this node, in some of the reports.
   std::vector<SiteTraffic> sites;
   bool operator==(const Report&) const = default;
 };

@@ -31,9 +31,9 @@ class Ring {
  public:
   using Index = std::uint16_t;
   static constexpr std::size_t kMostMembers = 1000;
-  // When all who came have all of their keys, and all who go have gone.
+  // A time at which all new members have all of their keys, and all leaving members have left.
   static constexpr std::int64_t kSettled = INT64_MAX;
-  // For so long is it remembered who had a key before its owner.
+  // How long the previous owners of a key are remembered.
   static constexpr std::int64_t kRememberedMs = 1'800'000;
 
   explicit Ring(std::span<const RingMember> members, std::int64_t ramp_ms = 0);

@@ -25,13 +25,13 @@ struct SiteCounts {
   bool operator==(const SiteCounts&) const = default;
 
   SiteCounts& operator+=(const SiteCounts& other);
-  // Nothing is left of a number that was larger earlier.
+  // A count that was larger earlier gives 0.
   SiteCounts& operator-=(const SiteCounts& earlier);
   // The counts that belong to the first `part_ms` of `whole_ms`, if they came evenly.
   SiteCounts part(std::int64_t part_ms, std::int64_t whole_ms) const;
 };
 
-// One site's part of a report: the counts since a node was last told.
+// One site's part of a report: the counts since the last report to a node.
 struct SiteTraffic {
   std::string site;
   std::uint64_t span_ms = 0;  // until now
@@ -45,7 +45,7 @@ inline constexpr std::size_t kMostSiteNameBytes = 256;
 
 // "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0": the counts in their order.
 std::string counts_text(const SiteCounts& counts);
-// Numbers behind the known ones, of a later version, are passed over. Nothing: the text is malformed.
+// Numbers behind the known ones, of a later version, are skipped. Nothing: the text is malformed.
 std::optional<SiteCounts> parse_counts(std::string_view text);
 
 }  // namespace meridian::wire

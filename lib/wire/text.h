@@ -13,8 +13,8 @@ inline bool is_inside_character(char c) { return (static_cast<unsigned char>(c) 
 // valid UTF-8, because invalid bytes would take more space when written.
 std::string fitting(std::string_view text, std::size_t most);
 
-// Takes what stands before the next separator off the front of a text, with the separator. Without one that
-// is the whole text.
+// Removes the text up to and including the next separator from the front, and returns the part before the
+// separator. Without a separator that is the whole text.
 std::string_view take_until(std::string_view separator, std::string_view& text);
 
 }  // namespace meridian::wire

@@ -9,7 +9,7 @@
 #include "lib/base/result.h"
 #include "lib/wire/json.h"
 
-// The health of regions in messages: what an edge observes, how regions vote, and what the fleet goes by.
+// The health of regions in messages: an edge's observations, the votes of regions, and the fleet's verdicts.
 // Pure functions.
 namespace meridian::wire {
 
@@ -53,14 +53,14 @@ struct Vote {
 struct Verdict {
   std::string region;
   RegionState state = RegionState::kUp;
-  // The regions that get no answer, while for most it is not dead.
+  // The regions that get no answer from this one, although the majority does not find it dead.
   std::vector<std::string> unreachable_from;
-  // How often it was lost again soon after it had recovered.
+  // How often the region failed again soon after it had recovered.
   std::uint64_t relapses = 0;
   std::vector<Vote> votes;  // the evidence
   bool operator==(const Verdict&) const = default;
 
-  // Up for everybody.
+  // Whether the region is up and all regions reach it.
   bool is_well() const { return state == RegionState::kUp && unreachable_from.empty(); }
 };
 

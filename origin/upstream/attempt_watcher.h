@@ -26,7 +26,7 @@ struct Attempt {
 // which own it together.
 class AttemptWatcher {
  public:
-  // An attempt begins. Its target is told what this returns.
+  // An attempt begins. The result is sent to its target.
   virtual http::TraceParent begin() = 0;
   // The attempt that got this parent is over.
   virtual void end(const http::TraceParent& parent, const Attempt& attempt) = 0;

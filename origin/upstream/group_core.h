@@ -70,7 +70,7 @@ class GroupCore {
 
  private:
   enum class Rank : std::uint8_t { kPrimary, kBackup };
-  // kFull: well, and in this choice within its share.
+  // kFull: healthy, and within its share in this choice.
   enum class Health : std::uint8_t { kFull, kWell, kBreakerOnly, kAny };
   void gather(Rank rank, Health health, const std::vector<std::size_t>& tried, std::uint64_t path = 0);
   void gather_best(const std::vector<std::size_t>& tried, std::uint64_t path);

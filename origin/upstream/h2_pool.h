@@ -31,7 +31,7 @@ class H2Pool final : private H2Owner {
   H2Pool(const H2Pool&) = delete;
   H2Pool& operator=(const H2Pool&) = delete;
 
-  // nullptr: no connection has room. `checks_idle`: an idle connection is passed over if the origin may have
+  // nullptr: no connection has room. `checks_idle`: an idle connection is skipped if the origin may have
   // closed it, which costs a system call.
   std::unique_ptr<H2Stream> take(bool checks_idle);
   // Waits for a new connection. `done` is called once, never inside wait(); it may destroy the pool.

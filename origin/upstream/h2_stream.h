@@ -20,7 +20,7 @@ class H2Connection;
 // One exchange on a connection of HTTP/2. The stream holds a place on the connection until its response has
 // come or failed; destroying it earlier resets it.
 //
-// The connection only leaves news here. The stream tells its user later in the same turn, outside nghttp2,
+// The connection only records events here. The stream tells its user later in the same turn, outside nghttp2,
 // so the user may destroy anything. While the user pauses, the stream's window stays shut, and the connection
 // goes on for the other streams.
 class H2Stream final : public Carrier {

@@ -17,8 +17,8 @@ namespace meridian::upstream {
 // configuration does not forget which servers are down. Any thread.
 class HealthBoard {
  public:
-  // The health of the group's server at `index`: that which another group has, if it asks the same. `tls`: of
-  // the group. An error means that the options are wrong.
+  // The health of the group's server at `index`: shared with any other group that has the same probe. `tls`:
+  // of the group. An error means that the options are wrong.
   [[nodiscard]] Result<std::shared_ptr<ServerHealth>> find(const GroupOptions& group, std::size_t index,
                                                            const std::shared_ptr<TlsClientContext>& tls)
       EXCLUDES(mutex_);

@@ -41,7 +41,7 @@ class OddPath {
   }
 
  private:
-  // So long after failures at several paths all count.
+  // For this long after failures at several paths, all failures count.
   static constexpr std::int64_t kMixedMs = 10'000;
   const unsigned limit_;
   const std::int64_t span_ms_;

@@ -39,8 +39,8 @@ class Outgoing {
 
   enum class Progress : std::uint8_t { kAllSent, kBlocked, kWaitsForBody, kFailed };
   Progress flush(Stream& stream);
-  // For a writer that sends the head by itself: what is left of it, "" if a body is queued behind it; and
-  // then what became of it.
+  // For a writer that sends the head by itself: the unsent part, "" if a body is queued behind it; and then
+  // the result of sending it.
   std::string_view unsent_head() const;
   void note_sent(const IoResult& result);
   Progress progress() const;

@@ -21,7 +21,7 @@ struct ReadRoom {
 // only replaced when slices of it are still in use and little of it is left. On one loop.
 class ReadBlocks {
  public:
-  // A client that takes nothing of its response holds two of them: with all else that is 128 KiB.
+  // A stalled client holds two blocks: 128 KiB with all other memory.
   static constexpr std::size_t kBlockBytes = 56 * 1024;
   // With less room than this, too many small reads would be needed.
   static constexpr std::size_t kLeastRoom = 16 * 1024;

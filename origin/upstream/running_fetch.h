@@ -17,7 +17,7 @@ namespace meridian::upstream {
 // One request to the group: chooses a target, waits for a slot, gets a connection, runs the exchange, and
 // tries again where that is safe. Owned by the code that started it; on one loop.
 //
-// When it tries again:
+// The fetch tries again in these cases:
 // - A connection that was idle closed before any byte of a response came: that is the race of keep-alive, no
 // fault of the
 //   target. At once, on a fresh connection, and counted neither as a retry nor as a failure - if the method

@@ -33,14 +33,14 @@ class ServerHealth {
   void doubt() {
     if (!is_doubted_.load(std::memory_order_relaxed)) is_doubted_.store(true, std::memory_order_relaxed);
   }
-  // Fills in what the state of a target says about its health.
+  // Fills in the health fields of a target's state.
   void show(TargetState& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
   // For the loop that probes. Takes the outcome of a probe, `why` empty if the server is well. The first one
   // decides alone, since an edge that has just started must not send requests to a server that has long been
   // down. Returns whether the server went down or came back.
   bool take(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
-  // Whether the last probe speaks against the state, or a request has failed since the last call.
+  // Whether the last probe contradicts the state, or a request has failed since the last call.
   bool is_in_doubt() { return is_doubted_.exchange(false, std::memory_order_relaxed) || in_a_row_ > 0; }
 
  private:
@@ -49,8 +49,8 @@ class ServerHealth {
   std::atomic<State> state_{State::kUnknown};
   std::atomic<std::int64_t> returned_ms_{kNever};
   std::atomic<bool> is_doubted_{false};
-  unsigned in_a_row_ = 0;  // probes that speak against the state; of the loop that probes
-  // Guards what is shown to operators. Held while it is written or copied.
+  unsigned in_a_row_ = 0;  // probes that contradict the state; used by the loop that probes
+  // Guards the status for operators. Held while it is written or copied.
   mutable Mutex mutex_;
   std::string why_ GUARDED_BY(mutex_);  // of the last failure
   std::int64_t since_ms_ GUARDED_BY(mutex_) = 0;

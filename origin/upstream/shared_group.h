@@ -49,7 +49,7 @@ class SharedTarget {
     ejected_until_ms_.store(ms, std::memory_order_release);
     returned_ms_.store(ms, std::memory_order_relaxed);
   }
-  // An answer has come. One to a trial, or to a last resort, says that the target is back.
+  // Notes a response. A response to a trial or a last-resort request means that the target has recovered.
   void succeeded(Breaker::Pass pass, std::int64_t now_ms) {
     breaker_.succeeded(pass);
     if (pass != Breaker::Pass::kNormal) returned_ms_.store(now_ms, std::memory_order_relaxed);
@@ -65,7 +65,7 @@ class SharedTarget {
   }
   // Whether probes find the server down.
   bool is_down() const { return health_ != nullptr && health_->is_down(); }
-  // Before other threads know the target.
+  // Call this before other threads know the target.
   void use(std::shared_ptr<ServerHealth> health) { health_ = std::move(health); }
   // A request has failed here.
   void doubt() {
@@ -127,7 +127,7 @@ class SharedGroup {
   // The same that offers HTTP/1.1 alone.
   const std::shared_ptr<TlsClientContext>& http1_tls() const { return http1_tls_ ? http1_tls_ : tls_; }
   bool has_backups() const { return has_backups_; }
-  // Whether probes find every server down. Then all of them are asked as if nobody had probed.
+  // Whether probes find every server down. Then all of them are asked as if there were no probes.
   bool is_all_down() const;
 
   // Whether choose() and record() need to know the path (Outgoing::path_hash()): there is another target, and

@@ -87,7 +87,7 @@ class Slots : public std::enable_shared_from_this<Slots> {
   // Returns an empty ticket if the lane's queue is full. on_slot() is never called inside.
   SlotTicket wait(EventLoop& loop, SlotWaiter& waiter, Lane lane = Lane::kMain) EXCLUDES(mutex_);
 
-  // Requests that run already go on. With more slots than before, those that wait begin.
+  // Running requests continue. With more slots than before, waiting requests begin.
   void set_most(unsigned running_max) EXCLUDES(mutex_);
 
   unsigned running() const { return running_.load(std::memory_order_relaxed); }

@@ -136,7 +136,7 @@ struct Request {
   std::uint64_t hash = 0;                    // for consistent hashing
   // Follows the attempts, and makes the traceparent that each of them sends. nullptr: nobody does.
   std::shared_ptr<AttemptWatcher> watcher = {};
-  std::string_view tier = "origin";  // what the group is to the asker, for the watcher; static text
+  std::string_view tier = "origin";  // the group's role for the caller, for the watcher; static text
   bool takes_trailers = false;       // over HTTP/2: send "te: trailers"
   std::optional<Call> call = {};
   // The same for all requests of one client's connection; 0: the connection has one request at a time.
@@ -159,8 +159,7 @@ struct FetchInfo {
   std::string_view target;  // the url of the target that answered
   unsigned attempts = 0;
   bool reused = false;
-  bool trial =
-      false;  // the target's breaker was open, and this was let through to see whether it is well again
+  bool trial = false;         // a trial request: the target's breaker was open
   std::int64_t began_us = 0;  // the last attempt, by the time of the loop
   Phases phases;              // of that attempt
 };
@@ -176,16 +175,15 @@ class FetchHandler {
   virtual void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) = 0;
   virtual void on_body(Slice bytes) = 0;
   virtual void on_done(const http::FieldList& trailers) = 0;
-  // After on_head() it means that the message broke off or broke its framing: what came must not be stored.
-  // By code and source: kUnavailable: every breaker is open, and there is no `last_resort`; kRefused of
-  // kEdge: no slot (queue full, waited too long, or given up as the client was slow); kRefused of kOrigin:
+  // After on_head() it means that the message broke off or broke its framing: the received data must not be
+  // stored. By code and source: kUnavailable: every breaker is open, and there is no `last_resort`; kRefused
+  // of kEdge: no slot (queue full, waited too long, or given up as the client was slow); kRefused of kOrigin:
   // the connection was refused; kTimeout: a deadline passed (of kClient: a call's own; of kEdge: a call was
-  // silent for too long); kUnresolved; kTls; kClosed: the origin broke
-  // off; kInvalid of kOrigin: it broke HTTP; kInvalid of kClient: the request's body was not as long as
-  // announced.
+  // silent for too long); kUnresolved; kTls; kClosed: the origin broke off; kInvalid of kOrigin: it broke
+  // HTTP; kInvalid of kClient: the request's body was not as long as announced.
   virtual void on_error(const Error& error) = 0;
   virtual void on_request_writable() = 0;
-  // After a 101 to a request with `upgrade`; `early` is what came behind the head.
+  // After a 101 to a request with `upgrade`; `early` has the bytes that followed the head.
   virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) = 0;
 
  protected:

@@ -9,16 +9,16 @@
 
 namespace meridian::doctor {
 
-// Beyond this, clocks that are set by NTP never differ.
+// Clocks that are set by NTP never differ by more than this.
 inline constexpr std::int64_t kMostApartMs = 5000;
 
 struct ReadClock {
-  std::string name = {};  // of who has it
+  std::string name = {};  // of the clock's owner
   Answer::Ahead ahead = {};
 };
 
-// Reports the clocks that certainly differ from what most of the others say. With two of them nobody knows
-// which one is wrong, and the finding does not say so.
+// Reports the clocks that certainly differ from most of the others. With only two clocks the wrong one is
+// unknown, and the finding names none as wrong.
 void tell_clocks(const std::vector<ReadClock>& clocks, Findings& to);
 
 }  // namespace meridian::doctor

@@ -18,7 +18,7 @@ struct Finding {
   std::string check = {};  // the name of the check that has found it
   std::string where = {};  // a configuration file, or a part of the fleet
   std::string what = {};
-  std::string means = {};  // what follows from it
+  std::string means = {};  // the consequence
   std::string next = {};   // what to do
 };
 

@@ -31,7 +31,7 @@ struct FleetEdge {
   std::string name = {};
   wire::Json record = {};  // as the API has it
   std::optional<Answer::Ahead> ahead = {};
-  std::optional<wire::Json> status = {};  // what the edge says of itself at /readyz
+  std::optional<wire::Json> status = {};  // the edge's answer at /readyz
   std::string why_no_status = {};
 };
 

@@ -37,7 +37,7 @@ struct Subject {
   Limits limits = {};                   // of that program, or of one that is started from here
   Kernel kernel = {};
   std::vector<NamedServer> servers = {};
-  std::optional<wire::Json> status = {};  // what the running edge says of itself at /readyz
+  std::optional<wire::Json> status = {};  // the running edge's answer at /readyz
   std::string why_no_status = {};
 };
 

@@ -13,13 +13,13 @@ struct Finding {
   std::string limit;  // "errors", "bystanders.blackout": as the file has it
   std::string found;  // "2.1 % of 5,400 requests failed, allowed: 0.1 %"
   bool is_broken = false;
-  // Too few requests to show that the limit holds, though nothing speaks against it.
+  // Too few requests to show that the limit holds, though none contradicts it.
   bool is_unproven = false;
 };
 
-// Compares what the clients of a drill have felt with the limits that hold for them: those for bystanders,
-// for the kind of client, or for all, whichever names the figure first. While a drill still runs, errors
-// are a share of at least as many requests as the clients make within `least_us`. Pure.
+// Compares the impact on the clients of a drill with the limits that hold for them: those for bystanders, for
+// the kind of client, or for all, whichever names the figure first. While a drill still runs, errors are a
+// share of at least as many requests as the clients make within `least_us`. Pure.
 std::vector<Finding> judge(const config::DrillBudget& budget, const Accounts& accounts,
                            std::int64_t least_us = 0);
 

@@ -4,7 +4,7 @@
 
 namespace meridian::drill {
 
-// Closes a descriptor at its end. As a member it stands before what watches it.
+// Closes a descriptor in its destructor. As a member, declare it before the descriptor's watch.
 class Descriptor {
  public:
   explicit Descriptor(int fd) : fd_(fd) {}

@@ -10,9 +10,9 @@
 
 namespace meridian::drill {
 
-// Drains a region for as long as this program runs and reaches the control plane: the drain always has an end
-// that is near, and gets a later one until its time is over. So it ends by itself if nobody is left to end
-// it. On the loop of the drill; the line outlives it.
+// Drains a region for as long as this program runs and reaches the control plane: the drain always has a near
+// end time, which is extended until the drill is over. So the drain ends by itself if this program dies. On
+// the loop of the drill; the line outlives it.
 class DrainLease {
  public:
   static constexpr std::int64_t kTermMs = 60'000;
@@ -20,7 +20,7 @@ class DrainLease {
   static constexpr std::int64_t kRetryMs = 2000;
 
   using Done = std::function<void(Result<void>)>;
-  // `on_refusal`: the control plane does not let the drain go on, because the other regions have no room.
+  // `on_refusal`: the control plane refuses to extend the drain, because the other regions have no room.
   DrainLease(EventLoop& loop, std::string region, FleetLine& fleet,
              std::function<void(const std::string& why)> on_refusal);
 
@@ -28,7 +28,7 @@ class DrainLease {
   // Answers when the region does not drain any more, by order or because the end of the drain has come.
   void end(Done done);
 
-  // The log's last entry of this drain; 0: there is none; kAnySeq: nobody knows.
+  // The log's last entry of this drain; 0: there is none; kAnySeq: unknown.
   std::uint64_t seq() const { return seq_; }
 
  private:
@@ -40,11 +40,12 @@ class DrainLease {
   const std::string region_;
   FleetLine& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
-  // The same, as the line's thread knows it: the end hears there of a beginning that was still under way.
+  // The same, on the line's thread: there the call that ends the drain sees the result of a start that was
+  // still running.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
   std::int64_t until_ms_ = 0;  // when the drain is to end, by the loop's clock
-  std::int64_t over_ms_ = 0;   // when it ends at the latest if nothing more is said; 0: there is none
+  std::int64_t over_ms_ = 0;   // when the drain ends at the latest unless it is extended; 0: there is none
   Done ended_;
   Timer renew_, retry_;
 };

@@ -29,7 +29,7 @@ class Drill {
     FaultSwitch* fault_switch;
     FleetLine* fleet;  // nullptr: none is known
     bool is_lab = true;
-    // Ends the drill as soon as users have felt more than this; nothing: it goes on.
+    // Ends the drill as soon as the impact on users exceeds this budget; nothing: the drill continues.
     std::optional<config::DrillBudget> guarded_budget = std::nullopt;
   };
   Drill(EventLoop& loop, Parts parts);

@@ -14,7 +14,7 @@ namespace meridian::drill {
 // that closes, and a drain ends by itself. On the loop of the drill; the lines outlive it.
 class FaultSwitch {
  public:
-  // How long a region is cut off, and then there, when it comes and goes.
+  // How long a flapping region is cut off, and then reachable.
   static constexpr std::int64_t kFlapMs = 5000;
 
   using Done = std::function<void(Result<void>)>;

@@ -30,8 +30,8 @@ struct Figures {
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // the client that had it
   std::array<Latency, kPhases> latency;
-  // Clients that a region has served which did not serve them before the fault; and those of them whom the
-  // region with the fault had not served either, so that they had no need to move.
+  // Clients that moved to a region which did not serve them before the fault. Of these, those that the faulty
+  // region had not served moved without need.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
@@ -46,12 +46,12 @@ struct Move {
   bool was_needed = false;         // its own region had the fault
 };
 
-// How much the caches kept from the origins.
+// How much load the caches kept away from the origins.
 struct Warmth {
   std::array<std::optional<double>, kPhases> hit_share;              // of good answers
   std::array<std::optional<double>, kPhases> origin_requests_per_s;  // of all origins together
-  // From the fault until as large a share of the answers as before came from caches, and stayed so. 0: it was
-  // never smaller. Empty: that did not come, or nothing is known.
+  // The time from the fault until the hit ratio was back at its previous level for good. 0: the ratio never
+  // fell. Empty: the ratio did not recover, or is unknown.
   std::optional<std::int64_t> warm_after_us;
   // How many times as many requests as before the origins got, in the worse of the two phases after that.
   std::optional<double> origin_factor;

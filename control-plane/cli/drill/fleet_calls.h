@@ -12,7 +12,7 @@
 namespace meridian::drill {
 
 // Sends a request to the API of a control plane, and blocks until it is answered. Errors: kInvalid: refused,
-// so that nothing has changed; else nobody knows.
+// so that nothing has changed; otherwise the outcome is unknown.
 using Ask = std::function<Result<wire::Json>(const std::string& method, const std::string& target,
                                              const std::string& body)>;
 // Opens the control plane of a login; "": that of the user.
@@ -37,14 +37,15 @@ struct RegionSight {
 };
 [[nodiscard]] Result<std::vector<RegionSight>> look(const Ask& ask);
 
-// Why nobody should drain `region`, or go on with it: "ap is ill"; "": no reason. Its own drain is none.
+// The reason not to drain `region`, or not to continue: "ap is ill"; "": there is none. The region's own
+// drain is not a reason.
 std::string danger_in(const std::vector<RegionSight>& sight, std::string_view region);
 
 // Drains a region for so long from now on, also if it drains already. Returns the log's entry.
 [[nodiscard]] Result<std::uint64_t> hold_drain(const Ask& ask, const std::string& region,
                                                std::int64_t for_ms);
 // Ends the drain that hold_drain() has made, and leaves a later one of somebody else alone. `seq`: its last
-// entry; kAnySeq: nobody knows.
+// entry; kAnySeq: unknown.
 inline constexpr std::uint64_t kAnySeq = UINT64_MAX;
 [[nodiscard]] Result<void> end_drain(const Ask& ask, const std::string& region, std::uint64_t seq);
 

@@ -10,7 +10,7 @@
 
 namespace meridian::drill {
 
-// Watches a real fleet while a region of it drains, and says why that should not go on: another region is
+// Watches a real fleet while a region of it drains, and says why the drain should stop: another region is
 // lost or drains too, somebody else has taken over, or the control plane does not answer. On the loop of the
 // drill; the line and the lease outlive it.
 class FleetGuard {

@@ -13,7 +13,7 @@ struct Pace {
   std::uint64_t rate;  // requests per second of each client
 };
 inline constexpr Pace kLabPace = {15'000, 60'000, 30'000, 10};
-// Steering needs minutes to move everybody, and real servers answer.
+// The pace for a real fleet: steering needs minutes to move all clients, and the load goes to real servers.
 inline constexpr Pace kFleetPace = {30'000, 600'000, 60'000, 5};
 inline constexpr std::uint64_t kMostFleetRate = 20;
 
@@ -33,7 +33,7 @@ struct Plan {
   std::vector<std::string> name_servers;  // that clients ask; empty: those of this machine
   bool is_meant = false;
 
-  // Else it is about the fleet of the user's login.
+  // False: the drill is for the fleet of the user's login.
   bool is_in_lab() const { return !lab.empty() || !world.empty(); }
   Pace pace() const {
     const Pace& usual = is_in_lab() ? kLabPace : kFleetPace;

@@ -12,7 +12,7 @@ namespace meridian::drill {
 // The last second in one line: "18 s: 400 requests, 40 failed in berlin, paris". Pure.
 std::string last_second(const World& world, const Record& record, std::int64_t now_us);
 
-// Says on standard error how a drill goes on. A terminal also shows a line that changes each second.
+// Says on standard error how a drill progresses. A terminal also shows a line that changes each second.
 class Progress {
  public:
   Progress();

@@ -107,7 +107,7 @@ struct Record {
   std::int64_t heal_us = INT64_MAX;
   std::int64_t end_us = 0;
 
-  // A request that was under way when the fault began has felt it.
+  // A request that was running when the fault began counts as affected by it.
   Phase phase_of(const Sample& sample) const {
     if (sample.ended_us() < fault_us) return Phase::kBefore;
     return sample.planned_us < heal_us ? Phase::kDuring : Phase::kAfter;

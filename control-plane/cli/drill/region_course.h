@@ -18,7 +18,7 @@ struct RegionCourse {
 // The course of each region; empty if the record has no reports.
 std::vector<RegionCourse> region_courses(const Record& record, std::size_t regions);
 
-// How much the caches of all regions kept from the origins, by the same reports.
+// How much load the caches of all regions kept from the origins, by the same reports.
 Warmth fleet_warmth(const Record& record);
 
 }  // namespace meridian::drill

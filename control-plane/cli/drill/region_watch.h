@@ -20,9 +20,8 @@ namespace meridian::drill {
 std::uint64_t sum_of(std::string_view metrics, std::string_view name,
                      std::initializer_list<std::string_view> labels);
 
-// Reads, within one region, what the origins there have got to do, when its edges first find that the region
-// with the fault does not answer them, and when they first announce its addresses in its place. On its loop's
-// thread.
+// Reads, within one region, the load of the origins there, when its edges first find that the region with the
+// fault does not answer them, and when they first announce its addresses in its place. On its loop's thread.
 class RegionWatch final : public NetworkThread::Tenant {
  public:
   static constexpr std::int64_t kEveryMs = 500;

@@ -16,7 +16,7 @@ struct Outcome {
   std::vector<std::string> broken;  // a sentence for each limit of the budget that was broken
 };
 
-// Runs the drill of a command line in a lab, and says on standard error how it goes on.
+// Runs the drill of a command line in a lab, and says on standard error how it progresses.
 [[nodiscard]] Result<Outcome> rehearse(const Plan& plan, const OpenFleet& open_fleet, bool has_colours);
 // The same in a real fleet, of which a region is drained. `world`: its regions and edges; see fleet_world().
 [[nodiscard]] Result<Outcome> rehearse_in_fleet(const Plan& plan, World world, const OpenFleet& open_fleet,

@@ -27,7 +27,7 @@ struct Row {
   Kind kind = Kind::kNew;
   bool is_affected = false;
   Figures figures;
-  // Whether there is something to say of them.
+  // Whether the fault has affected these clients enough to be reported.
   bool felt_something() const;
 };
 
@@ -74,7 +74,7 @@ std::string server_of(const World& world, const Client& client);
 
 // The most important figures in a few sentences.
 std::vector<std::string> summary_of(const Report& report);
-// How caches and origins have fared.
+// The effect on caches and origins.
 std::vector<std::string> warmth_sentences(const Report& report);
 // The questions that no drill of this kind can answer.
 std::vector<std::string> limits_of(const Report& report);

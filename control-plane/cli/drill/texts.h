@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-// Figures as a report shows them: rounded to what they are worth.
+// Figures as a report shows them: rounded to their precision.
 namespace meridian::drill {
 
 // Two significant digits: "0.05", "1.2", "12", "1,200".

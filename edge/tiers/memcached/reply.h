@@ -22,7 +22,7 @@ struct Reply {
     kDeleted,      //
     kNotFound,     //
     kServerError,  // the server reported an error; the connection can still be used
-    kTurnedAway,   // the server has as many connections as it may have, and closes this one
+    kTurnedAway,   // the server has reached its connection limit, and closes this one
     kBroken,       // a violation of the protocol; further data cannot be trusted
   };
   Kind kind = Kind::kMore;

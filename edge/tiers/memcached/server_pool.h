@@ -100,10 +100,10 @@ class ServerPool {
   bool take_turn_to_ask(std::int64_t now_ms);
   void count_refused_object() { refused_objects_.fetch_add(1, std::memory_order_relaxed); }
 
-  // The server has refused a connection, because it has as many as it may have.
+  // The server has refused a connection, because it has reached its connection limit.
   void note_turned_away(Server& server, std::int64_t now_ms) const;
-  // A sentence for each server that has refused a connection within the last minute, because it has as many
-  // as it may have.
+  // A sentence for each server that has refused a connection within the last minute, because it has reached
+  // its connection limit.
   std::string trouble(std::int64_t now_ms) const;
   TierStats stats() const;
   // For Registry::add_source().

@@ -26,7 +26,7 @@ class DiskFile {
   // When this returns 0, everything that was written before survives a crash of the machine.
   [[nodiscard]] virtual int sync() = 0;
   virtual bool writable() const = 0;
-  // Gives up, and takes again, what How::alone has taken; the file stays open. lock() returns false while
+  // Release and reacquire the lock that How::alone has taken; the file stays open. lock() returns false while
   // another process has it.
   virtual void unlock() {}
   [[nodiscard]] virtual bool lock() { return true; }

@@ -55,7 +55,7 @@ class Health {
   void disk_has_answered() { asked_ms_.store(kNotAsked, std::memory_order_relaxed); }
   // Disables writing permanently.
   void forbid_writes(const std::string& reason) EXCLUDES(mutex_);
-  // While it is set, the file is another process's to write.
+  // While this is set, another process writes the file.
   void set_handed_over(bool on) { handed_over_.store(on, std::memory_order_release); }
   bool is_handed_over() const { return handed_over_.load(std::memory_order_acquire); }
 

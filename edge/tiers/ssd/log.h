@@ -228,8 +228,8 @@ class Log {
   const std::shared_ptr<BufferPool> pool_;
 
   // Guards the records that wait to be written, and the order in which they take effect. Held while one
-  // record is copied. Taken before the lock of a table of the index; readers take it only for what is not
-  // on the disk yet.
+  // record is copied. Taken before the lock of a table of the index; readers take it only for records that
+  // are not on the disk yet.
   mutable Mutex mutex_;
   CondVar work_;
   CondVar victim_;

@@ -101,8 +101,8 @@ class SsdTier {
   // Calls `done` on a thread of the tier. True: all earlier removals survive a crash, and so do all earlier
   // objects, except for those that can no longer be found, and those that a failed sync has left in doubt.
   void flush(std::function<void(bool)> done);
-  // For writes that no policy admits: the share of the write budget that is used up, from 0 to 1, and what
-  // such a write takes from it.
+  // For writes that no policy admits: the share of the write budget that is used up, from 0 to 1, and the
+  // charge for such a write.
   double scarcity() EXCLUDES(admission_mutex_);
   void charge(std::uint64_t bytes) EXCLUDES(admission_mutex_);
   // Changes the write budget; 0: none.
@@ -145,7 +145,7 @@ class SsdTier {
   bool stop_writing();
   // Lets another process have the file; after stop_writing().
   void release_file() { file_->unlock(); }
-  // Goes on as before stop_writing(). The other process must not have written anything. Returns false while
+  // Continues as before stop_writing(). The other process must not have written anything. Returns false while
   // it still has the file.
   bool take_back();
   // Ends SsdOptions::held.
@@ -163,7 +163,7 @@ class SsdTier {
   std::uint64_t capacity_bytes() const { return options_.size_bytes; }
   // The memory of everything that waits to be written.
   std::uint64_t waiting_bytes() const { return log_->waiting_bytes(); }
-  // The memory that reads have in use, and what is sent of it.
+  // The memory in use by reads, including data that is being sent.
   std::uint64_t reading_bytes() const { return read_buffers_->used_bytes(); }
   // To be called now and then: frees memory that reads do not need any more.
   void give_back_memory() { read_buffers_->give_back_idle(); }

@@ -5,8 +5,8 @@
 
 namespace meridian::http::h2 {
 
-// How often a client may cause work that serves nobody. Time refills the budget up to its size. Useful work
-// refills it too, up to `most`.
+// How often a client may cause useless work. Time refills the budget up to its size. Useful work refills it
+// too, up to `most`.
 class Budget {
  public:
   static constexpr double kRefillMs = 30'000;

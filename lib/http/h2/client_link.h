@@ -35,7 +35,8 @@ struct ClientLink {
                       std::size_t{256} << 10U);
   }
   std::size_t most_upload_bytes() const { return own_limits.upload_window_bytes / 2; }
-  // Bodies that wait for an origin must leave room for one that the origin is reading, or none would end.
+  // Bodies that wait for an origin must leave room for one that the origin is reading, or no request could
+  // finish.
   void offer_window() {
     if (readers > 0) window.grow_to(window.held_bytes() + first_upload_bytes());
     window.offer(session.get(), 0);

@@ -20,10 +20,10 @@ class ClientSocket {
   void on_writable() { is_full_ = false; }
   void fail() { is_broken_ = true; }
   bool is_broken() const { return is_broken_; }
-  // A client that does not read its answers is not heard either.
+  // Whether to read from the client: not while the client does not read its responses.
   bool may_read() const;
   bool is_window_shut() const;
-  // After the sends of a turn. `waits_for_window`: a response does, for that of the connection.
+  // After the sends of a turn. `waits_for_window`: a response waits for the connection's window.
   void settle(bool waits_for_window);
   // Breaks the connection if the client takes too little. `least_bytes`: in a second.
   void check_progress(std::uint64_t least_bytes);

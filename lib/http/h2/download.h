@@ -28,7 +28,7 @@ class Download final : private BodySource {
   void add(Slice bytes);
   // False: the body's length differs from the announced one.
   [[nodiscard]] bool finish(std::string_view trailer_block);
-  // Hands nghttp2 what the calls above have brought.
+  // Passes the results of the calls above to nghttp2.
   void submit();
   // See Exchange::take_back().
   std::size_t take_back(std::size_t bytes);
@@ -38,14 +38,14 @@ class Download final : private BodySource {
   bool is_finished() const { return is_finished_; }
   // The frame with END_STREAM is in the connection's output.
   bool is_sent() const { return is_sent_; }
-  // Something waits for a window or for its turn.
+  // Whether data waits for a window or for its turn.
   bool owes() const { return !is_sent_ && (is_finished_ || !queue_.empty()); }
   bool is_event_stream() const { return is_event_stream_; }
   std::size_t queued_bytes() const { return queue_.size(); }
   std::uint64_t frame_bytes() const { return frame_bytes_; }
   std::uint64_t body_bytes() const { return body_bytes_; }
 
-  // For how long nothing of the queue has left, if the sender should hear that now.
+  // How long the queue has been stalled, if the sender is to be told now.
   std::optional<std::int64_t> check_stall();
   // The limit that the client has broken by keeping this stream's window shut.
   std::optional<ConnectionHost::SilentTimeout> check_progress();
@@ -70,7 +70,7 @@ class Download final : private BodySource {
   std::uint64_t frame_bytes_ = 0;
   Progress progress_;
   std::int64_t moved_ms_ = 0;  // when the queue was last empty or got shorter
-  std::int64_t stall_ms_ = 0;  // when the sender hears that it stands still
+  std::int64_t stall_ms_ = 0;  // when the sender is told of the stall
   int status_ = 0;
   bool has_body_ = false;
   bool head_waits_ = false;

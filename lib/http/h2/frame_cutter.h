@@ -21,8 +21,8 @@ struct FrameStart {
 // The stream identifier in the first four bytes.
 std::int32_t stream_id_at(std::string_view bytes);
 
-// Finds the frames in a client's bytes before nghttp2 reads them. nghttp2 ignores many frames without a word,
-// and the server has to count or refuse those too. Pure.
+// Finds the frames in a client's bytes before nghttp2 reads them. nghttp2 silently ignores many frames, and
+// the server has to count or refuse those too. Pure.
 class FrameCutter {
  public:
   struct Cut {

@@ -16,7 +16,7 @@ struct Priority {
 // The value of a Priority field or a PRIORITY_UPDATE frame; nothing if it is malformed.
 std::optional<Priority> parse_priority(std::string_view text);
 
-// For a client that names none: what a page needs to be shown goes first.
+// The priority for a client that names none: resources that a page needs for rendering go first.
 Priority priority_of_type(std::string_view content_type);
 
 }  // namespace meridian::http::h2

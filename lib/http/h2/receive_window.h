@@ -19,7 +19,7 @@ class ReceiveWindow {
   void hold(std::size_t bytes) { held_ += bytes; }
   // The reader has taken bytes that were held.
   void take(std::size_t bytes, std::int64_t now_ms);
-  // Nobody will read these bytes.
+  // Drops bytes that will not be read.
   void drop(std::size_t bytes) { held_ -= bytes; }
   void grow_to(std::size_t bytes);
   // Submits WINDOW_UPDATE if that is worth a frame. `stream_id` 0: the connection.
