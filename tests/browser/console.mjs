@@ -40,7 +40,7 @@ export async function consoleCases(cases, browser, tool, modules) {
     await open('purge');
     await page.getByRole('textbox', { name: 'URLs' }).fill('http://127.0.0.1/demo/cities.json');
     await page.getByRole('button', { name: 'Purge', exact: true }).click();
-    await sees(/In force on all 3 edges/);
+    await sees(/Applied on all 3 edges/);
   });
 
   await cases.run('a whole site is purged only when its name is typed', async () => {
@@ -185,14 +185,14 @@ export async function consoleCases(cases, browser, tool, modules) {
     await page.evaluate('{ const now = Date.now; Date.now = () => now() + 60_000; }');
     await page.route('**/v1/edges/eu-1', () => {});
     await open('edge/eu-1');
-    await page.locator('main').getByText('Asking …', { exact: true }).waitFor();
+    await page.locator('main').getByText('Loading …', { exact: true }).waitFor();
     await page.unroute('**/v1/edges/eu-1');
 
     const first = { p50_ms: [12, null], p99_ms: [12, null] };
     const rates = Object.fromEntries(['requests', 'hits', 'client_errors', 'edge_errors', 'origin_errors'].map((of) => [`${of}_per_s`, [1, 0]]));
     await page.route('**/v1/traffic/app', (route) => route.fulfill({ json: { step_ms: 30_000, ...rates, from_cache: first, from_origin: first } }));
     await open('site/app');
-    await sees('now nothing, at most 12.0 ms');
+    await sees('now no data, at most 12.0 ms');
     await page.unroute('**/v1/traffic/app');
   });
 
@@ -212,7 +212,7 @@ export async function consoleCases(cases, browser, tool, modules) {
     });
     await open('changes');
     await page.reload();
-    const older = page.getByRole('button', { name: 'Read further back' });
+    const older = page.getByRole('button', { name: 'Load older entries' });
     const finds = async (text) => {
       await page.getByRole('searchbox', { name: 'Find', exact: true }).fill(text);
       await sees(`token ${text} revoked`);

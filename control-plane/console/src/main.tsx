@@ -15,7 +15,7 @@ function Console() {
     window.addEventListener('hashchange', look);
     return () => window.removeEventListener('hashchange', look);
   }, []);
-  if (who.value === undefined) return <p class="note">Asking …</p>;
+  if (who.value === undefined) return <p class="note">Loading …</p>;
   return who.value === null ? <SignIn key={whyNobody.value} why={whyNobody.value} /> : <Shell me={who.value} />;
 }
 

@@ -31,10 +31,10 @@ export function Changes({ overview }: { overview: Overview }) {
       <h1>Changes</h1>
       <Configuration />
       <section aria-labelledby="line">
-        <h2 id="line">Time line</h2>
+        <h2 id="line">Timeline</h2>
         <form class="filters" onSubmit={(event) => event.preventDefault()}>
           <label>
-            Of{' '}
+            Show{' '}
             <select value={group} onChange={(event) => setGroup(event.currentTarget.value)}>
               <option value="">everything</option>
               {Object.keys(groups).map((each) => (
@@ -45,12 +45,12 @@ export function Changes({ overview }: { overview: Overview }) {
           <SearchField text={text} onText={setText} />
         </form>
         {whyNoLog.value && <Problem>{whyNoLog.value}</Problem>}
-        <EntryList entries={found.slice(0, mostShown)} none="Nothing that fits." />
-        {found.length > mostShown && <p class="note">{found.length - mostShown} older ones are not shown.</p>}
+        <EntryList entries={found.slice(0, mostShown)} none="No entries match." />
+        {found.length > mostShown && <p class="note">{found.length - mostShown} older entries are not shown.</p>}
         <p class="buttons">
           {hasOlder() && (
             <button type="button" onClick={() => void readOlder()}>
-              Read further back
+              Load older entries
             </button>
           )}
           <Command line={command('log', '--since', '1d')} />

@@ -30,7 +30,7 @@ const reversed = ({ part, name, change, keys }: Change): Change => ({
 });
 
 function ChangeList({ changes }: { changes: Change[] }) {
-  if (changes.length === 0) return <p>Nothing that counts: the documents mean the same.</p>;
+  if (changes.length === 0) return <p>No changes: the documents are equivalent.</p>;
   return (
     <ul class="diff">
       {changes.slice(0, mostShown).map(({ part, name, change, keys }) => (
@@ -64,7 +64,7 @@ export function ChangesSince({ version }: { version: number }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>What it changes, compared with {version}</summary>
+      <summary>Changes since version {version}</summary>
       {isOpen && <ChangesBackTo version={version} isForward />}
     </details>
   );

@@ -20,10 +20,10 @@ const moods: Record<Rollout['state'], Mood> = { none: 'idle', 'rolling-out': 'wa
 
 function rollbackTo(version: number, newest: number): Deed {
   return {
-    title: `Go back to version ${version}?`,
+    title: `Roll back to version ${version}?`,
     meaning: (
       <>
-        <p>All edges at once take this version again, without stages. It changes:</p>
+        <p>All edges return to this version at once, without stages. The rollback makes these changes:</p>
         <ChangesBackTo version={version} />
       </>
     ),
@@ -39,7 +39,7 @@ function rollbackTo(version: number, newest: number): Deed {
 
 const stepOf = (step: 'halt' | 'resume'): Deed => ({
   title: step === 'halt' ? 'Halt the roll-out?' : 'Resume the roll-out?',
-  meaning: <p>{step === 'halt' ? 'Edges that have the new version keep it; no further ones get it.' : 'The next stages follow as planned.'}</p>,
+  meaning: <p>{step === 'halt' ? 'Edges that have the new version keep it. No more edges get it.' : 'The next stages follow as planned.'}</p>,
   line: command('config', step),
   button: step === 'halt' ? 'Halt' : 'Resume',
   act: async () => {
@@ -57,13 +57,13 @@ function Stages({ rollout }: { rollout: Rollout }) {
         {stages.map((each, i) => (
           <li key={i} aria-current={i === stage ? 'step' : undefined}>
             {each.stage}
-            {each.wait_ms > 0 && `, then ${duration(each.wait_ms)} of watching`}
+            {each.wait_ms > 0 && `, then wait ${duration(each.wait_ms)}`}
           </li>
         ))}
       </ol>
       <p>
-        <progress max={progress.edges} value={progress.running} aria-label="Edges that run the version" /> {progress.running} of {plural(progress.edges, 'edge')} so far run it
-        {progress.waiting_for.length > 0 && `; waits for ${progress.waiting_for.slice(0, 5).join(', ')}`}
+        <progress max={progress.edges} value={progress.running} aria-label="Edges that run the version" /> {progress.running} of {plural(progress.edges, 'edge')} run this version so far
+        {progress.waiting_for.length > 0 && `; waiting for ${progress.waiting_for.slice(0, 5).join(', ')}`}
       </p>
     </>
   );
@@ -73,9 +73,9 @@ export function Configuration() {
   const rollout = usePoll<Rollout>('/v1/rollout').data;
   const versions = usePoll<Versions>('/v1/config/versions', 5000).data;
   const [deed, setDeed] = useState<Deed | null>(null);
-  if (!rollout || !versions) return <p>Asking …</p>;
+  if (!rollout || !versions) return <p>Loading …</p>;
   const newest = versions.versions.at(-1);
-  if (!newest) return <p>The fleet has no configuration yet: `meridian config apply FILE` makes the first version.</p>;
+  if (!newest) return <p>The fleet has no configuration yet: `meridian config apply FILE` creates the first version.</p>;
   const isMoving = rollout.state === 'rolling-out' || rollout.state === 'halted';
   const refused = rollout.edges.filter((edge) => edge.refused);
   const older = versions.versions.slice(0, -1).reverse().filter((version) => version.has_document);
@@ -90,7 +90,7 @@ export function Configuration() {
       {isMoving && <Stages rollout={rollout} />}
       {refused.length > 0 && (
         <Problem>
-          {plural(refused.length, 'edge')} refuse a version. {refused[0]?.name}: {refused[0]?.refused?.why}
+          {plural(refused.length, 'edge')} refused a version. {refused[0]?.name}: {refused[0]?.refused?.why}
         </Problem>
       )}
       {previous && <ChangesSince key={newest.version} version={previous.version} />}
@@ -115,9 +115,9 @@ export function Configuration() {
             {older.slice(0, 50).map((version) => (
               <li key={version.version}>
                 <strong>{version.version}</strong> <Time ms={version.time_ms} /> by {version.author}
-                {version.restores ? `, back to ${version.restores}` : ''} {version.message && `“${version.message}”`} ({version.outcome}){' '}
+                {version.restores ? `, rollback to ${version.restores}` : ''} {version.message && `“${version.message}”`} ({version.outcome}){' '}
                 <button type="button" class="quiet" disabled={!may('operator')} onClick={() => setDeed(rollbackTo(version.version, newest.version))}>
-                  Go back to {version.version} …
+                  Restore version {version.version} …
                 </button>
               </li>
             ))}

@@ -22,7 +22,7 @@ function Forecast({ edge, all }: { edge: Edge; all: Edge[] }) {
   if (others.length === 0) {
     return (
       <p>
-        <strong>No other edge of {edge.region} is up.</strong> The clients of the region leave it, if steering knows another region; otherwise they get no answer once you stop this edge.
+        <strong>No other edge of {edge.region} is up.</strong> Steering sends the region's clients to another region, if there is one. Otherwise they get no answer once you stop this edge.
       </p>
     );
   }
@@ -30,8 +30,8 @@ function Forecast({ edge, all }: { edge: Edge; all: Edge[] }) {
   const after = mean + (edge.report?.load ?? 0) / others.length;
   return (
     <p>
-      Its {shortNumber(requests)} requests a second go to {plural(others.length, 'other edge')} of {edge.region}, whose load rises from {percent(mean)} to about {percent(after)}.
-      {after > 0.9 && <strong> That is too much for them.</strong>}
+      The {shortNumber(requests)} requests a second of this edge go to {plural(others.length, 'other edge')} of {edge.region}, whose load rises from {percent(mean)} to about {percent(after)}.
+      {after > 0.9 && <strong> That load is too high.</strong>}
     </p>
   );
 }
@@ -41,7 +41,7 @@ function drainOf(edge: Edge, all: Edge[]): Deed {
   const drains = !edge.draining;
   return {
     title: drains ? `Drain ${edge.name}?` : `Let ${edge.name} serve again?`,
-    meaning: drains ? <Forecast edge={edge} all={all} /> : <p>Other edges and steering send it requests again.</p>,
+    meaning: drains ? <Forecast edge={edge} all={all} /> : <p>Other edges and steering send requests to this edge again.</p>,
     line: command('edge', drains ? 'drain' : 'undrain', edge.name),
     button: drains ? 'Drain' : 'Undrain',
     name: drains && isLast ? edge.region : undefined,
@@ -55,7 +55,7 @@ function drainOf(edge: Edge, all: Edge[]): Deed {
 function certificateOf({ until_ms: untilMs }: Edge): string {
   if (untilMs === 0) return 'none';
   const leftMs = untilMs - nodeNow();
-  return leftMs > 0 ? `ends in ${duration(leftMs)}` : `has expired, ${duration(-leftMs)} ago`;
+  return leftMs > 0 ? `expires in ${duration(leftMs)}` : `expired ${duration(-leftMs)} ago`;
 }
 
 function Facts({ edge }: { edge: Edge }) {
@@ -69,9 +69,9 @@ function Facts({ edge }: { edge: Edge }) {
       <dd>
         <a href={linkTo('edge', null, new URLSearchParams({ region: edge.region }))}>{edge.region || '(none)'}</a>
       </dd>
-      <dt>Clients reach it at</dt>
+      <dt>Addresses for clients</dt>
       <dd>{edge.addresses.join(', ') || '–'}</dd>
-      <dt>Other edges reach it at</dt>
+      <dt>Address for peers</dt>
       <dd>{edge.peer || '–'}</dd>
       <dt>Labels, weight</dt>
       <dd>
@@ -81,18 +81,18 @@ function Facts({ edge }: { edge: Edge }) {
       <dd>{certificateOf(edge)}</dd>
       {report && (
         <>
-          <dt>Last heard</dt>
+          <dt>Last report</dt>
           <dd>
             <Time ms={report.heard_ms} /> from {report.from}
           </dd>
-          <dt>Runs</dt>
+          <dt>Program version</dt>
           <dd>
-            {report.version}, since <Time ms={report.started_ms} />
+            {report.version}, running since <Time ms={report.started_ms} />
           </dd>
           <dt>Configuration</dt>
           <dd>
             version {report.config.version}
-            {refused && <Problem>It refuses version {refused.version}: {refused.why}</Problem>}
+            {refused && <Problem>The edge refuses version {refused.version}: {refused.why}</Problem>}
           </dd>
           <dt>Purges</dt>
           <dd>{edge.lag ? `${plural(edge.lag, 'entry', 'entries')} behind` : 'all applied'}</dd>
@@ -115,11 +115,11 @@ function Facts({ edge }: { edge: Edge }) {
 }
 
 const meanings: Record<Edge['state'], string> = {
-  up: 'It serves and follows the log.',
-  draining: 'Other edges and steering send it nothing.',
-  late: 'It reports, and has not applied the newest entries of the log in time. It may serve what was purged.',
-  unreachable: 'This node gets no reports from it. It may be dead, or cut off and still serving.',
-  'not-joined': 'It has been declared, and has no valid certificate yet. `meridian edge token` makes another join token.',
+  up: 'The edge serves requests and follows the log.',
+  draining: 'Other edges and steering send no requests to this edge.',
+  late: 'The edge sends reports, but has not applied the newest log entries in time. The edge may serve purged responses.',
+  unreachable: 'This node gets no reports from the edge. The edge may be down, or cut off and still serving.',
+  'not-joined': 'The edge is declared, but has no valid certificate yet. `meridian edge token` creates another join token.',
 };
 
 export function OneEdge({ name, overview }: { name: string; overview: Overview }) {
@@ -127,7 +127,7 @@ export function OneEdge({ name, overview }: { name: string; overview: Overview }
   const near = useEdges(edge ? edge.region : null);
   const [deed, setDeed] = useState<Deed | null>(null);
   const about = useLog(overview.seq).filter((entry) => entry.kind === 'edge' && entry.payload['name'] === name);
-  if (!edge) return problem ? <Problem>{problem}</Problem> : <p>Asking …</p>;
+  if (!edge) return problem ? <Problem>{problem}</Problem> : <p>Loading …</p>;
   const action = drainOf(edge, near.data ?? []);
   return (
     <>
@@ -147,8 +147,8 @@ export function OneEdge({ name, overview }: { name: string; overview: Overview }
       </p>
       {!may('operator') && <p class="note">{whyNot('operator')}</p>}
       {deed && <Confirm deed={deed} onClose={() => setDeed(null)} />}
-      <h2>What was changed about it</h2>
-      <EntryList entries={about} none="Nothing among the newest entries of the log." />
+      <h2>Changes to this edge</h2>
+      <EntryList entries={about} none="None among the newest entries of the log." />
     </>
   );
 }

@@ -70,7 +70,7 @@ export function EdgeList({ query }: { query: URLSearchParams }) {
         )}
       </form>
       <p role="status" class="note">
-        {data ? plural(found.length, 'edge') : (problem ?? 'Asking …')}
+        {data ? plural(found.length, 'edge') : (problem ?? 'Loading …')}
       </p>
       <LongTable label="Edges" columns={columns} items={found} keyOf={(edge) => edge.name} cells={(edge) => <Cells edge={edge} />} />
     </>

@@ -31,7 +31,7 @@ function Since({ finding }: { finding: Finding }) {
 }
 
 function allIsWell({ node, regions, settled }: Overview): string {
-  if (!settled) return `${node} has just started, and hears from the edges in some seconds.`;
+  if (!settled) return `${node} has just started. The edges will report in a few seconds.`;
   const edges = allEdges(regions);
   if (edges === 0) return 'No edge has joined yet: see docs/control-plane.md, “Add edges”.';
   const serving = `${plural(edges, 'edge')} in ${plural(regions.length, 'region')} answer ${shortNumber(allRequests(regions))} requests a second`;
@@ -45,7 +45,7 @@ function Headline({ overview }: { overview: Overview }) {
     <div class={`headline ${mood}`}>
       {/* Only what has changed for good is read out. */}
       <p class="unseen" role="status">
-        {overview.found > 0 ? plural(overview.found, 'finding') : ''}
+        {overview.found > 0 ? plural(overview.found, 'problem') : ''}
       </p>
       <h1>
         <span aria-hidden="true">{signs[mood]}</span>{' '}
@@ -56,12 +56,12 @@ function Headline({ overview }: { overview: Overview }) {
         ) : overview.settled ? (
           'All is well'
         ) : (
-          'Listening'
+          'Waiting for reports'
         )}
       </h1>
       <p>
         {worst
-          ? `${overview.found > 1 ? `And ${plural(overview.found - 1, 'more finding')}. ` : ''}Over all regions ${whatUsersFeel(overview.regions)}.`
+          ? `${overview.found > 1 ? `And ${plural(overview.found - 1, 'more problem')}. ` : ''}Across all regions: ${whatUsersFeel(overview.regions)}.`
           : allIsWell(overview)}
       </p>
     </div>
@@ -76,8 +76,8 @@ function FindingItem({ finding, overview }: { finding: Finding; overview: Overvi
       <small> ({finding.before ? 'more than ' : ''}{duration(nodeNow() - finding.since_ms)})</small>
       <p>{why}</p>
       <p class="buttons">
-        <a href={look} aria-label={`Look: ${what}`}>
-          Look
+        <a href={look} aria-label={`Details: ${what}`}>
+          Details
         </a>
         <Command line={run} />
       </p>
@@ -91,13 +91,13 @@ function Findings({ overview }: { overview: Overview }) {
   if (shown.length === 0) return null;
   return (
     <section aria-labelledby="findings">
-      <h2 id="findings">What is wrong, worst first</h2>
+      <h2 id="findings">Problems, worst first</h2>
       <ol class="findings">
         {shown.map((finding) => (
           <FindingItem key={`${finding.kind} ${finding.subject}`} finding={finding} overview={overview} />
         ))}
       </ol>
-      {overview.found > shown.length && <p class="note">{overview.found - shown.length} lesser ones are not shown.</p>}
+      {overview.found > shown.length && <p class="note">{overview.found - shown.length} less severe problems are not shown.</p>}
     </section>
   );
 }
@@ -156,7 +156,7 @@ function LastHour({ regions }: { regions: Region[] }) {
       <h2 id="hour">The last hour</h2>
       <p class="note">
         <label>
-          of{' '}
+          Region{' '}
           <select value={region} onChange={(event) => setRegion(event.currentTarget.value)}>
             <option value="">all regions</option>
             {regions.map((each) => (
@@ -164,7 +164,7 @@ function LastHour({ regions }: { regions: Region[] }) {
             ))}
           </select>
         </label>
-        {data && heardMs < hourMs && ` This node has listened for ${duration(heardMs)}; what was before, Prometheus knows.`}
+        {data && heardMs < hourMs && ` This node has data for the last ${duration(heardMs)}. For older data, use Prometheus.`}
       </p>
       <div class="charts">
         <Chart line={{ title: 'Requests', unit: 'a second', stepMs, values: requests, least: 1 }} />
@@ -184,7 +184,7 @@ export function Now({ overview }: { overview: Overview }) {
       <Regions regions={overview.regions} />
       <LastHour regions={overview.regions} />
       <section aria-labelledby="changed">
-        <h2 id="changed">What changed in the last hour</h2>
+        <h2 id="changed">Changes in the last hour</h2>
         <EntryList entries={changes.slice(0, 10)} none={whyNoLog.value ? `The log cannot be read: ${whyNoLog.value}` : 'Nothing.'} />
         <p>
           <a href={linkTo('changes')}>All changes</a>

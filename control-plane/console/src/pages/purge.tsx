@@ -20,7 +20,7 @@ export function Purge({ overview, seq, of }: { overview: Overview; seq: number |
       {may('purger') ? (
         <PurgeForm key={of} of={of} sites={sites.map((site) => site.name)} onPurged={(made) => (location.hash = linkTo('purge', String(made)))} />
       ) : (
-        <p class="card">{whyNot('purger')} You see every purge, and make none.</p>
+        <p class="card">{whyNot('purger')} You can view purges, but not start them.</p>
       )}
       <section aria-labelledby="recent">
         <h2 id="recent">Recent purges</h2>

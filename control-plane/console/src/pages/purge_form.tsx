@@ -104,7 +104,7 @@ export function PurgeForm({ sites, of, onPurged }: { sites: string[]; of: string
 
   return (
     <form class="card" onSubmit={submit}>
-      <Choices legend="What" labels={labelsFor(ownSites()) as Record<Scope, string>} chosen={scope} onChoose={(chosen) => change({ scope: chosen })} />
+      <Choices legend="Scope" labels={labelsFor(ownSites()) as Record<Scope, string>} chosen={scope} onChoose={(chosen) => change({ scope: chosen })} />
       {!isLarge(scope) && (
         <label>
           {scopes[scope].label}
@@ -114,8 +114,8 @@ export function PurgeForm({ sites, of, onPurged }: { sites: string[]; of: string
       <p class="note" id="hint">
         {scopes[scope].hint}
       </p>
-      {scope !== 'all' && <SiteField label={scope === 'site' ? 'Site' : 'Only of this site (may be empty)'} site={site} known={sites} onSite={(name) => change({ site: name })} />}
-      <Choices legend="How" labels={{ soft: 'Mark stale', hard: 'Remove' }} chosen={soft ? 'soft' : 'hard'} onChoose={(how) => change({ soft: how === 'soft' })} />
+      {scope !== 'all' && <SiteField label={scope === 'site' ? 'Site' : 'Limit to this site (optional)'} site={site} known={sites} onSite={(name) => change({ site: name })} />}
+      <Choices legend="Mode" labels={{ soft: 'Mark stale', hard: 'Remove' }} chosen={soft ? 'soft' : 'hard'} onChoose={(how) => change({ soft: how === 'soft' })} />
       {!mistake && (
         <>
           <p>{meaningOf(wish)}</p>

@@ -63,7 +63,7 @@ function byRegion(receipt: Receipt): Sum[] {
     const sum = sums.get(region) ?? { region, all: 0, applied: 0, waits: [] };
     sum.all += 1;
     if (state === 'applied') sum.applied += 1;
-    else sum.waits.push(state === 'unreachable' ? `${edge} (gone)` : edge);
+    else sum.waits.push(state === 'unreachable' ? `${edge} (unreachable)` : edge);
     sums.set(region, sum);
   }
   return [...sums.values()];
@@ -95,12 +95,12 @@ export function PurgeReceipt({ seq }: { seq: number }) {
       <p role="status">
         {receipt.complete ? (
           <State mood="good">
-            In force on all {plural(receipt.total, 'edge')}
-            {took !== undefined && took >= 0 && ` after ${took < 1000 ? `${took} ms` : duration(took)}`}; {plural(receipt.objects, 'object')} hit
+            Applied on all {plural(receipt.total, 'edge')}
+            {took !== undefined && took >= 0 && ` after ${took < 1000 ? `${took} ms` : duration(took)}`}; {plural(receipt.objects, 'object')} matched
           </State>
         ) : (
           <State mood="warn">
-            In force on {receipt.applied} of {plural(receipt.total, 'edge')}
+            Applied on {receipt.applied} of {plural(receipt.total, 'edge')}
           </State>
         )}
       </p>
@@ -112,17 +112,17 @@ export function PurgeReceipt({ seq }: { seq: number }) {
             <span>
               {applied} of {all}
             </span>
-            {waits.length > 0 && <small>waits for {some(waits, 5)}</small>}
+            {waits.length > 0 && <small>waiting for {some(waits, 5)}</small>}
           </li>
         ))}
       </ul>
       {problem && <Problem>{problem}</Problem>}
       <p>
-        The receipt by hand: <Command line={command('purge', 'status', String(seq))} />
+        The receipt on the command line: <Command line={command('purge', 'status', String(seq))} />
       </p>
       {verify && (
         <p>
-          To prove it, purge again and let each edge show that it serves nothing older: <Command line={verify} />
+          To verify the purge, repeat it and check that no edge serves an older response: <Command line={verify} />
         </p>
       )}
     </section>

@@ -16,9 +16,9 @@ function linesOf(traffic: SiteTraffic): Line[] {
   return [
     rate('Requests', requests),
     { title: 'Answered from the cache', unit: '%', stepMs, values: requests.map((each, i) => (each > 0 ? ((hits[i] ?? 0) / each) * 100 : null)), least: 100 },
-    rate('Errors of its origins', traffic.origin_errors_per_s),
-    rate('Errors of the edges', traffic.edge_errors_per_s),
-    rate('Errors of clients, as 404', traffic.client_errors_per_s),
+    rate('Origin errors', traffic.origin_errors_per_s),
+    rate('Edge errors', traffic.edge_errors_per_s),
+    rate('Client errors, such as 404', traffic.client_errors_per_s),
     time('First byte from the cache, 50 %', cache.p50_ms),
     time('First byte from the cache, 99 %', cache.p99_ms),
     time('First byte from origins, 50 %', origin.p50_ms),
@@ -33,11 +33,11 @@ function Numbers({ name }: { name: string }) {
   return (
     <section aria-labelledby="hour">
       <h2 id="hour">The last hour</h2>
-      {!data && <p>{problem ?? 'Asking …'}</p>}
-      {data && heardMs < hourMs && <p class="note">This node has listened for {duration(heardMs)}; what was before, Prometheus knows.</p>}
+      {!data && <p>{problem ?? 'Loading …'}</p>}
+      {data && heardMs < hourMs && <p class="note">This node has data for the last {duration(heardMs)}. For older data, use Prometheus.</p>}
       {isQuiet && heardMs > 0 && (
         <p>
-          No edge has told of a request. If there were some, the edges count them together with those of other sites: give the site <code>own_metrics: true</code>.
+          No edge has reported a request for this site. If the site has traffic, the edges count it together with other sites. To count it separately, set <code>own_metrics: true</code>.
         </p>
       )}
       {data && !isQuiet && (
@@ -58,7 +58,7 @@ export function OneSite({ name, overview }: { name: string; overview: Overview }
   const { data, problem } = useSites();
   const purges = useLog(overview.seq).filter((entry) => entry.kind === 'purge' && isAbout(entry.payload, name));
   const site = data?.sites.find((each) => each.name === name);
-  if (!site) return <p>{data ? `The configuration has no site ${name}.` : (problem ?? 'Asking …')}</p>;
+  if (!site) return <p>{data ? `The configuration has no site ${name}.` : (problem ?? 'Loading …')}</p>;
   return (
     <>
       <p>
@@ -73,12 +73,12 @@ export function OneSite({ name, overview }: { name: string; overview: Overview }
       </dl>
       <p class="buttons">
         <a class="button" href={linkTo('purge', null, new URLSearchParams({ site: name }))}>
-          Purge something of it
+          Purge from this site
         </a>
         <Command line={command('logs', '--site', name)} />
       </p>
       <Numbers name={name} />
-      <h2>Purges that name it</h2>
+      <h2>Purges of this site</h2>
       <EntryList entries={purges} none="None among the newest entries of the log." />
     </>
   );

@@ -53,7 +53,7 @@ export function SiteList({ query }: { query: URLSearchParams }) {
         <SearchField text={text} onText={setText} />
       </form>
       <p role="status" class="note">
-        {data ? `${plural(found.length, 'site')} in version ${data.version} of the configuration` : (problem ?? 'Asking …')}
+        {data ? `${plural(found.length, 'site')} in version ${data.version} of the configuration` : (problem ?? 'Loading …')}
       </p>
       <LongTable label="Sites" columns={columns} items={found} keyOf={(site) => site.name} cells={(site) => <Cells site={site} served={served.get(site.name)} />} />
     </>

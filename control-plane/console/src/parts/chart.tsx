@@ -35,7 +35,7 @@ export function Chart({ line }: { line: Line }) {
   const known = values.filter((value) => value !== null);
   const last = values.at(-1) ?? null;
   const most = Math.max(...known);
-  const said = known.length === 0 ? 'nothing heard yet' : `now ${last === null ? 'nothing' : shortNumber(last)}, at most ${shortNumber(most)} ${unit}`;
+  const said = known.length === 0 ? 'no data yet' : `now ${last === null ? 'no data' : shortNumber(last)}, at most ${shortNumber(most)} ${unit}`;
   return (
     <figure>
       <figcaption>

@@ -44,11 +44,11 @@ export function Confirm({ deed, onClose }: { deed: Deed; onClose: () => void }) 
         <h2 id={id}>{deed.title}</h2>
         {deed.meaning}
         <p>
-          The same by hand: <Command line={deed.line} />
+          On the command line: <Command line={deed.line} />
         </p>
         {deed.name !== undefined && (
           <label>
-            Type <strong>{deed.name}</strong> to go on
+            Type <strong>{deed.name}</strong> to confirm
             <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" spellcheck={false} />
           </label>
         )}

@@ -72,7 +72,7 @@ export function Find() {
   return (
     <form role="search" onSubmit={(event) => void find(event)}>
       <input ref={field} type="search" aria-label="Find an edge, a site, a URL or the number of a purge" placeholder={hasKey ? 'Find: press /' : 'Find'} />
-      <button type="button" class="quiet" aria-pressed={hasKey} onClick={turnKey} title="Whether the key / leads to this field">
+      <button type="button" class="quiet" aria-pressed={hasKey} onClick={turnKey} title="Turn the keyboard shortcut / on or off">
         key /
       </button>
     </form>

@@ -18,7 +18,7 @@ export function Age({ node }: { node: string }) {
   const isSilent = silentSinceMs.value !== null;
   return (
     <p class={isSilent ? 'age bad' : 'age'}>
-      <span aria-hidden="true">{isSilent ? '■' : '●'}</span> {node}: {isSilent ? 'silent' : 'live'}, {duration(Date.now() - heardMs.value)} old
+      <span aria-hidden="true">{isSilent ? '■' : '●'}</span> {node}: {isSilent ? 'no answer' : 'live'}, {duration(Date.now() - heardMs.value)} old
     </p>
   );
 }
@@ -30,14 +30,14 @@ export function NodeIsGone({ node, nodes }: { node: string; nodes: string[] }) {
     <div role="alert" class="gone" hidden={!isSilent}>
       {isSilent && (
         <>
-          <strong>{node} does not answer.</strong> You see the fleet as it was at <Time ms={heardMs.value} />. Edges serve on without it.{' '}
+          <strong>{node} does not answer.</strong> You see the fleet as it was at <Time ms={heardMs.value} />. Edges keep serving without the node.{' '}
           {others.length > 0 && 'Other nodes: '}
           {others.map((each) => (
             <a key={each} href={each}>
               {each}
             </a>
           ))}
-          {others.length === 0 && 'This page asks again and again. The setting `nodes` of meridian-control would name other nodes here.'}
+          {others.length === 0 && 'This page keeps retrying. To list other nodes here, set `nodes` in the configuration of meridian-control.'}
         </>
       )}
     </div>

@@ -19,7 +19,7 @@ function SkipLink() {
   };
   return (
     <a class="skip" href="#main" onClick={skip}>
-      To the content
+      Skip to content
     </a>
   );
 }
@@ -57,13 +57,13 @@ export function Shell({ me }: { me: Who }) {
       </header>
       <NodeIsGone node={me.node} nodes={me.nodes} />
       <main id="main" tabIndex={-1}>
-        {overview ? <Page overview={overview} /> : problem ? <Problem>{problem}</Problem> : <p>Asking {me.node} …</p>}
+        {overview ? <Page overview={overview} /> : problem ? <Problem>{problem}</Problem> : <p>Loading from {me.node} …</p>}
       </main>
       <footer>
         <Age node={me.node} />
         <p>
           {me.name}, {me.role}
-          {me.until_ms !== undefined && <span class="until">, for {duration(me.until_ms - nodeNow())} more</span>}{' '}
+          {me.until_ms !== undefined && <span class="until">, session ends in {duration(me.until_ms - nodeNow())}</span>}{' '}
           <button type="button" class="quiet" onClick={() => void signOut()}>
             Sign out
           </button>

@@ -39,7 +39,7 @@ export function SignIn({ why }: { why: string }) {
           </button>
         </p>
         <p class="note">
-          Where you have logged in on the command line, this opens the console without a token: <Command line="meridian console" />
+          After <code>meridian login</code>, this command opens the console without a token: <Command line="meridian console" />
         </p>
       </form>
     </main>

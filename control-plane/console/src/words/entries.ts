@@ -26,7 +26,7 @@ function purged(payload: Record<string, unknown>): string {
   return `${payload['mode'] === 'soft' ? 'marked stale' : 'purged'}: ${first}${more}`;
 }
 
-const steps: Record<string, string> = { halt: 'halted', resume: 'resumed', stage: 'let the next stage in', finish: 'finished' };
+const steps: Record<string, string> = { halt: 'halted', resume: 'resumed', stage: 'next stage started', finish: 'finished' };
 
 export function sentence({ kind, payload, node }: Entry): string {
   const name = text(payload['name']);
@@ -38,7 +38,7 @@ export function sentence({ kind, payload, node }: Entry): string {
     case 'config': {
       const restores = text(payload['restores']);
       const message = text(payload['message']);
-      return `configuration ${text(payload['version'])}${restores && restores !== '0' ? `, back to ${restores}` : ''}${message ? `: ${message}` : ''}`;
+      return `configuration ${text(payload['version'])}${restores && restores !== '0' ? `, rollback to ${restores}` : ''}${message ? `: ${message}` : ''}`;
     }
     case 'rollout': {
       const step = text(payload['step']);
@@ -49,23 +49,23 @@ export function sentence({ kind, payload, node }: Entry): string {
       if (payload['removed'] === true) return `edge ${name} removed`;
       if (payload['join'] === true) return `edge ${name} joined`;
       if (payload['revoked'] === true) return `certificates of edge ${name} revoked`;
-      return `edge ${name} changed${payload['draining'] === true ? ': it drains' : ''}`;
+      return `edge ${name} changed${payload['draining'] === true ? ': draining' : ''}`;
     case 'edge-added':
       return `edge ${text((payload['edge'] as Record<string, unknown> | undefined)?.['name'])} declared`;
     case 'edge-token':
       return `join token for edge ${name}`;
     case 'token':
-      return `token ${name} made, ${text(payload['role'])}`;
+      return `token ${name} created, ${text(payload['role'])}`;
     case 'token-revoked':
       return `token ${text(payload['id'])} revoked`;
     case 'leader':
       return `${node} leads the control plane`;
     case 'era':
-      return 'a new era of the log: edges validate what they have stored';
+      return 'a new era of the log: edges revalidate their stored responses';
     case 'verdict':
       return `region ${text(payload['region'])} is ${text(payload['state'])}`;
     case 'region-drain':
-      return `region ${text(payload['region'])} ${payload['draining'] === true ? 'drains' : 'takes clients again'}`;
+      return `region ${text(payload['region'])} ${payload['draining'] === true ? 'is draining' : 'serves clients again'}`;
     case 'authority':
       return 'certificate authorities changed';
     default:

@@ -31,28 +31,28 @@ export function explain(finding: Finding, overview: Overview): Explained {
     case 'region-dead':
       return {
         what: `${region} is dead`,
-        why: 'Other regions get no answer from it. Steering sends its clients elsewhere.',
+        why: 'Other regions get no answer from this region. Steering sends its clients elsewhere.',
         look: edgesOf(subject),
         run: command('why', subject),
       };
     case 'region-ill':
       return {
         what: `${region} is ill`,
-        why: 'Other regions find it slow, or get errors from it.',
+        why: 'Other regions get slow answers or errors from this region.',
         look: edgesOf(subject),
         run: command('why', subject),
       };
     case 'edges-gone':
       return {
-        what: edges === of ? `${region}: all ${plural(of, 'edge')} ${isOrAre(of)} gone` : `${region}: ${edges} of ${plural(of, 'edge')} ${isOrAre(edges)} gone`,
-        why: `${named(finding, 'unreachable', overview)}No reports come to this node. An edge that lives goes on serving, and hears of purges through other nodes or its neighbours.`,
+        what: edges === of ? `${region}: all ${plural(of, 'edge')} ${isOrAre(of)} unreachable` : `${region}: ${edges} of ${plural(of, 'edge')} ${isOrAre(edges)} unreachable`,
+        why: `${named(finding, 'unreachable', overview)}This node gets no reports. An edge that still runs keeps serving, and gets purges from other nodes or its neighbours.`,
         look: edgesOf(subject, 'unreachable'),
         run: command('edge', 'list'),
       };
     case 'edges-late':
       return {
         what: `${region}: ${plural(edges, 'edge')} ${isOrAre(edges)} late`,
-        why: `${named(finding, 'late', overview)}The newest purges or configuration are not applied, so what was taken down may still be served.`,
+        why: `${named(finding, 'late', overview)}A late edge has not applied the newest purges or configuration, and may still serve purged responses.`,
         look: edgesOf(subject, 'late'),
         run: command('edge', 'list'),
       };
@@ -66,30 +66,30 @@ export function explain(finding: Finding, overview: Overview): Explained {
     case 'region-errors':
       return {
         what: `${region}: ${percent(share)} of all answers are errors`,
-        why: 'Answers of 500 and above, of the edges or of the origins behind them. The page Site says whose they are.',
+        why: 'The edges or their origins answer with status 500 or above. The Site page shows the source of the errors.',
         look: edgesOf(subject),
         run: command('log', '--since', '1h', '--kind', 'config'),
       };
     case 'site-errors': {
       const isShared = subject === sharedName;
       return {
-        what: `${isShared ? 'Sites without numbers of their own' : `Site ${subject}`}: ${percent(share)} of all answers are errors`,
-        why: finding.by === 'origin' ? 'Its origins fail, or do not answer.' : 'The edges fail, not the origins.',
+        what: `${isShared ? 'Sites without their own metrics' : `Site ${subject}`}: ${percent(share)} of all answers are errors`,
+        why: finding.by === 'origin' ? 'The origins fail, or do not answer.' : 'The edges fail, not the origins.',
         look: linkTo('site', isShared ? null : subject),
         run: command('logs', ...(isShared ? [] : ['--site', subject]), '--status', '5xx'),
       };
     }
     case 'no-commands':
       return {
-        what: `${overview.node} takes no commands`,
-        why: 'It does not reach the store of the log, or is behind. Edges serve on. Purges and changes fail here; other nodes may take them.',
+        what: `${overview.node} accepts no commands`,
+        why: 'The node cannot reach the store of the log, or is behind. Edges keep serving. Purges and changes fail on this node: try another node.',
         look: linkTo('changes'),
         run: command('state'),
       };
     case 'rollout-halted':
       return {
         what: `The roll-out of version ${overview.config.rolling_out} is halted`,
-        why: overview.config.why || 'Somebody has halted it.',
+        why: overview.config.why || 'An operator has halted the roll-out.',
         look: linkTo('changes'),
         run: command('config', 'status'),
       };

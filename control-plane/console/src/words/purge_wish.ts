@@ -4,9 +4,9 @@ import { command, plural } from './numbers';
 export type Scope = 'url' | 'prefix' | 'tag' | 'site' | 'all';
 
 export const scopes: Record<Scope, { label: string; hint: string; example: string }> = {
-  url: { label: 'URLs', hint: 'Exactly these, with their query, in all variants (languages, encodings). One a line.', example: 'https://www.example.test/product/42' },
-  prefix: { label: 'Prefixes', hint: 'Every URL that begins like this. One a line.', example: 'https://www.example.test/blog/' },
-  tag: { label: 'Tags', hint: 'Every response whose origin has sent this tag in Surrogate-Key or Cache-Tag. One a line.', example: 'product-42' },
+  url: { label: 'URLs', hint: 'Exactly these URLs, with their query, in all variants (languages, encodings). One per line.', example: 'https://www.example.test/product/42' },
+  prefix: { label: 'Prefixes', hint: 'Every URL that begins with one of these prefixes. One per line.', example: 'https://www.example.test/blog/' },
+  tag: { label: 'Tags', hint: 'Every response whose origin has sent this tag in Surrogate-Key or Cache-Tag. One per line.', example: 'product-42' },
   site: { label: 'A whole site', hint: 'Every response of this site.', example: '' },
   all: { label: 'Everything', hint: 'Every response of every site, on all edges.', example: '' },
 };
@@ -27,7 +27,7 @@ export function mistakeIn({ scope, lines, site }: Wish): string {
   if (lines.length === 0) return scope === 'tag' ? 'Name at least one tag.' : 'Name at least one URL.';
   const wrong = scope === 'tag' ? lines.find((line) => /[\s,]/.test(line)) : lines.find((line) => !/^https?:\/\/[^/]/i.test(line));
   if (wrong === undefined) return '';
-  return scope === 'tag' ? `“${wrong}” is no tag: a tag has neither spaces nor commas.` : `“${wrong}” does not begin with http:// or https:// and a host.`;
+  return scope === 'tag' ? `“${wrong}” is not a valid tag: a tag cannot contain spaces or commas.` : `“${wrong}” does not begin with http:// or https:// and a host.`;
 }
 
 export function targetsOf({ scope, lines, site }: Wish): Record<string, unknown>[] {
@@ -50,7 +50,7 @@ export function meaningOf({ scope, lines, site, soft }: Wish): string {
     all: 'every response of every site',
   }[scope];
   const within = site && !isLarge(scope) ? `, of site ${site} only,` : '';
-  const how = soft ? 'becomes stale: it is served while the edge asks the origin again.' : 'is removed: the next request waits for the origin.';
-  const cost = isLarge(scope) && !soft ? ' Expect as many requests at the origins as there are at the edges, until the caches are full again.' : '';
+  const how = soft ? 'becomes stale: the edge serves it while revalidating it with the origin.' : 'is removed: the next request waits for the origin.';
+  const cost = isLarge(scope) && !soft ? ' Expect the origins to get as many requests as the edges until the caches are full again.' : '';
   return `On all edges, ${what}${within} ${how}${cost}`;
 }

@@ -18,7 +18,7 @@ export function stateOfRegion(region: Region): string {
   if (health === 'dead' || health === 'ill') return health;
   if (region.drained_by) return `drained by ${region.drained_by}`;
   if (joinedEdges(region) === 0) return 'no edge has joined';
-  if (edges.unreachable > 0) return `${edges.unreachable} gone`;
+  if (edges.unreachable > 0) return `${edges.unreachable} unreachable`;
   if (edges.late > 0) return `${edges.late} late`;
   return edges.up === 0 ? 'draining' : 'up';
 }
@@ -33,5 +33,5 @@ export function whatUsersFeel(regions: Region[]): string {
   const requests = allRequests(regions);
   const errors = sumOf(regions, (region) => region.errors_per_s);
   if (requests === 0) return 'no requests at the moment';
-  return errors === 0 ? 'users get no errors' : `users get ${percent(errors / requests)} errors`;
+  return errors === 0 ? 'users get no errors' : `${percent(errors / requests)} of requests fail`;
 }
