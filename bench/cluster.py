@@ -200,7 +200,7 @@ class Edge:
         until(lambda: self.applied_seq() >= seq, f"{self.name} had applied {seq}")
 
     def until_heard(self):
-        until(lambda: self.control.ask("GET", f"/v1/edges/{self.name}")["state"] == "up", f"{self.name} was heard of")
+        until(lambda: self.control.ask("GET", f"/v1/edges/{self.name}")["state"] == "up", f"{self.name} had reported")
 
     def stop(self):
         self.control.stage.stop(self.child)

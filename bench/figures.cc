@@ -56,7 +56,7 @@ Figures::Figures(const Options& options, std::string_view section) : options_(op
   if (all.is_object()) {
     if (const auto found = all.find(section); found != all.end()) found->get_to(bars_);
   } else if (options.check) {
-    std::fprintf(stderr, "%s: no bars there\n", options.bars_path.c_str());
+    std::fprintf(stderr, "%s: the file has no bars\n", options.bars_path.c_str());
     std::exit(2);
   }
 }

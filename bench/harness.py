@@ -111,7 +111,7 @@ def number_in(pattern: str, text: str) -> int:
     """Returns the number that the first group of the pattern has in the text."""
     match = re.search(pattern, text, re.M)
     if match is None:
-        raise BenchError(f"a number was expected here, by {pattern}:\n{text[-2000:]}")
+        raise BenchError(f"no number matches {pattern} in this output:\n{text[-2000:]}")
     return int(match.group(1))
 
 
@@ -199,7 +199,7 @@ class Stage:
             os.setpriority(os.PRIO_PROCESS, 0, -10)
         cores = sorted(os.sched_getaffinity(0))
         if len(cores) < 2:
-            raise BenchError("this needs two cores: one for the server, one for load and origin")
+            raise BenchError("the benchmark needs two cores: one for the server, one for load and origin")
         self.server_core, self.load_core = cores[server_core], cores[load_core]
         self._children = []
 

@@ -25,7 +25,7 @@ def wait_until(condition: Callable[[], bool], what: str) -> None:
     end = time.monotonic() + PATIENCE_S
     while not condition():
         if time.monotonic() > end:
-            raise harness.BenchError(f"{what} did not come to pass within {PATIENCE_S} s")
+            raise harness.BenchError(f"{what} did not happen within {PATIENCE_S} s")
         time.sleep(0.02)
 
 

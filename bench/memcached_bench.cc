@@ -91,7 +91,7 @@ class Asker {
     answers_ = 0;
     for (auto& lookup : lookups_) {
       lookup = tier_.find(key_of(asked_++), [this](Ref<const Object> object) {
-        if (!object) give_up("a hit was none");
+        if (!object) give_up("an expected hit was a miss");
         if (++answers_ == lookups_.size()) end_batch();
       });
       if (!lookup) give_up("a lookup was refused");

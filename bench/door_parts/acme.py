@@ -20,7 +20,7 @@ def free_ports(count: int) -> list[int]:
 
 
 def until(condition: Callable[[], object]) -> None:
-    cluster.until(condition, "the fleet went on with its orders")
+    cluster.until(condition, "the fleet's certificate orders made progress")
 
 
 def kill(child: subprocess.Popen) -> None:

@@ -213,7 +213,7 @@ def deltas(setting: Setting) -> Figures:
             raise harness.BenchError(f"Chromium has reported nothing for {PATIENCE_S} s") from None
         for name, (package, _) in LIBRARIES.items():
             if package not in found or found[package][1].encode() != app.files[f"/{package}/new"]:
-                raise harness.BenchError(f"Chromium got no delta of {name}, or made another text of it")
+                raise harness.BenchError(f"Chromium got no delta of {name}, or decoded it to a different text")
             delta, brotli = found[package][0], len(ask(edge.address, f"/{package}/new", "br")[1])
             figures |= {f"next release of {name}, bytes: brotli": brotli, f"next release of {name}, bytes: delta": delta,
                         f"next release of {name}, of brotli's bytes": delta / brotli}

@@ -78,7 +78,7 @@ class Load:
             try:
                 self._open.append(Connection(socket.create_connection(("127.0.0.1", self._port), PATIENCE_S), self._context))
             except OSError as error:
-                raise harness.BenchError(f"the edge took no connection: {error}") from error
+                raise harness.BenchError(f"the edge accepted no connection: {error}") from error
         for connection in self._open:
             if asks and connection.may_ask and len(connection.running) <= STREAMS // 2:
                 connection.get(PASS, *[HIT] * (STREAMS - len(connection.running) - 1))

@@ -64,7 +64,7 @@ def loop_turns(setting: Setting) -> Figures:
             turns, coders, elsewhere = (sorted(column) for column in zip(*RECORD.iter_unpack(file.read_bytes()[start_bytes:])))
             setting.stage.stop(edge.child)
             if not any(coders) and not any(elsewhere):
-                raise harness.BenchError("the probe has seen no coder at work; the edge must link their libraries dynamically")
+                raise harness.BenchError("the probe saw no calls of compression libraries; the edge must link them dynamically")
             for what, values in (("coders on the loop", coders), ("whole turn", turns)):
                 for share, label in ((0.5, "p50"), (0.99, "p99"), (1, "most")):
                     figures[f"{name}, {what}, ms: {label}"] = values[int(share * (len(values) - 1))] / 1e6

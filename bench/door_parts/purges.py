@@ -94,7 +94,7 @@ def versions_in(got: Any, target: str) -> list[int]:
         raise harness.BenchError(f"{target} was answered with {got.status}")
     version = harness.number_in(r'"(\d+)', got["ETag"])
     if got.status == 200 and coded_texts.plain(got, TEXT) != b"%06d " % version + TEXT:
-        raise harness.BenchError(f"{target} came with another body than that of its ETag: {got.fields}")
+        raise harness.BenchError(f"{target} came with a body that does not match its ETag: {got.fields}")
     return [version, *(int(number) for hint in got.informational for number in re.findall(r"</(\d+)\.css>", hint["Link"]))]
 
 

@@ -82,7 +82,7 @@ void Edges::take(Edge& edge, std::string_view bytes) {
 void Edges::take_line(Edge& edge, std::string_view line) {
   const bool was_connected = edge.position.has_snapshot;
   if (!ledger_.take(line, edge.position))
-    give_up("an event that does not follow: " + std::string(line.substr(0, 300)));
+    give_up("an event is out of sequence: " + std::string(line.substr(0, 300)));
   if (!was_connected) {
     if (snapshot_bytes_ == 0) snapshot_bytes_ = line.size() + 1;
     ++connected_;

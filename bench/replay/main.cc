@@ -68,7 +68,7 @@ std::optional<CacheSize> size_of(std::string_view text) {
 
 CacheSize must_size(const std::string& text) {
   const auto size = size_of(text);
-  if (!size) give_up("a size is like 1%, 64MiB or 10GB, not: " + text);
+  if (!size) give_up("expected a size such as 1%, 64MiB or 10GB, not: " + text);
   return *size;
 }
 
@@ -92,10 +92,9 @@ Trace read_files(const Wishes& wishes) {
     if (auto read = reader.read_file(file); !read) give_up(read.error().context);
   }
   Trace trace = reader.finish(wishes.files.size() == 1 ? wishes.files.front() : "trace");
-  if (trace.requests.empty()) give_up("there is no request in it");
-  std::fprintf(stderr, "%zu requests for %zu objects; %llu lines passed over, %llu bad\n",
-               trace.requests.size(), trace.object_bytes.size(),
-               static_cast<unsigned long long>(reader.skipped_lines()),
+  if (trace.requests.empty()) give_up("the input has no requests");
+  std::fprintf(stderr, "%zu requests for %zu objects; %llu lines skipped, %llu bad\n", trace.requests.size(),
+               trace.object_bytes.size(), static_cast<unsigned long long>(reader.skipped_lines()),
                static_cast<unsigned long long>(reader.bad_lines()));
   return trace;
 }

@@ -1,4 +1,4 @@
-# A shop that serves some films only where it may, and has servers of its own for America.
+# A shop that serves some films only in certain countries, and has separate servers for America.
 # Get the data with: meridian geo fetch --to /var/lib/meridian/geo
 listen: [ { address: 127.0.0.1:8080 } ]
 geo: { databases: [/var/lib/meridian/geo/country.mmdb] }

@@ -4,10 +4,10 @@ sites:
   - hosts: [www.example.test]
     origins: [ { url: "http://127.0.0.1:8000" } ]
     cache:
-      # For views that say nothing. Decorators such as cache_control() take precedence.
+      # For views that set no lifetime. Decorators such as cache_control() take precedence.
       default_ttl: { 200: 1m }
       cookies:
-        # Django does not tell caches that pages depend on the last one.
+        # Django does not tell caches that pages depend on django_language.
         personal: [sessionid, messages, django_language]
         ignore: ["_ga*", "_gid", "_gcl_*", "_fbp", "_pk_*"]
     rules:

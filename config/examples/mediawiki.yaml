@@ -1,4 +1,4 @@
-# MediaWiki with $wgUseCdn: it says itself how long pages live, and sends a purge for each change.
+# MediaWiki with $wgUseCdn: the wiki sets the lifetime of its pages, and sends a purge for each change.
 #   $wgUseCdn = true;
 #   $wgCdnServers = [ '127.0.0.1:8080' ];
 listen: [ { address: 127.0.0.1:8080 } ]

@@ -1,4 +1,4 @@
-# Next.js, as `next start` runs it. Its answers say how long pages live. What the app revalidates, it also purges here:
+# Next.js, as `next start` runs it. Its responses set the lifetime of pages. The app purges each page that it revalidates:
 #   revalidatePath('/news');
 #   after(() => fetch('http://www.example.test/news', { method: 'PURGE' }));
 # With revalidateTag('news', 'max') Next.js gives the old page once more, which the edge would keep: { expire: 0 } does not.
@@ -17,6 +17,6 @@ sites:
     rules:
       - path: ["/_next/static/*", "/_next/image"]
         cache: { ttl_max: 0s, cookies: { personal: [], ignore: ["*"] } }
-      # The pieces of pages that links load. Browsers would show old ones for a year, as stale-while-revalidate allows it.
+      # The page fragments that links load. Browsers would show old ones for a year, as stale-while-revalidate allows it.
       - when: { header: [RSC] }
         response_headers: { Cache-Control: "private, no-cache" }

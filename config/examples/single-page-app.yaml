@@ -1,4 +1,4 @@
-# A single-page app on a plain file server, which sends no lifetimes. Files with a hash in their name stay. Everything else is asked for
+# A single-page app on a plain file server, which sends no lifetimes. Files with a hash in their name are cached. Everything else is revalidated
 # each time, also the page that the server gives for paths of the app. For a missing file in /assets the server has to answer 404, not that
 # page, or browsers keep the page as a script; in nginx: location /assets/ { try_files $uri =404; }
 listen: [ { address: 127.0.0.1:8080 } ]

@@ -6,7 +6,7 @@ admin: { address: 127.0.0.1:9180, token_file: admin.token }
 cache: { ram: 2GiB }
 access_log: { path: "-", format: json }
 sites:
-  # An application. 404s are cached for ten seconds; WebSockets work. Servers that do not answer /healthz are passed over.
+  # An application. 404s are cached for ten seconds; WebSockets work. Servers that do not answer /healthz are skipped.
   - name: app
     hosts: [www.example.test, example.test]
     origins:

@@ -1,10 +1,10 @@
-# WordPress: pages for anonymous visitors come from the cache. Visitors whom WordPress knows get their own.
+# WordPress: pages for anonymous visitors come from the cache. Visitors whom WordPress knows bypass the cache.
 listen: [ { address: 127.0.0.1:8080 } ]
 sites:
   - hosts: [www.example.test]
     origins: [ { url: "http://127.0.0.1:8000" } ]
     cache:
-      # WordPress gives its pages no lifetime. Purges take them away before it ends.
+      # WordPress gives its pages no lifetime. Purges remove changed pages before they expire.
       default_ttl: { 200: 1h, 301: 1h, 404: 1m }
       cookies:
         personal: ["wordpress_*", "wp-postpass_*", "comment_author_*", "woocommerce_*", "wp_woocommerce_session_*"]
@@ -15,7 +15,7 @@ sites:
     # Plugins such as Proxy Cache Purge send PURGE requests from the server itself.
     purge: { networks: [127.0.0.0/8] }
     rules:
-      # With a star in front the rules also hold for a WordPress in a folder.
+      # With a leading * the rules also match a WordPress in a folder.
       - path: ["*/wp-admin/*", "*/wp-login.php", "*/wp-json/*", "*/xmlrpc.php", "*/wp-cron.php"]
         cache: { enabled: false }
       # Links by which others may read a draft.

@@ -37,7 +37,7 @@ x-etcd-settings: &etcd-settings
 x-control: &control
   <<: *program
   command: [meridian-control, --config, /etc/meridian/control.yaml]
-  # What `setup` has logged in serves `exec control-eu meridian ...` too.
+  # `exec control-eu meridian ...` uses the login that `setup` has saved.
   environment: { MERIDIAN_LOGIN: /run/meridian/login.json }
   depends_on: { setup: { condition: service_completed_successfully } }
 
@@ -74,7 +74,7 @@ services:
     hostname: control-eu
     ports: ["127.0.0.1:7400:7400"]
     volumes: ["./fleet:/etc/meridian:ro", "control:/run/meridian:ro", "control-eu:/var/lib/meridian"]
-    # The first node writes the first administrator's token, with which `setup` goes on.
+    # The first node writes the first administrator's token, which `setup` then uses.
     depends_on: { key: { condition: service_completed_successfully } }
   eu-1:
     <<: *edge
@@ -129,7 +129,7 @@ services:
     volumes: ["./fleet:/etc/meridian:ro", "edges:/run/meridian:ro", "ap-1:/var/lib/meridian"]
     networks: { default: { ipv4_address: 10.73.3.1 } }
 
-  # --- the demo app, and who watches
+  # --- the demo app and monitoring
   origin:
     <<: *program
     command: [meridian-origin, --config, /demo/origin.yaml, --root, /demo/site, --listen, "0.0.0.0:8000"]
@@ -139,7 +139,7 @@ services:
     entrypoint: [/bin/prometheus]
     command: [--config.file=/etc/prometheus/meridian.yaml, --storage.tsdb.path=/prometheus]
     restart: unless-stopped
-    # Grafana's too, which shares this network.
+    # Includes the port of Grafana, which shares this network.
     ports: ["127.0.0.1:9090:9090", "127.0.0.1:3000:3000"]
     volumes:
       - ./fleet/prometheus.yaml:/etc/prometheus/meridian.yaml:ro
@@ -159,7 +159,7 @@ services:
 
 networks:
   default:
-    # Edges know each other by address, so theirs are fixed. The others get one of the range.
+    # Edges know each other by address, so their addresses are fixed. Other containers get an address from the range.
     ipam: { config: [ { subnet: 10.73.0.0/16, ip_range: 10.73.128.0/24 } ] }
 
 volumes:

@@ -1,6 +1,6 @@
 # The demo app's origin: static files, the generated resources under /_, and what caches may do with each.
-# Cache-Control speaks to browsers, CDN-Cache-Control (RFC 9213) to the CDN alone. The page asks its samples not to be kept by
-# the browser, so that every fetch in the table reaches the edge and shows what the edge did.
+# Cache-Control applies to browsers, CDN-Cache-Control (RFC 9213) only to the CDN. Browsers may not store the page's
+# samples, so that every fetch in the table reaches the edge and shows what the edge did.
 root: site
 rules:
   - path: /**

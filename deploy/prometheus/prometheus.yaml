@@ -1,9 +1,9 @@
-# An example for Prometheus: which programs to ask, and the alerts. The addresses are those of `admin` in the configurations of the
-# edges and name servers, and of `listen` in that of a control node. The alerts need jobs whose names begin so.
+# An example for Prometheus: the scrape targets, and the alerts. The addresses are those of `admin` in the configurations of the
+# edges and name servers, and of `listen` in that of a control node. The alerts need job names that begin like these.
 # Longer intervals make alerts later, and graphs of Grafana empty (`timeInterval` of its data source).
 global: { scrape_interval: 15s, evaluation_interval: 15s }
 scrape_configs:
-  # Edges that have joined a control plane need no list here: docs/monitoring.md has a job that asks it for them.
+  # Edges that have joined a control plane need no list here: docs/monitoring.md has a job that discovers them.
   - job_name: meridian-edge
     static_configs:
       - targets: ["10.0.1.11:9180"]

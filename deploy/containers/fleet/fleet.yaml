@@ -1,4 +1,4 @@
-# What all edges of compose.yaml share. docs/reference/fleet.md lists what can be set. After a change:
+# The settings that all edges of compose.yaml share. docs/reference/fleet.md lists what can be set. After a change:
 #   docker compose -f deploy/containers/compose.yaml exec control-eu meridian config apply /etc/meridian/fleet.yaml
 regions:
   - { name: eu, country: DE, location: [50.1, 8.7], addresses: [10.73.1.1, 10.73.1.2] }
@@ -9,4 +9,4 @@ sites:
     hosts: ["*"]
     origins: [ { url: "http://origin:8000" } ]
 health: {}      # regions observe each other
-steering: {}    # the map that says which region serves whom
+steering: {}    # the map that assigns clients to regions

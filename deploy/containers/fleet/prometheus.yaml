@@ -1,4 +1,4 @@
-# Prometheus of compose.yaml: what it asks, and the alerts of deploy/prometheus.
+# Prometheus of compose.yaml: its scrape targets, and the alerts of deploy/prometheus.
 global: { scrape_interval: 15s, evaluation_interval: 15s }
 scrape_configs:
   - job_name: meridian-edge

@@ -3,7 +3,7 @@ kind: Service
 metadata: { name: control, labels: { app.kubernetes.io/name: meridian-control } }
 spec:
   clusterIP: None
-  # A node that has lost etcd takes no commands, but edges still follow it.
+  # A node that has lost etcd accepts no commands, but edges still follow it.
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: meridian-control }
   ports: [ { name: api, port: 7400 } ]
@@ -20,14 +20,14 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # More than `drain_timeout`.
+      # Must be longer than `drain_timeout`.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # Otherwise each start would open the keys in the volume to the group, and the node would refuse them.
+        # Otherwise each start would make the keys in the volume group-readable, and the node would refuse them.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:

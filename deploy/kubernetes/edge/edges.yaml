@@ -18,7 +18,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
-        # Otherwise each start would open the edge's key to the group, and the edge would refuse it.
+        # Otherwise each start would make the edge's key group-readable, and the edge would refuse it.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -35,7 +35,7 @@ spec:
             - { name: http, containerPort: 8080 }
             - { name: peers, containerPort: 7443 }
             - { name: admin, containerPort: 9180 }
-          # Load balancers hear that the pod ends while it still accepts clients. Only then it begins to drain.
+          # The pause lets load balancers remove the pod while it still accepts clients. Then the edge begins to drain.
           lifecycle: { preStop: { sleep: { seconds: 15 } } }
           startupProbe: { httpGet: { path: /healthz, port: admin }, periodSeconds: 2, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /healthz, port: admin }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
@@ -49,7 +49,7 @@ spec:
             - { name: cache, mountPath: /var/cache/meridian }
       volumes:
         - { name: config, configMap: { name: eu } }
-        # Each token opens once, and its edge needs none later.
+        # Each join token works once. An edge that has joined needs no token.
         - { name: join-tokens, secret: { secretName: eu-tokens, optional: true, defaultMode: 0400 } }
   volumeClaimTemplates:
     - metadata: { name: data }
@@ -62,7 +62,7 @@ kind: PodDisruptionBudget
 metadata: { name: eu }
 spec:
   maxUnavailable: 1
-  # An edge that is not ready serves nobody, and does not keep its node from being emptied.
+  # An edge that is not ready serves nobody, and does not keep its node from being drained.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: { matchLabels: { app.kubernetes.io/name: meridian-edge, region: eu } }
 ---

@@ -18,7 +18,7 @@ spec:
   selector: { app.kubernetes.io/name: meridian-edge, region: eu }
   ports: [ { name: admin, port: 9180 } ]
 ---
-# Edges know each other by address, and that of a pod changes. So each edge has a service, whose address stays.
+# Edges know each other by address, and a pod's address changes. So each edge has a service with a stable address.
 apiVersion: v1
 kind: Service
 metadata: { name: eu-0 }

@@ -21,5 +21,5 @@ spec:
     - port: api
       interval: 15s
       scheme: https
-      # The nodes' certificates are from the cluster's own authority. Prometheus shows them no secret.
+      # The nodes' certificates are from the cluster's own authority. Prometheus sends no secret to the nodes.
       tlsConfig: { insecureSkipVerify: true }

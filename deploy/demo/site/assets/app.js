@@ -7,9 +7,9 @@ const SAMPLES = [
   { name: 'Some data', path: '/demo/cities.json' },
   { name: 'A slow page (0.8 s)', path: '/_bytes/4096?delay=800&cache-control=no-store&cdn-cache-control=max-age%3D20' },
   { name: 'One mebibyte', path: '/_bytes/1048576?cache-control=no-store&cdn-cache-control=max-age%3D120' },
-  { name: 'Stale while asking', path: '/_bytes/2048?cache-control=no-store&cdn-cache-control=max-age%3D3%2C%20stale-while-revalidate%3D60' },
+  { name: 'Stale while revalidating', path: '/_bytes/2048?cache-control=no-store&cdn-cache-control=max-age%3D3%2C%20stale-while-revalidate%3D60' },
   { name: 'One copy for each language', path: '/_bytes/3000?cache-control=no-store&cdn-cache-control=max-age%3D8&vary=accept-language' },
-  { name: 'Somebody’s private page', path: '/_bytes/1024?cache-control=private' },
+  { name: 'A private page', path: '/_bytes/1024?cache-control=private' },
   { name: 'The clock', path: '/_echo' },
 ];
 

@@ -40,7 +40,7 @@ function show(fleet, name) {
 function showLoss() {
   byId('served-by').textContent = 'This edge does not answer';
   const others = Object.entries(known.edges).filter(([, edge]) => new URL(edge.url).host !== location.host);
-  byId('served-why').replaceChildren('You have opened it by its address. Others serve the same page: ',
+  byId('served-why').replaceChildren('You have opened this edge by its address. Other edges serve the same page: ',
     ...others.flatMap(([name, edge], i) => [i === 0 ? '' : ', ', link(edge.url, `${name} in ${edge.region}`)]));
 }
 

@@ -7,8 +7,8 @@ control:
   servers: ["https://control-0.control:7400", "https://control-1.control:7400", "https://control-2.control:7400"]
   data: /var/lib/meridian
   join_token: /run/meridian/eu-2
-# The pod's memory limit is 9/8 of `ram` and 768 MiB. `size` is at most 9/10 of the volume.
+# The pod's memory limit is 9/8 of `ram` plus 768 MiB. `size` is at most 9/10 of the volume.
 cache: { ram: 2GiB, ssd: { path: /var/cache/meridian, size: 18GiB } }
 access_log: { path: "-" }
-# The pod's grace period is this, the pause before it, and 10 seconds.
+# The pod's grace period is `drain_timeout` plus the preStop pause plus 10 seconds.
 drain_timeout: 45s
