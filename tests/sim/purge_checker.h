@@ -16,7 +16,7 @@
 
 namespace meridian::sim {
 
-// Holds edges to promise 2 of docs/architecture.md, as whoever looks at them from outside can: it knows when
+// Holds edges to promise 6 of docs/architecture.md, as whoever looks at them from outside can: it knows when
 // each purge was in the log, when each edge acknowledged it, when the origin was asked for each of its
 // answers, and what was served to whom.
 //
