@@ -31,20 +31,35 @@ if (!is_file("$file/index.php")) {
 
 
 def copy(source: str, target: pathlib.Path) -> None:
-    """Copies a tree of the packages, with what its links name in other packages."""
+    """Copies a tree of the packages, with what its links name in other packages, and without translations."""
     copy_tree(PACKAGES / source, target)
+
+
+def is_translation(path: pathlib.Path) -> bool:
+    return path.suffix == ".json" and path.stem != "en" and "i18n" in path.parts[-3:-1]
+
+
+def link(source: pathlib.Path, target: pathlib.Path) -> None:
+    """Thousands of copies would keep a busy disk at work for a minute. To change the target, delete it first."""
+    target.unlink(missing_ok=True)
+    try:
+        os.link(source.resolve() if source.is_symlink() else source, target)
+    except OSError:  # another file system
+        shutil.copyfile(source, target)
 
 
 def copy_tree(source: pathlib.Path, target: pathlib.Path) -> None:
     target.mkdir(parents=True, exist_ok=True)
     for path in source.iterdir():
+        if is_translation(path):
+            continue
         to = target / path.name
         if path.is_symlink() and os.readlink(path).startswith("/"):
             path = PACKAGES / os.readlink(path)[1:]
         if path.is_dir():
             copy_tree(path, to)
         elif path.exists():
-            shutil.copy(path, to)
+            link(path, to)
 
 
 def free_port() -> int:

@@ -72,6 +72,7 @@ def main() -> None:
     site.mkdir(parents=True)
     copy("usr/share/wordpress", site)
     copy("var/lib/wordpress/wp-content", site / "wp-content")
+    (site / "wp-config.php").unlink(missing_ok=True)
     (site / "wp-config.php").write_text(CONFIG.replace("SOCKET", f"{folder}/db.socket"))
     (site / "wp-content/mu-plugins").mkdir(exist_ok=True)
     (site / "wp-content/mu-plugins/purge.php").write_text(PLUGIN)

@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from conftest import PATIENCE_S, ROOT
+from conftest import MACHINES_ENVIRONMENT, PATIENCE_S, ROOT
 
 KINDS = {"rsa": ["RSA"], "ec": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"], "foreign": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"],
          "p521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"], "ed": ["ED25519"]}
@@ -51,7 +51,8 @@ def signer():
         pytest.skip("there is no npm; deploy/packages test installs it")
     modules = ROOT / "build/signers"
     modules.mkdir(parents=True, exist_ok=True)
-    status = subprocess.run(["flock", modules, ROOT / "deploy/node_packages", ROOT / "tests/signers", modules]).returncode
+    status = subprocess.run(["flock", modules, ROOT / "deploy/node_packages", ROOT / "tests/signers", modules],
+                            env=MACHINES_ENVIRONMENT).returncode
     if status == 3:
         pytest.skip("npm reaches no registry")
     assert status == 0

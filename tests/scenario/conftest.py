@@ -4,6 +4,7 @@ sleep.
 MERIDIAN_BIN_DIR names the folder of the binaries (default: build/debug/bin).
 """
 
+import functools
 import linecache
 import os
 import pathlib
@@ -18,11 +19,19 @@ import time
 
 import pytest
 
+from thrift import pytest_collection, pytest_make_collect_report, pytest_sessionstart  # noqa: F401  (hooks)
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Up to 16 workers of pytest-xdist run tests at once, each with addresses and ports of its own.
 WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 # How long anything may take before a test fails instead of hanging. Generous: it is no measurement.
 PATIENCE_S = 60
+# With `tests/run --soak` tests repeat more often and use larger bodies.
+SOAK = bool(os.environ.get("MERIDIAN_SOAK"))
+# For npm, which needs the machine's certificate authorities.
+MACHINES_ENVIRONMENT = dict(os.environ)
+# Reading the file of all public authorities would be half of the start of an edge. No test has a certificate of one of them.
+os.environ["SSL_CERT_FILE"] = os.devnull
 # Tests in the background of a script ignore SIGINT from the start, and the programs they run would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
@@ -37,16 +46,25 @@ def in_time(came, what):
         raise Late(what)
 
 
+def tries(otherwise):
+    """Yields until the caller leaves its loop, or raises Late with `otherwise()`. The pauses between the rounds grow, because
+    other tests need the processor."""
+    began, pause_s = time.monotonic(), 0.002
+    while True:
+        yield
+        waited_s = time.monotonic() - began
+        if waited_s > PATIENCE_S:
+            raise Late(otherwise())
+        time.sleep(max(pause_s, min(waited_s / 10, 0.1)))
+        pause_s = min(2 * pause_s, 0.02)
+
+
 def until(condition):
-    """Polls `condition`, for events in another process that sends no notice. Each call asks that process and waits for its
-    answer. The pauses between them grow, because other tests need the processor."""
-    end = time.monotonic() + PATIENCE_S
-    pause_s = 0.001
-    while not condition():
-        caller = sys._getframe(1)
-        in_time(time.monotonic() < end, f"{linecache.getline(caller.f_code.co_filename, caller.f_lineno).strip()} did not come to pass")
-        time.sleep(pause_s)
-        pause_s = min(1.5 * pause_s, 0.02)
+    """Polls `condition`, for events in another process that sends no notice."""
+    caller = sys._getframe(1)
+    for _ in tries(lambda: f"{linecache.getline(caller.f_code.co_filename, caller.f_lineno).strip()} did not come to pass"):
+        if condition():
+            return
 
 
 def is_late(error: BaseException) -> bool:
@@ -97,6 +115,7 @@ def binary(name: str) -> str:
     return str(path)
 
 
+@functools.cache
 def is_sanitized(name: str) -> bool:
     """Whether the program is built with AddressSanitizer, which keeps what was freed and cannot run with some libraries."""
     return b"__asan_init" in pathlib.Path(binary(name)).read_bytes()
@@ -245,10 +264,10 @@ def connect(address) -> socket.socket:
 
 def read_all(connection: socket.socket) -> bytes:
     """Returns everything until the peer closes or resets the connection."""
-    data = b""
+    data = bytearray()
     try:
         while piece := connection.recv(65536):
             data += piece
     except ConnectionResetError:
         pass
-    return data
+    return bytes(data)

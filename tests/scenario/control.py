@@ -11,10 +11,9 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 
 import pytest
-from conftest import PATIENCE_S, WORKER, Late, until
+from conftest import PATIENCE_S, WORKER, tries, until
 from openapi import description
 
 TOKEN_IS_IN = "the first administrator's token is in "
@@ -69,13 +68,11 @@ class Control:
 
 def first_token(nodes):
     """Returns the first administrator's token, from the node that was the first leader."""
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
+    for _ in tries(lambda: "nobody leads"):
         for node in nodes:
             # The file alone may be of one who has tried, and was not the first.
             if any(TOKEN_IS_IN in line for line in list(node.process.stderr)):
                 return node.admin()
-    raise Late("nobody leads")
 
 
 class Lines:

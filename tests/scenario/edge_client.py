@@ -112,20 +112,11 @@ class Client:
 
     def _read_body(self, got):
         if got["Transfer-Encoding"].lower() == "chunked":
-            while True:
-                line = self.reader.readline()
-                if not line:
-                    return
-                size = int(line.split(b";")[0], 16)
-                if size == 0:
-                    got.trailers = self._read_fields()
-                    got.whole = True
-                    return
-                data = self.reader.read(size)
-                got.body += data
-                if len(data) < size:
-                    return
-                self.reader.readline()
+            chunks = []
+            try:
+                self._read_chunks(got, chunks)
+            finally:
+                got.body = b"".join(chunks)
         elif "Content-Length" in got:
             length = int(got["Content-Length"])
             got.body = self.reader.read(length)
@@ -134,13 +125,25 @@ class Client:
             got.body = self.reader.read()
             got.whole = True
 
+    def _read_chunks(self, got, chunks):
+        while line := self.reader.readline():
+            size = int(line.split(b";")[0], 16)
+            if size == 0:
+                got.trailers = self._read_fields()
+                got.whole = True
+                return
+            chunks.append(self.reader.read(size))
+            if len(chunks[-1]) < size:
+                return
+            self.reader.readline()
+
 
 class Askers:
     """Runs `ask(number)` repeatedly in several clients until the context ends. A result of `ask`, or an OSError, fails the
-    test."""
+    test. Each client pauses for `pause_s` between two calls."""
 
-    def __init__(self, ask, clients=4):
-        self._ask = ask
+    def __init__(self, ask, clients=4, pause_s=0.0):
+        self._ask, self._pause_s = ask, pause_s
         self._over, self._failures = threading.Event(), []
         self._clients = [threading.Thread(target=self._run, args=(number,)) for number in range(clients)]
 
@@ -156,7 +159,7 @@ class Askers:
         assert not self._failures, self._failures[:3]
 
     def _run(self, number):
-        while not self._over.is_set():
+        while not self._over.wait(self._pause_s):
             try:
                 failure = self._ask(number)
             except OSError as error:

@@ -39,9 +39,8 @@ class Edge:
         with Client(self.admin) as client:
             text = client.ask("/metrics").body.decode()
         total = 0.0
-        for line in text.splitlines():
-            match = re.fullmatch(re.escape(name) + r"(?:\{(.*)\})? (\S+)", line)
-            if match and all(f'{key}="{value}"' in (match[1] or "") for key, value in labels.items()):
+        for match in re.finditer(rf"\n{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", "\n" + text, re.M):
+            if all(f'{key}="{value}"' in (match[1] or "") for key, value in labels.items()):
                 total += float(match[2])
         return total
 

@@ -2,12 +2,13 @@
 
 import http.client
 import json
-import ssl
 import subprocess
 import time
 
 from conftest import PATIENCE_S
-from openapi import description
+from secure_api import SecureApi, context_of
+
+REPORT = "/v1/edges/self/report"
 
 
 def openssl(*arguments, **options):
@@ -22,6 +23,7 @@ class FakeEdge:
         self.folder.mkdir(parents=True, exist_ok=True)
         self.key, self.pem, self.ca = (self.folder / each for each in ("key.pem", "cert.pem", "ca.pem"))
         self.started_ms = int(time.time() * 1000)
+        self._api, self.stays_connected = SecureApi(), False  # between its reports
         self.new_key()
 
     def new_key(self):
@@ -32,22 +34,13 @@ class FakeEdge:
         return openssl("req", "-new", "-key", self.key, "-subj", "/CN=whatever").decode()
 
     def context(self, known=True):
-        context = ssl.create_default_context(cafile=str(self.ca if self.ca.exists() else self.node.data / "ca.pem"))
-        if known:
-            context.load_cert_chain(self.pem, self.key)
-        return context
+        return context_of(self.ca if self.ca.exists() else self.node.data / "ca.pem", *((self.pem, self.key) if known else ()))
 
     def ask(self, method, path, body=None, known=True, headers=None):
-        connection = http.client.HTTPSConnection(*self.node.address, timeout=PATIENCE_S, context=self.context(known))
-        try:
-            sent = None if body is None else json.dumps(body)
-            connection.request(method, path, sent, headers or {})
-            response = connection.getresponse()
-            text = response.read().decode()
-        finally:
-            connection.close()
+        sent = None if body is None else json.dumps(body)
+        is_repeatable = self.stays_connected and path == REPORT
+        response, text = self._api.call(self.node.address, self.context(known), method, path, sent, headers or {}, is_repeatable)
         kind = response.headers.get("Content-Type", "")
-        description.hold(method, path, sent, response.status, kind, text)
         return response.status, json.loads(text) if text and "json" in kind else text
 
     def join(self):
@@ -70,7 +63,7 @@ class FakeEdge:
         return openssl("x509", "-in", self.pem, "-noout", "-serial").decode().strip().split("=")[1].lower().lstrip("0")
 
     def report(self, applied_seq, edge=None, **more):
-        return self.ask("POST", "/v1/edges/self/report", {
+        return self.ask("POST", REPORT, {
             "edge": edge or self.name, "region": "eu", "version": "0", "started_ms": self.started_ms,
             "applied_seq": applied_seq, "epoch": 1, "chain": "0" * 16, "config": {"version": 0, "hash": ""}, **more})[0]
 

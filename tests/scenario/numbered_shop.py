@@ -53,6 +53,10 @@ class NumberedShop:
         connection.sendall(f"HTTP/1.1 200 OK\r\n{fields}Content-Length: {len(body)}\r\n\r\n".encode() + body)
         return True
 
+    def hurry(self):
+        """No answer is delayed from now on."""
+        self._slow.set()
+
     def change(self, resources):
         """Raises the numbers of these resources before a purge. Each resource may have only one purge at a time."""
         for i in resources:

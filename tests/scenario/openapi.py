@@ -1,5 +1,6 @@
 """Checks requests to the control plane and its answers against docs/openapi.json."""
 
+import functools
 import json
 import pathlib
 
@@ -43,6 +44,7 @@ class Description:
         error = jsonschema.exceptions.best_match(validator.iter_errors(value))
         assert error is None, f"{what} is not as {FILE.name} says, at {error.json_path}: {error.message}"
 
+    @functools.lru_cache(maxsize=64)  # tests that poll get the same answer again and again
     def hold(self, method, target, asked, status, content_type, text):
         """Checks one call. `asked` is the body as sent: if the API accepted it, the description must allow it. The answer
         must match too."""

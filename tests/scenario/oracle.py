@@ -1,6 +1,9 @@
 """Computes the generated bodies of meridian-origin, so that tests know every byte in advance. origin/server/oracle.h has the
 same function in C++; tests/origin/oracle_test.cc checks both against the same values."""
 
+import functools
+import hashlib
+
 MASK = (1 << 64) - 1
 FNV_START = 0xCBF29CE484222325
 
@@ -40,6 +43,12 @@ def fill(body_key: int, size: int, offset: int = 0) -> bytes:
     first, last = offset // 8, (offset + size + 7) // 8
     words = b"".join(_words(body_key + i) for i in range(first, last, LANES))
     return words[offset - first * 8 :][:size]
+
+
+@functools.lru_cache(maxsize=4)
+def noise(name, size: int) -> bytes:
+    """Returns bytes for a scripted origin, which depend on the name alone and have no pattern."""
+    return hashlib.shake_128(str(name).encode()).digest(size)
 
 
 def body(path: str, size: int, seed: int = 0, version: int = 0, varying: str = "", offset: int = 0) -> bytes:

@@ -1,12 +1,12 @@
 """An origin of one large body that answers ranges by RFC 9110, or wrongly on request. Also shared parts of the scenarios of
 slices."""
 
-import random
 import re
 import threading
 
 import pytest
 
+from oracle import noise
 from scripted_origin import Say
 from test_tiers import until
 
@@ -14,7 +14,7 @@ MIB = 1 << 20
 
 
 def body_of(name, size):
-    return random.Random(name).randbytes(size)
+    return noise(name, size)
 
 
 class RangeOrigin:

@@ -7,10 +7,9 @@ import shlex
 import signal
 import subprocess
 import textwrap
-import time
 from types import SimpleNamespace
 
-from conftest import PATIENCE_S, ROOT, Process, binary, in_time
+from conftest import PATIENCE_S, ROOT, Process, binary, tries
 from edge_fixtures import end_successor
 
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
@@ -75,13 +74,12 @@ class Reader:
             return self._ask_systemd(*shlex.split(typed))
         # There is nobody whom it could ask.
         typed += " --yes" if re.match(r"meridian config (apply|rollback)", typed) else ""
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        done = None
+        for _ in tries(lambda: f"{typed} ended with {done.returncode}: {done.stdout}{done.stderr}"):
             done = self.run(typed)
             if done.returncode == 0 and (done.stdout or not must_print):
                 return done.stdout
             assert done.returncode not in (2, 126, 127), f"{typed}: {done.stderr}"
-            in_time(time.monotonic() < end, f"{typed} ended with {done.returncode}: {done.stdout}{done.stderr}")
 
     def run(self, typed: str, patience_s: int = PATIENCE_S) -> subprocess.CompletedProcess:
         return subprocess.run(["bash", "-c", typed], cwd=self.folder, env=self.environment, capture_output=True, text=True,

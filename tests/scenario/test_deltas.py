@@ -1,13 +1,13 @@
 """Deltas (RFC 9842): a client that has the last release of a file gets the difference."""
 
 import json
-import shutil
 import subprocess
 
 import pytest
 
 from coded_texts import BROWSER, MADE, PATIENT, SCRIPT, accept, offer, plain, script, text
-from conftest import Process, binary
+import chromium
+from conftest import binary
 from edge_fixtures import app, scripted, stage, write_config  # noqa: F401  (fixtures)
 from edge_link import purge_at
 from fleet import Fleet, key_of
@@ -106,18 +106,11 @@ await fetch("/result", { method: "POST", body: JSON.stringify(
 </script>"""
 
 
-@pytest.mark.skipif(not shutil.which("chromium"), reason="chromium is not installed")
 def test_chromium_runs_the_release_that_came_as_a_delta(stage, tmp_path):
     old, new = "/assets/app-chromium-1.js", "/assets/app-chromium-2.js"
     stage.app.say(old, script(OLD))
     stage.app.say(new, script(NEW))
     stage.app.say("/streamed", Say(200, [SCRIPT[0], ("Cache-Control", "no-store")], NEW))
     page = stage.say(Say(200, [("Content-Type", "text/html")], PAGE % (old, new)))
-    browser = Process(["chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
-                       "--disable-component-update", "--no-first-run", "--no-proxy-server",
-                       "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", f"--user-data-dir={tmp_path}/profile",
-                       "http://%s:%d" % stage.edge.address + page])
-    try:
+    with chromium.opened("http://%s:%d" % stage.edge.address + page, tmp_path):
         assert json.loads(stage.app.wait_asked("/result")[0].body) == [2, "zstd", len(NEW)]
-    finally:
-        browser.stop()

@@ -84,7 +84,9 @@ def test_no_connection_outlives_the_renewal_of_its_certificate(joining):
     it = joining("certificate_life: 15s\n")
     edge = it.begin()
     until(it.is_up)
-    first, before = it.at.edge("fra-1")["serials"], connections(it.at.node)
+    first = it.at.edge("fra-1")["serials"]
+    it.at.api.hang_up()
+    before = connections(it.at.node)
     assert before
     until(lambda: it.at.edge("fra-1")["serials"] != first)
     until(lambda: not before & connections(it.at.node))

@@ -17,6 +17,7 @@ from conftest import PATIENCE_S, binary, in_time, until
 from control import control  # noqa: F401 - fixture
 from fake_edge import FakeEdge, openssl
 from openapi import description
+from secure_api import SecureApi, context_of
 from terminal import Terminal
 from test_meridian_cli import meridian  # noqa: F401 - fixture
 
@@ -29,19 +30,14 @@ class Cluster:
     """A node with its own authority, and an administrator."""
 
     def __init__(self, node, folder):
-        self.node, self.folder = node, folder
+        self.node, self.folder, self.api = node, folder, SecureApi()
         node.process.wait_for_error("the cluster's authority is sha256:")
         self.token = node.admin()
 
     def ask(self, method, path, body=None, headers=None):
-        context = ssl.create_default_context(cafile=str(self.node.data / "ca.pem"))
-        connection = http.client.HTTPSConnection(*self.node.address, timeout=PATIENCE_S, context=context)
         sent = None if body is None else json.dumps(body)
-        connection.request(method, path, sent, {"Authorization": f"Bearer {self.token}", **(headers or {})})
-        response = connection.getresponse()
-        text = response.read().decode()
-        connection.close()
-        description.hold(method, path, sent, response.status, response.headers.get("Content-Type", ""), text)
+        fields = {"Authorization": f"Bearer {self.token}", **(headers or {})}
+        response, text = self.api.call(self.node.address, context_of(self.node.data / "ca.pem"), method, path, sent, fields, method == "GET")
         return response.status, json.loads(text), response.headers
 
     def add(self, name, **more):

@@ -17,7 +17,7 @@ os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"  # tests start programs while calls
 import grpc
 
 from certificates import Authority
-from conftest import PATIENCE_S, ROOT, Process, binary, until
+from conftest import MACHINES_ENVIRONMENT, PATIENCE_S, ROOT, Process, binary, until
 from edge_fixtures import Edge
 
 Code = grpc.StatusCode
@@ -298,7 +298,8 @@ def node():
         pytest.skip("there is no npm; deploy/packages test installs it")
     modules = ROOT / "build/grpc"
     modules.mkdir(parents=True, exist_ok=True)
-    status = subprocess.run(["flock", modules, ROOT / "deploy/node_packages", ROOT / "tests/grpc", modules]).returncode
+    status = subprocess.run(["flock", modules, ROOT / "deploy/node_packages", ROOT / "tests/grpc", modules],
+                            env=MACHINES_ENVIRONMENT).returncode
     if status == 3:
         pytest.skip("npm reaches no registry")
     assert status == 0

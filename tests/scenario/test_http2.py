@@ -1,13 +1,11 @@
 """HTTP/2 for clients, with a whole edge. tests/http/h2 has the frames and the timeouts."""
 
 import base64
-import contextlib
 import hashlib
 import json
 import os
 import random
 import resource
-import shutil
 import signal
 import socket
 import ssl
@@ -17,6 +15,7 @@ import pytest
 from h2.errors import ErrorCodes
 
 from certificates import Authority
+import chromium
 from conftest import PATIENCE_S, Process, binary, until
 from edge_client import Client
 from edge_fixtures import Edge, app, end_successor, scripted  # noqa: F401  (fixtures)
@@ -346,7 +345,6 @@ await fetch('/chromium-report', { method: 'POST', body: JSON.stringify(report) }
 </script>"""
 
 
-@pytest.mark.skipif(not shutil.which("chromium"), reason="chromium is not installed")
 def test_chromium(door, tmp_path):
     class Greeting:
         """Sends a text frame behind the 101."""
@@ -358,16 +356,7 @@ def test_chromium(door, tmp_path):
     door.app.say("/style.css", Say(200, {"Content-Type": "text/css"}, "body { color: rgb(1, 2, 3) }"))
     door.app.say("/chromium-socket", lambda connection, asked: echo(Greeting(connection), asked))
     door.app.say("/chromium-echo", lambda connection, asked: Say(200, {}, asked.body)(connection, asked))
-    browser = subprocess.Popen(
-        ["chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--no-proxy-server", "--no-first-run",
-         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--ignore-certificate-errors", "--remote-debugging-port=0",
-         f"--user-data-dir={tmp_path}", f"https://127.0.0.1:{door.address[1]}/chromium"],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
-    try:
+    with chromium.opened(f"https://127.0.0.1:{door.address[1]}/chromium", tmp_path):
         report = door.app.wait_asked("/chromium-report")[0]
-    finally:
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(browser.pid, signal.SIGKILL)
-        browser.wait()
     assert json.loads(report.body) == ["hi", 500_000, ["h2"], "rgb(1, 2, 3)"]
     assert door.app.asked_for("/chromium-socket")[0]["Via"] == "2 meridian"

@@ -3,14 +3,13 @@ which that leads shows it. Two of them are none, and set off nothing."""
 
 import http.client
 import json
-import os
 import resource
 import signal
 
 import pytest
 from busy_clients import BusyClients
 from certificates import Authority
-from conftest import PATIENCE_S, in_time, until
+from conftest import PATIENCE_S, SOAK, in_time, until
 from control import control  # noqa: F401  (fixture)
 from edge_fixtures import Edge
 from edge_link import kill
@@ -169,7 +168,7 @@ def load(fleet):
 
 
 def alone():
-    return [[each] for each in INCIDENTS] if os.environ.get("MERIDIAN_SOAK") else []
+    return [[each] for each in INCIDENTS] if SOAK else []
 
 
 @pytest.mark.long

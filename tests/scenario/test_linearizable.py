@@ -11,13 +11,14 @@ import random
 import signal
 
 import pytest
+from conftest import SOAK
 from control import etcd  # noqa: F401 - fixture
 from edge_link import until
 from linearizable import UNKNOWN, LogModel, Operation, check
 from recorded_cluster import Clients, Readers, cluster  # noqa: F401 - fixture
 
 HOUR_S = 3600
-SOAK = bool(os.environ.get("MERIDIAN_SOAK"))
+
 # --- the checker
 
 

@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from conftest import PATIENCE_S, in_time, until
+from conftest import PATIENCE_S, SOAK, in_time, until
 from edge_client import Askers, Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from memcached_server import Liar, memcached, reply  # noqa: F401  (fixture)
@@ -75,7 +75,7 @@ def test_killed_and_started_again_and_again(shared_edge, memcached):
     server = memcached()
     one = shared_edge(server.port)
     with Load(one) as load:
-        for _ in range(10):
+        for _ in range(10 if SOAK else 4):
             hits = gets(one, "hit")
             load.serves_until(lambda: gets(one, "hit") > hits)
             server.kill()
@@ -146,7 +146,7 @@ def test_lies(shared_edge, name):
         with Load(one) as load:
             in_time(told.wait(PATIENCE_S), "it was never asked")
             load.serves_until(lambda: gets(one, "rejected") + gets(one, "failed") + gets(one, "late") >= 5)
-            load.serves(300)
+            load.serves(300 if SOAK else 100)
         assert one.get(PATHS[0]).body == BODIES[PATHS[0]]
     finally:
         liar.close()

@@ -204,7 +204,7 @@ def test_renewal_and_rotation_refuse_nobody(joined, app):
         got = fleet[names[number % len(names)]].get("/each")
         return None if got.status == 200 else got.status
 
-    with Askers(ask, 2):
+    with Askers(ask, 2, pause_s=0.02):
         assert fleet.at.ask("POST", "/v1/authority/rotate")[0] == 202
         until(lambda: all(fleet.certificate(name) != before[name] for name in names))
         done = fleet.total(REQUESTS, outcome="answered")

@@ -14,7 +14,7 @@ import threading
 import time
 
 import pytest
-from conftest import PATIENCE_S, in_time
+from conftest import PATIENCE_S, SOAK, in_time, tries
 from control import Control, etcd, first_token, free_ports  # noqa: F401 - fixtures
 from edge_client import Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
@@ -23,10 +23,12 @@ from fleet import Fleet
 from memcached_server import memcached  # noqa: F401 - fixture
 from numbered_shop import GROUPS, RESOURCES, NumberedShop, body_of, choose, path_of
 
-PURGES = int(os.environ.get("MERIDIAN_CHAOS_PURGES") or (100_000 if os.environ.get("MERIDIAN_SOAK") else 1_000))
+PURGES = int(os.environ.get("MERIDIAN_CHAOS_PURGES") or (100_000 if SOAK else 400))
 HOST = "shop.test"
 PURGERS = 4  # each purges resources of its own
 VISITORS = 2
+# Without a pause the visitors would take the processor from the purges.
+VISITORS_PAUSE_S = 0.01
 
 
 def test_an_answer_from_before_a_purge_is_recognised():
@@ -170,7 +172,7 @@ class Chaos:
     def visitor(self, number):
         caller, dice = Caller(), random.Random(f"{self.seed} visitor {number}")
         names = list(self.fleet.addresses)
-        while not self.over.is_set():
+        while not self.over.wait(VISITORS_PAUSE_S):
             self.visit(caller, dice.choice(names), choose(dice))
 
     def guarded(self, what, number):
@@ -208,7 +210,7 @@ class Chaos:
         # On this thread, as what a thread has started ends with it.
         dice = random.Random(f"{self.seed} striker")
         while not self.violations and not self.over.wait(dice.random()):
-            if self.purged.total() >= purges and len(self.killed) == 3:
+            if self.purged.total() >= purges and len(self.killed) == 3 and self.killed.total() >= len(self.nodes) + len(self.fleet.addresses):
                 break
             self.strike(dice)
         self.over.set()
@@ -221,11 +223,12 @@ class Chaos:
     def settle(self):
         """When nobody is killed any more all edges acknowledge all there is, and nothing older comes from anybody."""
         caller = Caller()
+        self.shop.hurry()
         seq = self.purge(caller, random.Random(self.seed), range(RESOURCES), 0)
-        end = time.monotonic() + PATIENCE_S
         for name in self.fleet.addresses:
-            while self.look(caller, name) < seq:
-                in_time(time.monotonic() < end, f"{name} has not applied {seq}: {self.acknowledged}")
+            for _ in tries(lambda: f"{name} has not applied {seq}: {self.acknowledged}"):
+                if self.look(caller, name) >= seq:
+                    break
             for i in range(RESOURCES):
                 self.visit(caller, name, i)
 

@@ -11,7 +11,7 @@ import urllib.parse
 
 import pytest
 
-from conftest import ROOT, Late, Process
+from conftest import MACHINES_ENVIRONMENT, ROOT, Late, Process
 from edge_fixtures import Edge, scripted  # noqa: F401  (fixture)
 from recorded_drupal import RecordedDrupal
 from scripted_origin import Say
@@ -101,11 +101,13 @@ def test_by_country(recipe, scripted):
     assert served.get("/films/1").status == 451
 
 
+# The first run downloads the packages.
 @pytest.mark.long
+@pytest.mark.timeout(300)
 def test_mediawiki(recipe, application):
     if shutil.which("php") is None:
         pytest.skip("there is no php; deploy/packages test installs it")
-    subprocess.run([APPS / "get"], check=True)
+    subprocess.run([APPS / "get"], check=True, env=MACHINES_ENVIRONMENT)
     wiki, folder = application("mediawiki.py")
     served = recipe("mediawiki.yaml", wiki)
     (folder / "edge").write_text("%s:%d" % served.address)

@@ -6,7 +6,7 @@ import time
 import urllib.request
 
 import pytest
-from conftest import PATIENCE_S, in_time, until
+from conftest import PATIENCE_S, in_time, tries, until
 from control import control  # noqa: F401 - fixture
 from test_config import DOCUMENT
 from test_edges import Cluster
@@ -31,6 +31,8 @@ class World:
         self.at, self.requests = at, requests
         self.edges = {name: at.joined(name, region=name[:2], labels=labels) for name, labels in [
             ("eu-1", {"canary": "yes"}), ("eu-2", {}), ("us-1", {}), ("us-2", {})]}
+        for edge in self.edges.values():
+            edge.stays_connected = True
         self.runs = dict.fromkeys(self.edges, 0)
         self.seen = {name: set() for name in self.edges}
         self.refuses, self.keeps, self.errors = {}, set(), {}
@@ -56,12 +58,11 @@ class World:
         return rollout
 
     def until(self, *states, version):
-        end = time.monotonic() + PATIENCE_S
-        while True:
+        rollout = None
+        for _ in tries(lambda: f"{rollout}"):
             rollout = self.turn()
             if rollout["version"] == version and rollout["state"] in states:
                 return rollout
-            in_time(time.monotonic() < end, f"{rollout}")
 
     def apply(self, document, match, **more):
         status, body, _ = self.at.ask("POST", "/v1/config", {"document": document, **more}, {"If-Match": f'"{match}"'})
@@ -74,10 +75,10 @@ class World:
 
     def settle(self):
         """All of them run what is wanted."""
-        end = time.monotonic() + PATIENCE_S
-        while len(set(self.runs.values())) > 1:
+        for _ in tries(lambda: f"{self.runs}"):
+            if len(set(self.runs.values())) == 1:
+                return
             self.turn()
-            in_time(time.monotonic() < end, f"{self.runs}")
 
     def outcomes(self):
         return [each["outcome"] for each in self.at.ask("GET", "/v1/config/versions")[1]["versions"]]
@@ -95,10 +96,10 @@ def test_stage_by_stage(at):
     assert [each["edges"] for each in plan["stages"]] == [["eu-1"], ["eu-2"], ["us-1", "us-2"]] and plan["touched"] == 4
     world.apply(CHANGED, 1, stages=[CANARY, {"regions": ["eu"], "wait_ms": 300}])
     orders = []
-    end = time.monotonic() + PATIENCE_S
-    while (rollout := world.turn())["state"] == "rolling-out":
+    for _ in tries(lambda: f"the rollout stands at {world.runs}"):
+        if (rollout := world.turn())["state"] != "rolling-out":
+            break
         orders.append(dict(world.runs))
-        in_time(time.monotonic() < end, f"{rollout}")
     assert rollout["state"] == "finished"
     world.settle()
     # Nobody was early.

@@ -53,10 +53,11 @@ def test_seeking_in_a_film_asks_for_each_slice_once(edge, origin, tmp_path, with
     key = oracle.key(path.split("?")[0])
     opening = (0, 0)
     assert served.get(path, span(*opening)).status == 206
+    expected = [oracle.fill(key, last - first + 1, first) for first, last in ranges]
     for _ in range(2):  # the second viewer costs the origin nothing
-        for first, last in ranges:
+        for (first, last), body in zip(ranges, expected):
             got = served.get(path, span(first, last))
-            assert got.status == 206 and got.body == oracle.fill(key, last - first + 1, first)
+            assert got.status == 206 and got.body == body
     needed = {at // MIB for first, last in ranges for at in (*range(first, last, MIB), last)}
     assert made.process.stop() == 0
     sent = bytes_in(log, "/_bytes")

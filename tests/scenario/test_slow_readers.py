@@ -4,12 +4,11 @@ import random
 import socket
 import ssl
 import threading
-import zlib
 
 import pytest
 
 from certificates import Authority
-from conftest import PATIENCE_S, in_time, is_sanitized, until
+from conftest import PATIENCE_S, SOAK, in_time, is_sanitized, until
 from edge_fixtures import Edge, app, edge, scripted, write_config  # noqa: F401
 from range_origin import RangeOrigin
 from scripted_origin import Say
@@ -25,17 +24,18 @@ def film_of(size):
 
 
 class Reader(threading.Thread):
-    """Asks for a response that ends with its connection, and sums up its body as it comes."""
+    """Asks for /film in a response that ends with its connection, and compares what comes with `body`."""
 
-    def __init__(self, served, target, pause=None):
+    def __init__(self, served, body, pause=None):
         super().__init__(daemon=True)
-        self.size, self.sum, self.whole, self.pause = 0, 0, False, pause
+        self.body, self.pause = body, pause
+        self.size, self.is_right, self.whole = 0, True, False
         self.socket = socket.socket()
         if pause:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * KIB)
         self.socket.settimeout(PATIENCE_S)
         self.socket.connect(served.address)
-        self.socket.sendall(f"GET {target} HTTP/1.0\r\nHost: www.example.test\r\n\r\n".encode())
+        self.socket.sendall(b"GET /film HTTP/1.0\r\nHost: www.example.test\r\n\r\n")
         self.start()
 
     def run(self):
@@ -53,17 +53,17 @@ class Reader(threading.Thread):
                 return
             if got == 0:
                 break
+            self.is_right &= self.body.startswith(room[:got], self.size)
             self.size += got
-            self.sum = zlib.crc32(room[:got], self.sum)
         self.whole = True
 
-    def has(self, body):
+    def has_all(self):
         self.join(PATIENCE_S)
-        return self.whole and self.size == len(body) and self.sum == zlib.crc32(body)
+        return self.whole and self.size == len(self.body) and self.is_right
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("size, etag, ranges", [(200_000_000, '"one"', True), (60_000_000, '"one"', False),
+@pytest.mark.parametrize("size, etag, ranges", [(200_000_000 if SOAK else 60_000_000, '"one"', True), (60_000_000, '"one"', False),
                                                 (60_000_000, None, False)], ids=["ranges", "validator", "neither"])
 def test_nine_fast_clients_do_not_wait_for_a_slow_one(edge, app, size, etag, ranges):
     """A shared response of unknown length that turns out too large for the cache."""
@@ -82,15 +82,15 @@ def test_nine_fast_clients_do_not_wait_for_a_slow_one(edge, app, size, etag, ran
     app.say("/film", answer)
     served = edge(app, top="cache: { ram: 64MiB, fills: 32MiB }", workers=2)
     done = threading.Event()
-    slow = Reader(served, "/film", done)
+    slow = Reader(served, body, done)
     app.wait_asked("/film")
-    fast = [Reader(served, "/film") for _ in range(9)]
+    fast = [Reader(served, body) for _ in range(9)]
     until(lambda: served.metric("meridian_edge_followers") == 9)
     go_on.set()
-    assert all(reader.has(body) for reader in fast)
+    assert all(reader.has_all() for reader in fast)
     assert slow.size < len(body) / 20
     done.set()
-    assert slow.has(body)
+    assert slow.has_all()
     assert served.metric("meridian_edge_left_behind_total") >= 1
 
 
@@ -111,16 +111,16 @@ def test_fifty_slow_clients_do_not_fetch_fifty_times(edge, app):
     app.say("/film", answer)
     served = edge(app, top="cache: { ram: 16MiB, fills: 2MiB }", workers=2)
     done = threading.Event()
-    slow = [Reader(served, "/film", done) for _ in range(50)]
+    slow = [Reader(served, body, done) for _ in range(50)]
     until(lambda: served.metric("meridian_edge_followers") == 49)
-    fast = Reader(served, "/film")
+    fast = Reader(served, body)
     until(lambda: served.metric("meridian_edge_followers") == 50)
     go_on.set()
-    assert fast.has(body)
+    assert fast.has_all()
     for reader in slow:
         reader.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * KIB)
     done.set()
-    assert all(reader.has(body) for reader in slow)
+    assert all(reader.has_all() for reader in slow)
     assert served.metric("meridian_edge_left_behind_total") >= 50
     fetches = len(app.asked_for("/film"))
     assert fetches < 50
@@ -141,15 +141,15 @@ def test_a_slow_client_gets_no_other_body_than_the_one_it_began_with(edge, app):
     app.say("/film", answer)
     served = edge(app, top="cache: { ram: 64MiB, fills: 8MiB }")
     done = threading.Event()
-    slow = Reader(served, "/film", done)
+    slow = Reader(served, body, done)
     app.wait_asked("/film")
-    fast = Reader(served, "/film")
+    fast = Reader(served, body)
     until(lambda: served.metric("meridian_edge_followers") == 1)
     go_on.set()
-    assert fast.has(body)
+    assert fast.has_all()
     done.set()
     slow.join(PATIENCE_S)
-    assert not slow.whole and slow.sum == zlib.crc32(body[:slow.size])
+    assert not slow.whole and slow.is_right
 
 
 def test_a_player_that_pauses_gets_the_rest_of_its_range(edge, app):
@@ -167,13 +167,13 @@ def test_a_player_that_pauses_gets_the_rest_of_its_range(edge, app):
 
     app.say("/film", answer)
     served = edge(app, top="cache: { ram: 1GiB, fills: 8MiB }")
-    fast = Reader(served, "/film")
+    fast = Reader(served, body)
     app.wait_asked("/film")
     with served.client() as player:
         player.request("/film", fields={"Range": "bytes=0-"})
         until(lambda: served.metric("meridian_edge_followers") == 1)
         go_on.set()
-        assert fast.has(body)
+        assert fast.has_all()
         until(lambda: served.metric("meridian_edge_left_behind_total") == 1)
         # The edge looks after a second whether a client has taken anything.
         threading.Event().wait(1.5)

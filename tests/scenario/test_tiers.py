@@ -16,6 +16,7 @@ from conftest import PATIENCE_S, until
 from edge_client import Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from memcached_server import memcached  # noqa: F401  (fixture)
+from oracle import noise
 from scripted_origin import Say
 
 # Memory holds some 20 of these bodies.
@@ -28,7 +29,7 @@ def ssd(folder, more=""):
 
 
 def body_of(path, size=SIZE):
-    return random.Random(path).randbytes(size)
+    return noise(path, size)
 
 
 def fill(edge, app, count=COUNT, fields=(("Cache-Control", "max-age=3600"),)):
