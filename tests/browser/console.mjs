@@ -11,9 +11,10 @@ const run = promisify(execFile);
 const pages = ['now', 'site', 'purge', 'changes', 'edge'];
 
 // What axe-core finds. Its script is run from outside, since the page's policy lets no other one in.
-async function barriers(page, axe) {
-  await page.evaluate(axe);
-  const { violations } = await page.evaluate('axe.run()');
+async function barriers(page, axe, options) {
+  if (await page.evaluate('window.axe === undefined')) await page.evaluate(`${axe}; 0`);
+  const { violations } = await page.evaluate(`axe.run(${JSON.stringify({ resultTypes: ['violations'], ...options })})
+    .then(({ violations }) => ({ violations }))`);
   return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`);
 }
 
@@ -136,12 +137,13 @@ export async function consoleCases(cases, browser, tool, modules) {
   });
 
   await cases.run('every page is open to everybody, by day, by night and on a telephone', async () => {
-    for (const colorScheme of ['light', 'dark']) {
+    // Only colours differ by night.
+    for (const [colorScheme, options] of [['light', {}], ['dark', { runOnly: ['color-contrast', 'link-in-text-block'] }]]) {
       await page.emulateMedia({ colorScheme });
       for (const path of [...pages, 'edge/eu-1', 'site/app']) {
         await open(path);
         await page.locator('h1').first().waitFor();
-        assert.deepEqual(await barriers(page, axe), [], `${path}, ${colorScheme}`);
+        assert.deepEqual(await barriers(page, axe, options), [], `${path}, ${colorScheme}`);
       }
     }
     await page.setViewportSize({ width: 360, height: 740 });

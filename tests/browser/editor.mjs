@@ -2,16 +2,15 @@
 //   node editor.mjs MERIDIAN_EDGE NODE_MODULES_FOLDER CHROMIUM
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 
 import { Cases } from './cases.mjs';
+import { launch } from './chromium.mjs';
 import { Program } from './processes.mjs';
 import { Visit } from './visit.mjs';
 
 const [edgeBinary, modules, chromiumBinary] = process.argv.slice(2);
-const { chromium } = createRequire(path.join(path.resolve(modules), 'package.json'))('playwright-core');
 
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'meridian-browser-'));
 const here = path.dirname(new URL(import.meta.url).pathname);
@@ -151,11 +150,7 @@ try {
   const origin = await nodeRed.address('listening on ');
   const edge = start(edgeBinary, '--listen', '127.0.0.1:0', '--origin', `http://${origin}`);
   const base = `http://${await edge.address('listening on ')}`;
-  const browser = await chromium.launch({
-    executablePath: chromiumBinary,
-    args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync',
-      '--disable-background-networking', '--disable-component-update'],
-  });
+  const browser = await launch(modules, chromiumBinary);
   try {
     await editorCases(browser, base);
   } finally {

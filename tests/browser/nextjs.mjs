@@ -8,22 +8,22 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 
 import { Cases } from './cases.mjs';
+import { launch } from './chromium.mjs';
 import { Program, inTime } from './processes.mjs';
 import { Visit } from './visit.mjs';
 
 const [edgeBinary, modules, chromiumBinary] = process.argv.slice(2);
-const require = createRequire(path.join(path.resolve(modules), 'package.json'));
-const { chromium } = require('playwright-core');
 
 const root = path.resolve(path.dirname(new URL(import.meta.url).pathname), '../..');
-const folder = path.join(path.resolve(modules), 'nextjs'); // beside its packages, where Next.js looks for them
+const packages = path.join(root, 'build/nextjs'); // tests/browser/run installs them
+const folder = path.join(packages, 'site'); // beside its packages, where Next.js looks for them
 const cases = new Cases();
 process.env.NEXT_TELEMETRY_DISABLED = '1';
 
 function build() {
   fs.rmSync(folder, { recursive: true, force: true });
-  fs.cpSync(path.join(root, 'tests/apps/nextjs'), folder, { recursive: true });
-  const next = require.resolve('next/dist/bin/next');
+  fs.cpSync(path.join(root, 'tests/apps/nextjs'), folder, { recursive: true, filter: (file) => !/package(-lock)?\.json$/.test(file) });
+  const next = createRequire(path.join(packages, 'package.json')).resolve('next/dist/bin/next');
   execFileSync(process.execPath, [next, 'build', folder], { stdio: ['ignore', 'ignore', 'inherit'] });
   return next;
 }
@@ -137,11 +137,7 @@ try {
   const app = start(143, process.execPath, next, 'start', folder, '-H', '127.0.0.1', '-p', '0');
   const edge = start(0, edgeBinary, '--config', configuration(await app.address('Local:')));
   const base = `http://${await edge.address('listening on ')}`;
-  const browser = await chromium.launch({
-    executablePath: chromiumBinary,
-    args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync',
-      '--disable-background-networking', '--disable-component-update'],
-  });
+  const browser = await launch(modules, chromiumBinary);
   try {
     await all(browser, base, app);
   } finally {

@@ -3,18 +3,18 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { createRequire } from 'node:module';
 import net from 'node:net';
 import path from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 import { Cases } from './cases.mjs';
+import { launch } from './chromium.mjs';
 import { consoleCases, consoleOfLoss } from './console.mjs';
 import { inTime, patienceMs, Program } from './processes.mjs';
 import { Visit } from './visit.mjs';
 
 const [edgeBinary, modules, chromiumBinary] = process.argv.slice(2);
-const { chromium } = createRequire(path.join(path.resolve(modules), 'package.json'))('playwright-core');
 const cases = new Cases();
 
 // One that the kernel gives nobody for a connection before an edge has it. The other edges take the next ones.
@@ -32,7 +32,7 @@ async function freePort() {
 async function until(pattern, command, ...words) {
   const run = promisify(execFile);
   const asks = async () => {
-    while (!pattern.test((await run(command, words)).stdout));
+    while (!pattern.test((await run(command, words)).stdout)) await setTimeout(200);
   };
   await inTime(asks(), `${pattern} from ${command} ${words.join(' ')}`);
 }
@@ -74,10 +74,7 @@ const quickstart = new Program('deploy/quickstart',
 try {
   const base = await quickstart.address('  open         ');
   await quickstart.address('Ctrl-C stops');
-  const browser = await chromium.launch({
-    executablePath: chromiumBinary,
-    args: ['--headless', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-background-networking'],
-  });
+  const browser = await launch(modules, chromiumBinary);
   try {
     const visit = await Visit.begin(browser, new URL(base).origin);
     await visit.page.goto(base);

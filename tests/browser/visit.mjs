@@ -1,11 +1,12 @@
 // One visit of the editor by a browser that has never been there: everything that it asked for and complained about.
+import { fewPixels } from './chromium.mjs';
 import { inTime, patienceMs } from './processes.mjs';
 
 export class Visit {
   static async begin(browser, base, options = {}) {
     const visit = new Visit();
     visit.base = base;
-    visit.context = await browser.newContext(options);
+    visit.context = await browser.newContext({ ...fewPixels, ...options });
     visit.page = await visit.context.newPage();
     visit.page.setDefaultTimeout(patienceMs);
     visit.complaints = [];

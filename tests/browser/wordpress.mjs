@@ -1,21 +1,22 @@
-// A week of a real WordPress behind meridian-edge, with the configuration of config/examples/wordpress.yaml: an author writes,
+// Some days of a real WordPress behind meridian-edge, with the configuration of config/examples/wordpress.yaml: an author writes,
 // a reader comments, others read. Nobody may ever receive what is somebody else's, and everybody sees what is new at once.
 //   node wordpress.mjs MERIDIAN_EDGE NODE_MODULES_FOLDER CHROMIUM
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 
 import { Cases } from './cases.mjs';
+import { fewPixels, launch } from './chromium.mjs';
 import { Program, patienceMs } from './processes.mjs';
 
 const [edgeBinary, modules, chromiumBinary] = process.argv.slice(2);
-const { chromium } = createRequire(path.join(path.resolve(modules), 'package.json'))('playwright-core');
 
 const root = path.resolve(path.dirname(new URL(import.meta.url).pathname), '../..');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'meridian-wordpress-'));
-const days = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
+// The first comment waits for approval, and later ones do not. From the third day on nothing is new.
+const week = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
+const days = process.env.MERIDIAN_SOAK ? week : week.slice(0, 3);
 const cases = new Cases();
 
 // Somebody with a browser of their own, and everything that reached it.
@@ -23,12 +24,13 @@ class Person {
   static async come(browser, name) {
     const person = new Person();
     person.name = name;
-    person.context = await browser.newContext();
+    person.context = await browser.newContext(fewPixels);
     person.page = await person.context.newPage();
     person.page.setDefaultTimeout(patienceMs);
     person.received = [];
     person.context.on('response', (response) => {
-      const body = response.body().catch(() => Buffer.alloc(0));
+      // The author may see everything, so nobody reads what she has received.
+      const body = name === 'ann' ? Promise.resolve('') : response.body().catch(() => '');
       person.received.push(body.then((bytes) => ({ url: response.url(), headers: response.headers(), text: bytes.toString() })));
     });
     return person;
@@ -76,17 +78,13 @@ async function comment(person, url, text) {
 
 async function approveAll(person, base) {
   await person.open(`${base}/wp-admin/edit-comments.php?comment_status=moderated`);
-  for (;;) {
-    const link = await person.page.locator('.approve a').first().getAttribute('href', { timeout: 500 }).catch(() => null);
-    if (link === null) return;
-    await person.open(new URL(link, `${base}/wp-admin/`).href);
-    await person.open(`${base}/wp-admin/edit-comments.php?comment_status=moderated`);
-  }
+  const links = await person.page.locator('.approve a').evaluateAll((all) => all.map((link) => link.href));
+  for (const link of links) await person.open(link);
 }
 
 const shows = (got, text) => assert.ok(got.text.includes(text), `"${text}" is not on the page (${got.cacheStatus})`);
 
-async function week(browser, base) {
+async function all(browser, base) {
   const ann = await Person.come(browser, 'ann');
   const ben = await Person.come(browser, 'ben');
   const readers = [await Person.come(browser, 'carol'), await Person.come(browser, 'dan')];
@@ -161,13 +159,9 @@ try {
   const wordpress = start('python3', path.join(root, 'tests/apps/wordpress.py'), folder);
   const edge = start(edgeBinary, '--config', configuration(await wordpress.address('listening on ')));
   const base = `http://${await edge.address('listening on ')}`;
-  const browser = await chromium.launch({
-    executablePath: chromiumBinary,
-    args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync',
-      '--disable-background-networking', '--disable-component-update'],
-  });
+  const browser = await launch(modules, chromiumBinary);
   try {
-    await week(browser, base);
+    await all(browser, base);
   } finally {
     await browser.close();
   }

@@ -1,4 +1,4 @@
-"""Opens a page in Chromium's headless shell. The page reports to the test's origin."""
+"""Opens a page in Chromium. The page reports to the test's origin."""
 
 import contextlib
 import os
@@ -8,16 +8,17 @@ import subprocess
 
 import pytest
 
-PROGRAM = "chromium-headless-shell"
+# The shell costs less processor time than the whole browser.
+PROGRAM = shutil.which("chromium-headless-shell") or shutil.which("chromium")
 
 
 @contextlib.contextmanager
 def opened(url, folder):
-    if shutil.which(PROGRAM) is None:
-        pytest.skip(f"there is no {PROGRAM}; deploy/packages test installs it")
+    if PROGRAM is None:
+        pytest.skip("there is no Chromium; deploy/packages test installs it")
     # Without a port for debugging, Chromium would end when the page has loaded.
     browser = subprocess.Popen(
-        [PROGRAM, "--no-sandbox", "--disable-gpu", "--disable-software-rasterizer", "--disable-background-networking", "--no-proxy-server",
+        [PROGRAM, "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--no-proxy-server", "--no-first-run",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--remote-debugging-port=0", f"--user-data-dir={folder}/profile",
          *["--ignore-certificate-errors"] * url.startswith("https:"), url],
         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)

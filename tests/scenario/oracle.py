@@ -46,7 +46,7 @@ def fill(body_key: int, size: int, offset: int = 0) -> bytes:
 
 
 @functools.lru_cache(maxsize=4)
-def noise(name, size: int) -> bytes:
+def noise(name: object, size: int) -> bytes:
     """Returns bytes for a scripted origin, which depend on the name alone and have no pattern."""
     return hashlib.shake_128(str(name).encode()).digest(size)
 
