@@ -150,11 +150,11 @@ class Process:
         if lines is self.stdout:
             self._lines.put(None)
 
-    def wait_for(self, pattern: str) -> re.Match:
+    def wait_for(self, pattern: str, patience_s: float = PATIENCE_S) -> re.Match:
         """Waits for a line of standard output that matches."""
         while True:
             try:
-                line = self._lines.get(timeout=PATIENCE_S)
+                line = self._lines.get(timeout=patience_s)
             except queue.Empty:
                 raise Late(f"{self.argv[0]} did not print /{pattern}/; stderr: {self.stderr}") from None
             if line is None:
@@ -173,8 +173,8 @@ class Process:
             in_time(self._said.wait_for(found, timeout=PATIENCE_S), f"/{pattern}/ was not said; stderr: {self.stderr}")
             return found()
 
-    def address(self, prefix: str = "listening on ") -> tuple[str, int]:
-        match = self.wait_for(re.escape(prefix) + r"(\S+):(\d+)$")
+    def address(self, prefix: str = "listening on ", patience_s: float = PATIENCE_S) -> tuple[str, int]:
+        match = self.wait_for(re.escape(prefix) + r"(\S+):(\d+)$", patience_s)
         return match[1].strip("[]"), int(match[2])
 
     def signal(self, number: int):

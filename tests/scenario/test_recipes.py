@@ -11,7 +11,7 @@ import urllib.parse
 
 import pytest
 
-from conftest import MACHINES_ENVIRONMENT, ROOT, Late, Process
+from conftest import MACHINES_ENVIRONMENT, PATIENCE_S, ROOT, Late, Process
 from edge_fixtures import Edge, scripted  # noqa: F401  (fixture)
 from recorded_drupal import RecordedDrupal
 from scripted_origin import Say
@@ -79,7 +79,7 @@ def application(tmp_path):
         folder.mkdir()
         process = Process([PYTHON, APPS / program, folder])
         try:
-            address = process.address()
+            address = process.address(patience_s=4 * PATIENCE_S)  # it installs itself first
         except Late:
             process.stop()  # in the middle of its installation, so its exit status says nothing
             raise
@@ -103,7 +103,7 @@ def test_by_country(recipe, scripted):
 
 # The first run downloads the packages.
 @pytest.mark.long
-@pytest.mark.timeout(300)
+@pytest.mark.timeout(420)
 def test_mediawiki(recipe, application):
     if shutil.which("php") is None:
         pytest.skip("there is no php; deploy/packages test installs it")
