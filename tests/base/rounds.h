@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdlib>
 
 namespace meridian::test {
 
@@ -13,5 +14,10 @@ inline constexpr bool kIsSanitized = false;
 // How many seeds a property test tries. The release build tries all of them and finds the rare states. A
 // sanitizer looks at memory, for which a fifth is enough.
 constexpr std::uint64_t rounds(std::uint64_t all) { return kIsSanitized ? (all + 4) / 5 : all; }
+
+// The same for a test that tries more seeds under `tests/run --soak`, which sets MERIDIAN_SOAK=1.
+inline std::uint64_t rounds(std::uint64_t usual, std::uint64_t in_soak) {
+  return rounds(std::getenv("MERIDIAN_SOAK") != nullptr ? in_soak : usual);
+}
 
 }  // namespace meridian::test

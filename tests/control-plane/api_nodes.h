@@ -119,6 +119,7 @@ class ApiTest : public LoopTest {
         second_(*loop_, cluster_, "n2", *registry_),
         admin_(make_token("admin", Role::kAdmin, {})),
         viewer_(make_token("viewer", Role::kViewer, {})) {
+    cluster_.lease_ms = 3'600'000;  // a pause of the machine must not end a leader's term
     append("token", serialize(admin_.token));
     append("token", serialize(viewer_.token));
     turn_until([&] { return second_.log.is_current() && second_.log.state()->tokens().size() == 2; });

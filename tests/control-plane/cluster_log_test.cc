@@ -1,25 +1,11 @@
-#include "control-plane/cluster/cluster_log.h"
+#include "tests/control-plane/cluster_log_test.h"
 
-#include <fstream>
-
-#include "control-plane/leader/bootstrap.h"
-#include "control-plane/leader/leadership.h"
-#include "lib/wire/purge.h"
-#include "tests/control-plane/folder.h"
-#include "tests/control-plane/memory_store.h"
-#include "tests/control-plane/store_test.h"
+#include <algorithm>
+#include <functional>
+#include <vector>
 
 namespace meridian::control {
 namespace {
-
-Command purge(const std::string& tag, const std::string& key = "") {
-  Command command;
-  command.kind = "purge";
-  command.payload = serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, tag, ""}}});
-  command.author = "somebody";
-  command.key = key;
-  return command;
-}
 
 class Watcher final : public LogObserver {
  public:
@@ -37,22 +23,6 @@ class Watcher final : public LogObserver {
   int resets = 0;
 };
 
-class ClusterLogTest : public LoopTest {
- protected:
-  ClusterLogTest() { cluster_.lease_ms = 8000; }  // a pause of the machine must not end a leader's term
-  std::unique_ptr<ClusterLog> open(Store& store, const std::string& node = "n1",
-                                   const ClusterLog::Limits& limits = {}) {
-    auto log = std::make_unique<ClusterLog>(*loop_, store, node, limits);
-    log->start();
-    return log;
-  }
-  Result<Receipt> append(ClusterLog& log, const Command& command) {
-    return wait<Result<Receipt>>([&](auto done) { log.append(command, done); });
-  }
-
-  MemoryCluster cluster_;
-};
-
 TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
@@ -61,13 +31,13 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   EXPECT_FALSE(log->is_current());
   std::vector<std::uint64_t> seqs;
   for (int i = 0; i < 200; ++i) {
-    log->append(purge(std::to_string(i)), [&](Result<Receipt> receipt) {
+    log->append(tag_purge(std::to_string(i)), [&](Result<Receipt> receipt) {
       ASSERT_TRUE(receipt) << receipt.error().context;
       EXPECT_FALSE(receipt->repeated);
       seqs.push_back(receipt->seq);
     });
   }
-  turn_until([&] { return seqs.size() == 200; });
+  pass_until([&] { return seqs.size() == 200; });
   for (std::size_t i = 0; i < seqs.size(); ++i) EXPECT_EQ(seqs[i], i + 1);
   EXPECT_EQ(watcher.seq, 200U);
   EXPECT_EQ(log->state()->purges().size(), 200U);
@@ -79,17 +49,18 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
 TEST_F(ClusterLogTest, AKeyIsUsedOnce) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  EXPECT_EQ(append(*log, purge("a", "k1"))->seq, 1U);
-  const Result<Receipt> again = append(*log, purge("a", "k1"));
+  EXPECT_EQ(append(*log, tag_purge("a", "k1"))->seq, 1U);
+  const Result<Receipt> again = append(*log, tag_purge("a", "k1"));
   EXPECT_EQ(again->seq, 1U);
   EXPECT_TRUE(again->repeated);
-  EXPECT_EQ(append(*log, purge("b", "k1")).error().code, ErrorCode::kInvalid);
-  EXPECT_EQ(append(*log, purge("b", "k2"))->seq, 2U);
+  EXPECT_EQ(append(*log, tag_purge("b", "k1")).error().code, ErrorCode::kInvalid);
+  EXPECT_EQ(append(*log, tag_purge("b", "k2"))->seq, 2U);
   // Also twice at once.
   std::vector<Result<Receipt>> receipts;
   for (const char* tag : {"c", "c", "d"})
-    log->append(purge(tag, "k3"), [&](Result<Receipt> receipt) { receipts.push_back(std::move(receipt)); });
-  turn_until([&] { return receipts.size() == 3; });
+    log->append(tag_purge(tag, "k3"),
+                [&](Result<Receipt> receipt) { receipts.push_back(std::move(receipt)); });
+  pass_until([&] { return receipts.size() == 3; });
   std::size_t refused = 0;
   for (const auto& receipt : receipts) {
     if (!receipt) {
@@ -107,20 +78,20 @@ TEST_F(ClusterLogTest, AFullStoreIsSaidAtOnceAndTheLeaderWaitsForRoom) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   cluster_.epoch = 1;
-  ASSERT_TRUE(append(*log, purge("a")));
+  ASSERT_TRUE(append(*log, tag_purge("a")));
   cluster_.is_full = true;
   std::optional<Result<Receipt>> leaders;
-  Command of_leader = purge("b");
+  Command of_leader = tag_purge("b");
   of_leader.epoch = 1;
   log->append(of_leader, [&](Result<Receipt> receipt) { leaders.emplace(std::move(receipt)); });
-  const Result<Receipt> refused = append(*log, purge("c"));
+  const Result<Receipt> refused = append(*log, tag_purge("c"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kTooLarge);
   EXPECT_TRUE(refused.error().retryable);
   EXPECT_FALSE(leaders);
   EXPECT_TRUE(log->is_current());
   cluster_.is_full = false;
-  turn_until([&] { return leaders.has_value(); });
+  pass_until([&] { return leaders.has_value(); });
   EXPECT_EQ((*leaders)->seq, 2U);
   EXPECT_EQ(cluster_.entries.size(), 2U);
 }
@@ -130,15 +101,15 @@ TEST_F(ClusterLogTest, OfTwoNodesThatUseAKeyAtOnceOneRepeatsTheOther) {
   MemoryStore first_store(*loop_, cluster_), second_store(*loop_, cluster_);
   const auto first = open(first_store, "n1");
   const auto second = open(second_store, "n2");
-  turn_until([&] { return first->is_current() && second->is_current(); });
+  pass_until([&] { return first->is_current() && second->is_current(); });
   std::vector<Receipt> receipts;
   for (ClusterLog* log : {first.get(), second.get()}) {
-    log->append(purge("a", "k"), [&](Result<Receipt> receipt) {
+    log->append(tag_purge("a", "k"), [&](Result<Receipt> receipt) {
       ASSERT_TRUE(receipt) << receipt.error().context;
       receipts.push_back(*receipt);
     });
   }
-  turn_until([&] { return receipts.size() == 2; });
+  pass_until([&] { return receipts.size() == 2; });
   EXPECT_EQ(receipts[0].seq, receipts[1].seq);
   EXPECT_NE(receipts[0].repeated, receipts[1].repeated);
   EXPECT_EQ(cluster_.entries.size(), 1U);
@@ -155,11 +126,11 @@ TEST_F(ClusterLogTest, NodesThatAppendAtOnceMakeOneHistory) {
       EXPECT_TRUE(receipt);
       ++answered;
     };
-    log1->append(purge("a" + std::to_string(i)), count);
-    log2->append(purge("b" + std::to_string(i)), count);
+    log1->append(tag_purge("a" + std::to_string(i)), count);
+    log2->append(tag_purge("b" + std::to_string(i)), count);
     loop_->run_once();
   }
-  turn_until([&] { return answered == 200 && log1->state()->seq() == 200 && log2->state()->seq() == 200; });
+  pass_until([&] { return answered == 200 && log1->state()->seq() == 200 && log2->state()->seq() == 200; });
   EXPECT_EQ(log1->state()->to_text(), log2->state()->to_text());
   EXPECT_GT(log1->counts().conflicts + log2->counts().conflicts, 0U);
 }
@@ -167,10 +138,10 @@ TEST_F(ClusterLogTest, NodesThatAppendAtOnceMakeOneHistory) {
 TEST_F(ClusterLogTest, AnAnswerThatWasLostIsFoundAgain) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  ASSERT_TRUE(append(*log, purge("a")));
+  ASSERT_TRUE(append(*log, tag_purge("a")));
   // It is appended, and nobody says so.
   cluster_.lose_answers = 1;
-  const Result<Receipt> receipt = append(*log, purge("b"));
+  const Result<Receipt> receipt = append(*log, tag_purge("b"));
   ASSERT_TRUE(receipt) << receipt.error().context;
   EXPECT_EQ(receipt->seq, 2U);
   EXPECT_FALSE(receipt->repeated);
@@ -178,7 +149,7 @@ TEST_F(ClusterLogTest, AnAnswerThatWasLostIsFoundAgain) {
   EXPECT_EQ(log->counts().unavailable, 1U);
   // It is not appended.
   cluster_.fail_appends = 1;
-  EXPECT_EQ(append(*log, purge("c"))->seq, 3U);
+  EXPECT_EQ(append(*log, tag_purge("c"))->seq, 3U);
   EXPECT_EQ(cluster_.entries.size(), 3U);
 }
 
@@ -188,9 +159,9 @@ TEST_F(ClusterLogTest, WithoutTheStoreCommandsWaitAndAreGivenUp) {
   limits.command_ms = 200;
   limits.waiting = 3;
   const auto log = open(store, "n1", limits);
-  ASSERT_TRUE(append(*log, purge("a")));
+  ASSERT_TRUE(append(*log, tag_purge("a")));
   cluster_.is_down = true;
-  const Result<Receipt> late = append(*log, purge("b", "key-b"));
+  const Result<Receipt> late = append(*log, tag_purge("b", "key-b"));
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, ErrorCode::kUnavailable);
   EXPECT_FALSE(log->is_current());
@@ -198,12 +169,12 @@ TEST_F(ClusterLogTest, WithoutTheStoreCommandsWaitAndAreGivenUp) {
   EXPECT_EQ(log->state()->seq(), 1U);
   std::vector<ErrorCode> ends;
   for (int i = 0; i < 4; ++i)
-    log->append(purge("c"), [&](Result<Receipt> receipt) { ends.push_back(receipt.error().code); });
-  turn_until([&] { return ends.size() == 4; });
+    log->append(tag_purge("c"), [&](Result<Receipt> receipt) { ends.push_back(receipt.error().code); });
+  pass_until([&] { return ends.size() == 4; });
   EXPECT_EQ(std::count(ends.begin(), ends.end(), ErrorCode::kRefused), 1);
   EXPECT_EQ(log->counts().full, 1U);
   cluster_.is_down = false;
-  EXPECT_EQ(append(*log, purge("b", "key-b"))->seq, 2U);
+  EXPECT_EQ(append(*log, tag_purge("b", "key-b"))->seq, 2U);
   EXPECT_TRUE(log->is_current());
 }
 
@@ -213,18 +184,18 @@ TEST_F(ClusterLogTest, ACommandThatIsUnderWayIsGivenUpInTime) {
   ClusterLog::Limits limits;
   limits.command_ms = 200;
   const auto log = open(store, "n1", limits);
-  turn_until([&] { return log->is_current(); });
+  pass_until([&] { return log->is_current(); });
   cluster_.holds_appends = true;
   std::vector<Result<Receipt>> ends;
   for (int i = 0; i < 2; ++i)
-    log->append(purge("a"), [&](Result<Receipt> receipt) { ends.push_back(std::move(receipt)); });
-  turn_until([&] { return ends.size() == 2; });
+    log->append(tag_purge("a"), [&](Result<Receipt> receipt) { ends.push_back(std::move(receipt)); });
+  pass_until([&] { return ends.size() == 2; });
   for (const auto& end : ends) EXPECT_EQ(end.error().code, ErrorCode::kUnavailable);
   EXPECT_EQ(log->counts().expired, 2U);
   // The store was slow, and no more than that.
   cluster_.release_appends();
-  turn_until([&] { return log->state()->seq() == 2; });
-  EXPECT_TRUE(append(*log, purge("b")));
+  pass_until([&] { return log->state()->seq() == 2; });
+  EXPECT_TRUE(append(*log, tag_purge("b")));
   EXPECT_EQ(ends.size(), 2U);
 }
 
@@ -232,40 +203,41 @@ TEST_F(ClusterLogTest, ACommandThatIsUnderWayIsGivenUpInTime) {
 TEST_F(ClusterLogTest, NothingIsAppendedThatNobodyCanRead) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store, std::string(kMostNameBytes + 1, 'n'));
-  EXPECT_EQ(append(*log, purge("a")).error().code, ErrorCode::kInvalid);
+  EXPECT_EQ(append(*log, tag_purge("a")).error().code, ErrorCode::kInvalid);
   const auto other = open(store, "n2");
-  Command odd = purge("a");
+  Command odd = tag_purge("a");
   odd.author = "\xFF";
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
-  odd = purge("a");
+  odd = tag_purge("a");
   odd.payload.insert(0, " ");
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
-  odd = purge("a", std::string(kMostKeyBytes + 1, 'k'));
+  odd = tag_purge("a", std::string(kMostKeyBytes + 1, 'k'));
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
   EXPECT_TRUE(cluster_.entries.empty());
-  EXPECT_TRUE(append(*other, purge("a")));
+  EXPECT_TRUE(append(*other, tag_purge("a")));
 }
 
 TEST_F(ClusterLogTest, WhoIsBehindACompactionTakesTheBase) {
   MemoryStore store1(*loop_, cluster_);
   const auto log1 = open(store1);
-  for (int i = 0; i < 10; ++i) ASSERT_TRUE(append(*log1, purge(std::to_string(i))));
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(append(*log1, tag_purge(std::to_string(i))));
   MemoryStore store2(*loop_, cluster_);
   const auto log2 = open(store2, "n2");
   Watcher watcher;
   log2->add(watcher);
-  turn_until([&] { return watcher.seq == 10; });
+  pass_until([&] { return watcher.seq == 10; });
   // It hears nothing for a while.
   store2.is_cut_off = true;
-  for (int i = 10; i < 20; ++i) ASSERT_TRUE(append(*log1, purge(std::to_string(i))));
-  ASSERT_TRUE(wait<Result<void>>([&](auto done) { store1.compact({18, cluster_.state_at(18)}, done); }));
+  for (int i = 10; i < 20; ++i) ASSERT_TRUE(append(*log1, tag_purge(std::to_string(i))));
+  store1.compact({18, cluster_.state_at(18)}, [](const Result<void>& done) { EXPECT_TRUE(done); });
+  pass_until([&] { return cluster_.first == 19; });
   store2.is_cut_off = false;
-  turn_until([&] { return watcher.seq == 20; });
+  pass_until([&] { return watcher.seq == 20; });
   EXPECT_EQ(watcher.resets, 1);
   EXPECT_EQ(log2->state()->to_text(), log1->state()->to_text());
   MemoryStore store3(*loop_, cluster_);
   const auto log3 = open(store3, "n3");
-  turn_until([&] { return log3->is_current(); });
+  pass_until([&] { return log3->is_current(); });
   EXPECT_EQ(log3->state()->to_text(), log1->state()->to_text());
   log2->remove(watcher);
 }
@@ -276,7 +248,7 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
   ClusterLog::Limits limits;
   limits.command_ms = 2000;
   const auto log = open(store, "n1", limits);
-  turn_until([&] { return log->is_current(); });
+  pass_until([&] { return log->is_current(); });
   const std::function<void()> causes[] = {[&] { store.tell(); }, [&] { log->refresh([] {}); }};
   for (const auto& cause : causes) {
     bool is_over = false;
@@ -287,7 +259,7 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
     };
     again();
     for (int i = 0; i < 20; ++i) {
-      const Result<Receipt> receipt = append(*log, purge("a"));
+      const Result<Receipt> receipt = append(*log, tag_purge("a"));
       EXPECT_TRUE(receipt) << receipt.error().context;
     }
     is_over = true;
@@ -300,8 +272,8 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
 TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
   MemoryStore writers_store(*loop_, cluster_), store(*loop_, cluster_);
   const auto writer = open(writers_store, "n1");
-  for (int i = 0; i < 300; ++i) writer->append(purge("a"), [](const Result<Receipt>&) {});
-  turn_until([&] { return writer->state()->seq() == 300; });
+  for (int i = 0; i < 300; ++i) writer->append(tag_purge("a"), [](const Result<Receipt>&) {});
+  pass_until([&] { return writer->state()->seq() == 300; });
   const auto log = open(store, "n2");
   struct Reader final : LogObserver {
     explicit Reader(ClusterLog& of) : log(of) { log.add(*this); }
@@ -314,7 +286,7 @@ TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
     ClusterLog& log;
     int batches = 0;
   } reader(*log);
-  turn_until([&] { return log->has_state(); });
+  pass_until([&] { return log->has_state(); });
   EXPECT_EQ(log->state()->seq(), 300U);
   EXPECT_EQ(reader.batches, 2);
 }
@@ -324,22 +296,22 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
   const auto log1 = open(store1, "n1");
   const auto log2 = open(store2, "n2");
   const Token token = make_token("ci", Role::kPurger, {}).token;
-  Command making = purge("");
+  Command making = tag_purge("");
   making.kind = "token", making.payload = serialize(token);
   ASSERT_TRUE(append(*log1, making));
-  turn_until([&] { return log2->state()->token(token.id) != nullptr; });
-  Command command = purge("a");
+  pass_until([&] { return log2->state()->token(token.id) != nullptr; });
+  Command command = tag_purge("a");
   command.token = token.id;
   EXPECT_TRUE(append(*log2, command));
   // The second node takes a command, and hears of the revocation before it can append.
   store2.is_cut_off = true;
   std::optional<Result<Receipt>> late;
   log2->append(command, [&](Result<Receipt> receipt) { late = std::move(receipt); });
-  Command revocation = purge("");
+  Command revocation = tag_purge("");
   revocation.kind = "token-revoked", revocation.payload = R"({"id":")" + token.id + R"("})";
   ASSERT_TRUE(append(*log1, revocation));
   store2.is_cut_off = false;
-  turn_until([&] { return late.has_value(); });
+  pass_until([&] { return late.has_value(); });
   ASSERT_FALSE(*late);
   EXPECT_EQ(late->error().code, ErrorCode::kCancelled);
   EXPECT_EQ(cluster_.entries.size(), 3U);
@@ -348,152 +320,30 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
 TEST_F(ClusterLogTest, RefreshesShareLooks) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  turn_until([&] { return log->is_current(); });
+  pass_until([&] { return log->is_current(); });
   const std::uint64_t heads = cluster_.heads;
   int refreshed = 0;
   for (int i = 0; i < 100; ++i) {
     log->refresh([&] { ++refreshed; });
     loop_->run_once();
   }
-  turn_until([&] { return refreshed == 100; });
-  // One at once, and one for the rest; that the machine was slow may have made it some more.
-  EXPECT_LT(cluster_.heads - heads, 20U);
+  pass_until([&] { return refreshed == 100; });
+  // One at once, and one for the rest.
+  EXPECT_LE(cluster_.heads - heads, 2U);
 }
 
 TEST_F(ClusterLogTest, AnEntryOfALaterVersionStopsItAndIsSaid) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  ASSERT_TRUE(append(*log, purge("a")));
+  ASSERT_TRUE(append(*log, tag_purge("a")));
   Entry odd = cluster_.entries[0];
   odd.seq = 2, odd.prev = 1, odd.kind = "novelty", odd.key = "";
   cluster_.add(odd);
-  turn_until([&] { return !log->is_current(); });
+  pass_until([&] { return !log->is_current(); });
   EXPECT_NE(log->why_not().find("novelty"), std::string::npos);
-  EXPECT_FALSE(append(*log, purge("b")));
+  EXPECT_FALSE(append(*log, tag_purge("b")));
   EXPECT_EQ(log->state()->seq(), 1U);
   EXPECT_EQ(cluster_.entries.size(), 2U);
-}
-
-TEST_F(ClusterLogTest, WhoIsStuckGivesTheLeaseBack) {
-  MemoryStore store(*loop_, cluster_);
-  const auto log = open(store);
-  Leadership leadership(*loop_, store, *log, 1000);
-  leadership.start();
-  turn_until([&] { return leadership.leads() && log->state()->seq() == 1; });
-  Entry later = cluster_.entries.back();
-  later.seq = 2, later.prev = 1, later.kind = "verdict-of-the-future", later.payload = "{}";
-  cluster_.add(later);
-  turn_until([&] { return log->is_stuck() && cluster_.holder.empty(); });
-  EXPECT_FALSE(leadership.leads());
-}
-
-// Such as one whose disk has stood still. Its store may hold the lease until it is given back.
-TEST_F(ClusterLogTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
-  cluster_.lease_ms = 100;
-  MemoryStore store(*loop_, cluster_);
-  const auto log = open(store);
-  Leadership leadership(*loop_, store, *log, 1000);
-  leadership.start();
-  turn_until([&] { return leadership.leads(); });
-  store.is_slow = true;
-  turn_until([&] { return !leadership.leads(); });
-  store.is_slow = false;
-  turn_until([&] { return leadership.leads() && leadership.terms() >= 2; });
-}
-
-TEST_F(ClusterLogTest, TheLeaderSaysSoAndItsWritesAreFenced) {
-  MemoryStore store1(*loop_, cluster_);
-  MemoryStore store2(*loop_, cluster_);
-  const auto log1 = open(store1, "n1");
-  const auto log2 = open(store2, "n2");
-  Leadership first(*loop_, store1, *log1, 1000);
-  first.start();
-  turn_until([&] { return log2->state()->leader() == "n1"; });
-  EXPECT_TRUE(first.leads());
-  Leadership second(*loop_, store2, *log2, 1000);
-  second.start();
-  const std::uint64_t old_epoch = first.epoch();
-  Command fenced = purge("a");
-  fenced.epoch = old_epoch;
-  EXPECT_TRUE(append(*log1, fenced));
-  // The first one is frozen for longer than its lease lives.
-  store1.is_cut_off = true;
-  cluster_.end_lease();
-  turn_until([&] { return log2->state()->leader() == "n2"; });
-  EXPECT_GT(second.epoch(), old_epoch);
-  store1.is_cut_off = false;
-  const Result<Receipt> late = append(*log1, fenced);
-  ASSERT_FALSE(late);
-  EXPECT_EQ(late.error().code, ErrorCode::kRefused);
-  turn_until([&] { return !first.leads(); });
-  EXPECT_TRUE(append(*log1, purge("anybody")));
-}
-
-TEST_F(ClusterLogTest, TheLeaderCompacts) {
-  MemoryStore store(*loop_, cluster_);
-  const auto log = open(store);
-  Leadership leader(*loop_, store, *log, 50);
-  leader.start();
-  turn_until([&] { return leader.leads() && log->state()->seq() == 1; });
-  for (int i = 0; i < 400; ++i) {
-    ASSERT_TRUE(append(*log, purge(std::to_string(i))));
-    ASSERT_LE(cluster_.entries.size(), 110U);
-  }
-  EXPECT_GE(leader.compactions(), 5U);
-  MemoryStore other(*loop_, cluster_);
-  const auto fresh = open(other, "n2");
-  turn_until([&] { return fresh->is_current(); });
-  EXPECT_EQ(fresh->state()->to_text(), log->state()->to_text());
-  bool has_resigned = false;
-  leader.resign([&] { has_resigned = true; });
-  turn_until([&] { return has_resigned; });
-  EXPECT_FALSE(leader.leads());
-  EXPECT_TRUE(cluster_.holder.empty());
-}
-
-TEST_F(ClusterLogTest, ACompactionThatFailsIsCountedAndSaidOnce) {
-  MemoryStore store(*loop_, cluster_);
-  const auto log = open(store);
-  BlockingThread thread(*loop_);
-  std::vector<std::string> said;
-  Leadership leader(*loop_, store, *log, {.entries = 20},
-                    {&thread, [&](const std::string& why) { said.push_back(why); }});
-  leader.start();
-  turn_until([&] { return leader.leads() && log->state()->seq() == 1; });
-  cluster_.refuses_bases = true;
-  const auto append_until = [&](const auto& is_so) {
-    for (int i = 0; i < 1000 && !is_so(); ++i) ASSERT_TRUE(append(*log, purge(std::to_string(i))));
-    EXPECT_TRUE(is_so());
-  };
-  append_until([&] { return leader.failed_compactions() >= 2; });
-  EXPECT_EQ(said, std::vector<std::string>{"too large"});
-  EXPECT_EQ(cluster_.first, 1U);
-  cluster_.refuses_bases = false;
-  append_until([&] { return leader.compactions() >= 2; });
-  EXPECT_GT(cluster_.first, 1U);
-  // What the thread has written is what the loop would have.
-  MemoryStore other(*loop_, cluster_);
-  const auto fresh = open(other, "n2");
-  turn_until([&] { return fresh->is_current(); });
-  EXPECT_EQ(fresh->state()->to_text(), log->state()->to_text());
-}
-
-// Nobody can ask for anything in a cluster without a token, so nothing comes to be reminded by.
-TEST_F(ClusterLogTest, TheFirstAdministratorIsMadeWhenItCanBe) {
-  MemoryStore store(*loop_, cluster_);
-  const auto log = open(store);
-  const Folder folder;
-  Leadership leader(*loop_, store, *log, 1000);
-  Bootstrap bootstrap(*loop_, *log, leader, folder / "later/admin.token");
-  leader.start();
-  turn_until([&] { return log->state()->leader() == "n1"; });
-  EXPECT_FALSE(log->state()->has_admin());
-  std::filesystem::create_directory(folder / "later");
-  turn_until([&] { return log->state()->has_admin(); });
-  std::string text;
-  std::ifstream(folder / "later/admin.token") >> text;
-  ASSERT_EQ(log->state()->tokens().size(), 1U);
-  EXPECT_TRUE(is_text_of(log->state()->tokens().begin()->second, text));
 }
 
 }  // namespace

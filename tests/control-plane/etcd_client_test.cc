@@ -26,10 +26,11 @@ class EtcdClientTest : public StoreTest {
  protected:
   EtcdClientTest() : resolver_(Resolver::create(*loop_, {})) {}
 
-  std::unique_ptr<EtcdClient> open(std::vector<http::ClientServer> servers) {
+  std::unique_ptr<EtcdClient> open(std::vector<http::ClientServer> servers,
+                                   std::int64_t budget_ms = kPatienceMs) {
     EtcdOptions options;
     options.endpoints = std::move(servers);
-    options.budget_ms = 500;
+    options.budget_ms = budget_ms;
     return std::make_unique<EtcdClient>(*loop_, *resolver_, options);
   }
   Result<wire::Json> ask(EtcdClient& client) {
@@ -60,7 +61,7 @@ TEST_F(EtcdClientTest, WhoCannotHelpIsLeftForTheNext) {
 }
 
 TEST_F(EtcdClientTest, WhenNobodyCanHelpEachReasonIsSaid) {
-  const auto client = open({learner_.address(), without_gateway_.address()});
+  const auto client = open({learner_.address(), without_gateway_.address()}, 3000);
   const auto answer = ask(*client);
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, ErrorCode::kUnavailable);

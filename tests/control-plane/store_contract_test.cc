@@ -1,5 +1,6 @@
 #include "control-plane/store/sqlite_store.h"
 #include "lib/base/aead.h"
+#include "tests/base/rounds.h"
 #include "tests/control-plane/etcd_servers.h"
 #include "tests/control-plane/folder.h"
 #include "tests/control-plane/memory_store.h"
@@ -313,7 +314,8 @@ TEST_F(EtcdBases, LeaveNothingWhenTheyComeToNothing) {
   const auto done = [&](const Result<void>&) {
     if (--running == 0) loop_->stop();
   };
-  slow.compact({4, std::string(20'000'000, 'a')}, done);
+  // The slow base has 27 pieces, or 6 under a sanitizer. The quick one has one.
+  slow.compact({4, std::string(meridian::test::rounds(20'000'000), 'a')}, done);
   quick.compact({5, "{}"}, done);
   run_until([&] { return running == 0; });
   EXPECT_EQ((*load_base(slow))->seq, 5U);

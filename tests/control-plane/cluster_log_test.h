@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "control-plane/cluster/cluster_log.h"
+#include "lib/wire/purge.h"
+#include "tests/control-plane/memory_store.h"
+#include "tests/control-plane/stepped_test.h"
+
+namespace meridian::control {
+
+inline Command tag_purge(const std::string& tag, const std::string& key = "") {
+  Command command;
+  command.kind = "purge";
+  command.payload = serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, tag, ""}}});
+  command.author = "somebody";
+  command.key = key;
+  return command;
+}
+
+// Logs on a store in memory. The test moves the clock, so a pause of the machine ends no lease and no
+// command.
+class ClusterLogTest : public SteppedTest {
+ protected:
+  ClusterLogTest() { cluster_.lease_ms = 8000; }
+  std::unique_ptr<ClusterLog> open(Store& store, const std::string& node = "n1",
+                                   const ClusterLog::Limits& limits = {}) {
+    auto log = std::make_unique<ClusterLog>(*loop_, store, node, limits);
+    log->start();
+    return log;
+  }
+  Result<Receipt> append(ClusterLog& log, const Command& command) {
+    std::optional<Result<Receipt>> answer;
+    log.append(command, [&](Result<Receipt> receipt) { answer.emplace(std::move(receipt)); });
+    pass_until([&] { return answer.has_value(); });
+    return std::move(answer).value();
+  }
+
+  MemoryCluster cluster_;
+};
+
+}  // namespace meridian::control
