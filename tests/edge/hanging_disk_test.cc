@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "tests/base/rounds.h"
 #include "tests/edge/letters.h"
 #include "tests/edge/worker_harness.h"
 
@@ -91,11 +92,13 @@ TEST_F(HangingDisk, NobodyIsAskedForABodyThatNobodyReadsAnyMore) {
 
 // Of bodies that the memory of the log just has no room for, only the end is not taken.
 TEST_F(HangingDisk, ABodyThatHasComeIsOver) {
+  // The release build tries every size at which a chunk ends. A sanitizer needs only some.
+  constexpr std::size_t kStepBytes = meridian::test::kIsSanitized ? 256 << 10 : 32 << 10;
   start();
   for (const bool known : {true, false}) {
     has_length = known;
     std::size_t waited = 0;
-    for (std::size_t bytes = 1 << 20; waited < 4 && bytes < 8 << 20; bytes += 32 << 10) {
+    for (std::size_t bytes = 1 << 20; waited < 4 && bytes < 8 << 20; bytes += kStepBytes) {
       large = meridian::test::letters(bytes);
       disk.hold_writes(true);
       const auto asker = client();

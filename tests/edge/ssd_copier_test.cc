@@ -70,12 +70,13 @@ class SsdCopierTest : public testing::Test {
   static constexpr std::size_t kBody = 10'000;
   static constexpr std::int64_t kPatienceMs = 1000;
 
-  void open(std::uint64_t budget_bytes = 0) {
+  // With the usual timeout a pause of the machine would look like a disk that hangs.
+  void open(std::uint64_t budget_bytes = 0, std::int64_t timeout_ms = 60'000) {
     SsdOptions options;
     options.path = "disk";
     options.disk = &disk_;
     options.io = SsdIo::kThreads;
-    options.read_timeout_ms = kPatienceMs;
+    options.read_timeout_ms = timeout_ms;
     options.size_bytes = 16 * kMiB;
     options.segment_bytes = kMiB;
     options.chunk_bytes = 32 << 10;
@@ -159,7 +160,7 @@ TEST_F(SsdCopierTest, WhatWasRemovedOrReplacedMeanwhileIsNotFound) {
 }
 
 TEST_F(SsdCopierTest, ADiskThatHangsOrFailsEndsTheDrainInTime) {
-  open();
+  open(0, kPatienceMs);
   for (int i = 0; i < 20; ++i) put(i);
   disk_.hold_writes(true);
   SsdCopier::Counts counts = drain(2 * kPatienceMs);

@@ -71,8 +71,8 @@ class MemoryClient final : public StreamHandler {
     constexpr std::string_view kBegin = "HTTP/1.1 2";
     const std::size_t seen = received.size() - new_bytes;
     const std::size_t from = seen - std::min(seen, kBegin.size() - 1);
-    const std::size_t at = std::string_view(received).substr(from).rfind(kBegin);
-    if (at != std::string_view::npos) last_head_ = from + at;
+    // Forwards, because rfind() calls memcmp() for every byte.
+    for (std::size_t at = from; (at = received.find(kBegin, at)) != std::string::npos; ++at) last_head_ = at;
   }
   std::unique_ptr<Stream> stream_;
   std::size_t last_head_ = std::string::npos;

@@ -18,8 +18,6 @@ namespace meridian {
 namespace {
 
 constexpr const char* kPath = "disk";
-// Of each of the runs.
-constexpr std::size_t kStates = test::rounds(250);
 
 // What was asked of one key, in order.
 struct Asked {
@@ -160,8 +158,8 @@ class Run {
   test::FaultDisk disk_;
 };
 
-void check_all_states(std::uint64_t seed, std::uint64_t bytes, bool nothing_evicted,
-                      std::size_t state_count = kStates, const std::string& keys = "") {
+void check_all_states(std::uint64_t seed, std::uint64_t bytes, bool nothing_evicted, std::size_t state_count,
+                      const std::string& keys = "") {
   SCOPED_TRACE("seed " + std::to_string(seed));
   Run run(seed, bytes, keys);
   run.record();
@@ -201,16 +199,18 @@ std::uint64_t seed_of_run() {
 }
 
 TEST_F(SsdCrash, WhatWasFlushedComesBackAndNothingWrongDoes) {
-  check_all_states(seed_of_run(), 4 * test::kMiB, true);
+  check_all_states(seed_of_run(), 4 * test::kMiB, true, test::rounds(100, 250));
 }
 
-TEST_F(SsdCrash, TheSameWhileTheLogGoesRound) { check_all_states(seed_of_run() + 1, 40 * test::kMiB, false); }
+TEST_F(SsdCrash, TheSameWhileTheLogGoesRound) {
+  check_all_states(seed_of_run() + 1, 40 * test::kMiB, false, test::rounds(100, 250));
+}
 
 TEST_F(SsdCrash, TheSameEncrypted) {
   const test::Folder folder;
   const std::string keys = folder.path() + "/keys";
   std::ofstream(keys) << "9 " << std::string(64, 'e') << "\n";
-  check_all_states(seed_of_run() + 2, 15 * test::kMiB, false, 50, keys);
+  check_all_states(seed_of_run() + 2, 15 * test::kMiB, false, test::rounds(25, 50), keys);
 }
 
 }  // namespace

@@ -45,6 +45,8 @@ class FaultDisk final : public ssd::Disk {
   struct Image {
     Mutex mutex;
     std::string bytes GUARDED_BY(mutex);
+    // The file has zeros from the end of `bytes` up to here. They take no memory.
+    std::size_t allocated GUARDED_BY(mutex) = 0;
     std::vector<Event> events GUARDED_BY(mutex);
   };
 
@@ -63,12 +65,15 @@ class FaultDisk final : public ssd::Disk {
   std::string bytes(const std::string& path) {
     Image& of = image(path);
     MutexLock lock(of.mutex);
-    return of.bytes;
+    std::string whole = of.bytes;
+    whole.resize(std::max(whole.size(), of.allocated));
+    return whole;
   }
   void set_bytes(const std::string& path, std::string bytes) {
     Image& of = image(path);
     MutexLock lock(of.mutex);
     of.bytes = std::move(bytes);
+    of.allocated = 0;
   }
   std::vector<Event> events(const std::string& path) {
     Image& of = image(path);
@@ -161,10 +166,13 @@ class FaultFile final : public ssd::DiskFile {
     disk_.wait_to_read();
     if (const int error = disk_.fail_read) return {0, error};
     MutexLock lock(image_->mutex);
-    if (offset >= image_->bytes.size()) return {};
+    const std::size_t size = std::max(image_->bytes.size(), image_->allocated);
+    if (offset >= size) return {};
     const std::uint64_t fail_at = disk_.fail_read_at;
     if (fail_at != 0 && fail_at >= offset && fail_at < offset + bytes) return {0, EIO};
-    const std::size_t got = image_->bytes.copy(to, bytes, offset);
+    const std::size_t got = std::min(bytes, size - offset);
+    const std::size_t written = offset < image_->bytes.size() ? image_->bytes.copy(to, got, offset) : 0;
+    std::memset(to + written, 0, got - written);
     const std::uint64_t flip_at = disk_.flip_at;
     if (flip_at >= offset && flip_at < offset + got && disk_.flip_at.exchange(0) != 0)
       to[flip_at - offset] ^= 1;
@@ -204,8 +212,14 @@ inline Result<std::unique_ptr<ssd::DiskFile>> FaultDisk::open(const std::string&
   Image& of = image(path);
   {
     MutexLock lock(of.mutex);
-    if (how.empty) of.bytes.clear();
-    if (how.allocate_bytes != 0 && !read_only) of.bytes.resize(how.allocate_bytes);
+    if (how.empty) {
+      of.bytes.clear();
+      of.allocated = 0;
+    }
+    if (how.allocate_bytes != 0 && !read_only) {
+      of.allocated = how.allocate_bytes;
+      of.bytes.resize(std::min(of.bytes.size(), of.allocated));
+    }
   }
   return std::unique_ptr<ssd::DiskFile>(std::make_unique<FaultFile>(*this, files_.at(path)));
 }

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdio>
@@ -37,6 +38,9 @@ inline SsdOptions small_options(const std::string& path, SsdIo io = SsdIo::kAuto
 class SsdHarness {
  public:
   explicit SsdHarness(SsdOptions options) {
+    // A pause of the machine must not look like a disk that hangs. Tests of timeouts move a clock of their
+    // own.
+    if (options.clock == nullptr) options.read_timeout_ms = std::max(options.read_timeout_ms, kPatienceMs);
     auto loop = EventLoop::create();
     if (!loop) std::abort();
     loop_ = std::move(*loop);
@@ -54,21 +58,16 @@ class SsdHarness {
   // Runs the loop until `done` says so.
   template <class Done>
   void run_until(const Done& done) {
-    // The bound is only there to end a broken test.
-    const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPatienceMs);
     while (!done()) {
-      if (std::chrono::steady_clock::now() > end) {
-        std::fprintf(stderr, "nobody answered\n");
-        std::abort();
-      }
+      if (std::chrono::steady_clock::now() > end) give_up();
       loop_->run_once();
     }
   }
   bool flush() {
-    std::atomic<int> answer{-1};
-    ssd_->flush([&](bool durable) { answer = durable ? 1 : 0; });
-    run_until([&] { return answer >= 0; });
-    return answer == 1;
+    Answer<bool> durable(*loop_);
+    ssd_->flush([&](bool is_so) { loop_->post([&durable, is_so] { durable.give(is_so); }); });
+    return durable.await();
   }
   void settle() {
     run_until([&] { return reader_->under_way() == 0; });
@@ -76,34 +75,21 @@ class SsdHarness {
     run_until([&] { return ssd_->at_rest(); });
   }
   SsdFound find(std::string_view key) {
-    bool called = false;
-    SsdFound found;
-    const SsdRead read = reader_->find(hash_of_key(key), key, [&](SsdFound answer) {
-      called = true;
-      found = std::move(answer);
-    });
-    run_until([&] { return called; });
-    return found;
+    Answer<SsdFound> found(*loop_);
+    const SsdRead read =
+        reader_->find(hash_of_key(key), key, [&](SsdFound answer) { found.give(std::move(answer)); });
+    return found.await();
   }
   Ref<const Object> get(std::string_view key) {
-    bool called = false;
-    Ref<const Object> found;
-    reader_->get(key, [&](Ref<const Object> object) {
-      called = true;
-      found = std::move(object);
-    });
-    run_until([&] { return called; });
-    return found;
+    Answer<Ref<const Object>> found(*loop_);
+    reader_->get(key, [&](Ref<const Object> object) { found.give(std::move(object)); });
+    return found.await();
   }
   Slice chunk(const SsdLarge& large, std::uint64_t index) {
-    bool called = false;
-    Slice bytes;
-    const SsdRead read = reader_->read_chunk(large, index, [&](Slice slice) {
-      called = true;
-      bytes = std::move(slice);
-    });
-    run_until([&] { return called; });
-    return bytes;
+    Answer<Slice> bytes(*loop_);
+    const SsdRead read =
+        reader_->read_chunk(large, index, [&](Slice slice) { bytes.give(std::move(slice)); });
+    return bytes.await();
   }
   void close() {
     reader_.reset();
@@ -111,6 +97,39 @@ class SsdHarness {
   }
 
  private:
+  // What a callback on the loop is told. The loop blocks until then, and leaves the processor to the threads
+  // of the tier.
+  template <class T>
+  class Answer {
+   public:
+    explicit Answer(EventLoop& loop) : loop_(loop) {}
+    void give(T value) {
+      value_ = std::move(value);
+      is_given_ = true;
+      if (is_awaited_) loop_.stop();
+    }
+    T await() {
+      Timer limit(loop_, give_up);
+      limit.arm(kPatienceMs);
+      is_awaited_ = true;
+      while (!is_given_) loop_.run();
+      return std::move(value_);
+    }
+
+   private:
+    EventLoop& loop_;
+    T value_{};
+    bool is_given_ = false;
+    bool is_awaited_ = false;
+  };
+
+  // The bound is only there to end a broken test.
+  static constexpr std::int64_t kPatienceMs = 120'000;
+  static void give_up() {
+    std::fprintf(stderr, "nobody answered\n");
+    std::abort();
+  }
+
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<SsdTier> ssd_;
   std::unique_ptr<SsdReader> reader_;

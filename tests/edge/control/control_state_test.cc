@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "tests/base/rounds.h"
 #include "tests/edge/control/history.h"
 #include "tests/ssd/fault_disk.h"
 #include "tests/ssd/folder.h"
@@ -73,7 +74,7 @@ TEST(ControlState, ComesBackFromARealDiskAsItWas) {
 
 // Whatever the order, however often, and from whichever epoch: the same state.
 TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
-  for (unsigned seed = 0; seed < 300; ++seed) {
+  for (unsigned seed = 0; seed < test::rounds(300); ++seed) {
     std::mt19937 random(seed);
     History history;
     std::vector<wire::Event> old;  // as a leader that is none any more would say it
@@ -199,7 +200,7 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
   for (std::size_t cut = acknowledged.front().first; cut <= acknowledged.back().first; ++cut) {
     std::uint64_t least = 0;
     for (const auto& [events, seq] : acknowledged) least = events <= cut ? seq : least;
-    for (int i = 0; i < 20; ++i) {
+    for (std::uint64_t i = 0; i < test::rounds(20); ++i) {
       FaultDisk crashed;
       crashed.set_bytes("d/journal", states.state_at(cut, random));
       Edge edge(crashed, "d", true);
@@ -223,7 +224,7 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
     for (std::size_t i = 4; i < 8; ++i) edge.take(history.deltas()[i]);
   }
   const std::string whole = disk.bytes("d/journal");
-  for (std::size_t at = 0; at < whole.size(); at += 3) {
+  for (std::size_t at = 0; at < whole.size(); at += test::kIsSanitized ? 13 : 3) {
     std::string bad = whole;
     bad[at] = static_cast<char>(bad[at] ^ 0x10);
     FaultDisk damaged;
