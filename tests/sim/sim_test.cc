@@ -11,6 +11,7 @@
 #include <thread>
 #include <vector>
 
+#include "tests/base/rounds.h"
 #include "tests/base/source_dir.h"
 #include "tests/sim/fleet.h"
 
@@ -64,17 +65,11 @@ int run(const Flags& flags) {
   return failed == 0 ? 0 : 1;
 }
 
-#if defined(MERIDIAN_SANITIZED)
-constexpr std::uint64_t kSchedules = 400;
-#else
-constexpr std::uint64_t kSchedules = 10'000;
-#endif
-
 // Each process has its part of the seeds; the output of one that finds something has the seed.
 TEST(Simulation, PromisesHoldInEverySchedule) {
   const char* const soak = std::getenv("MERIDIAN_SIM_SCHEDULES");
   Flags flags;
-  flags.schedules = soak != nullptr ? std::strtoull(soak, nullptr, 10) : kSchedules;
+  flags.schedules = soak != nullptr ? std::strtoull(soak, nullptr, 10) : meridian::test::rounds(1000, 10'000);
   const unsigned processes = std::max(1U, std::thread::hardware_concurrency());
   flags.step = processes;
   std::vector<pid_t> children;
