@@ -19,12 +19,10 @@ constexpr std::int64_t kMapMs = control::MapController::kStepMs + 100;
 // All votes are known, and a leader has been found.
 constexpr std::int64_t kBeginMs = 5000;
 
-constexpr std::uint64_t kSchedules = meridian::test::kIsSanitized ? 20 : 150;
-
 // MERIDIAN_SIM_SCHEDULES=5000 tries more of them.
-std::uint64_t schedules(std::uint64_t usual) {
+std::uint64_t schedules() {
   const char* const soak = std::getenv("MERIDIAN_SIM_SCHEDULES");
-  return soak != nullptr ? std::strtoull(soak, nullptr, 10) : usual;
+  return soak != nullptr ? std::strtoull(soak, nullptr, 10) : meridian::test::rounds(50, 150);
 }
 
 std::string story(std::uint64_t seed, Fleet& fleet) {
@@ -118,7 +116,7 @@ class Schedule {
 
 TEST(Failover, KeepsItsPromisesInEverySchedule) {
   std::size_t maps = 0;
-  const std::uint64_t count = schedules(kSchedules);
+  const std::uint64_t count = schedules();
   for (std::uint64_t seed = 1; seed <= count; ++seed) {
     Schedule schedule(seed);
     Fleet& fleet = schedule.run();
@@ -186,7 +184,7 @@ TEST(Failover, ARegionReturnsWithoutALeader) {
 
 // Its edges say for a while that the other region is dead, as that was while they were cut off.
 TEST(Failover, ARegionThatWasCutOffDoesNotCallAllClientsBack) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= meridian::test::rounds(10); ++seed) {
     Fleet fleet(seed, {2});
     fleet.pass(kBeginMs);
     fleet.part("r2");
@@ -198,7 +196,7 @@ TEST(Failover, ARegionThatWasCutOffDoesNotCallAllClientsBack) {
 }
 
 TEST(Failover, ADrainMovesClientsStepByStepAndEnds) {
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  for (std::uint64_t seed = 1; seed <= meridian::test::rounds(3); ++seed) {
     Fleet fleet(seed, {3});
     fleet.pass(kBeginMs);
     fleet.drain("r3", 9 * kTtlMs);

@@ -8,6 +8,7 @@
 #include "lib/base/page_file.h"
 #include "lib/http/input_buffer.h"
 #include "lib/http/output_queue.h"
+#include "tests/base/random_letters.h"
 #include "tests/base/rounds.h"
 
 // The two buffers of a connection against the plainest model of each: a string. Each failure prints its seed.
@@ -65,11 +66,7 @@ class MeteredStream final : public Stream {
   SocketAddress address_;
 };
 
-std::string some_bytes(std::mt19937& random, std::size_t size) {
-  std::string bytes(size, '\0');
-  for (char& c : bytes) c = static_cast<char>('a' + random() % 26);
-  return bytes;
-}
+using meridian::test::random_letters;
 
 // Text, memory and pages in any order, to streams that take files and to those that do not.
 TEST(OutputQueue, SendsPagesAsFilesWhereTheStreamTakesThem) {
@@ -83,8 +80,8 @@ TEST(OutputQueue, SendsPagesAsFilesWhereTheStreamTakesThem) {
     stream.takes_files = seed % 2 == 0;
     std::string all;
     for (int i = 0; i < 100; ++i) {
-      const std::string text = some_bytes(random, random() % 300);
-      const std::string body = some_bytes(random, random() % 60000);
+      const std::string text = random_letters(random, random() % 300);
+      const std::string body = random_letters(random, random() % 60000);
       all += text + body;
       queue.append(text);
       if (i % 3 == 0) {
@@ -113,8 +110,8 @@ TEST(OutputQueue, KeepsOrderUnderAnyPartialWrites) {
     MeteredStream stream;
     std::string all;
     for (int i = 0; i < 600; ++i) {
-      const std::string text = some_bytes(random, random() % 300);
-      const std::string body = some_bytes(random, random() % 3 == 0 ? random() % 20000 : random() % 50);
+      const std::string text = random_letters(random, random() % 300);
+      const std::string body = random_letters(random, random() % 3 == 0 ? random() % 20000 : random() % 50);
       all += text + body;
       queue.append(text);
       queue.append(Slice::copy_of(body));
@@ -157,8 +154,8 @@ TEST(OutputQueue, ShortQueuesCanBeSentByOthers) {
     MeteredStream stream;
     std::string all;
     for (int i = 0; i < 50; ++i) {
-      const std::string text = some_bytes(random, 1 + random() % 300);
-      const std::string body = some_bytes(random, random() % 100000);
+      const std::string text = random_letters(random, 1 + random() % 300);
+      const std::string body = random_letters(random, random() % 100000);
       all += text + body;
       queue.append(text);
       queue.append(Slice::copy_of(body));
@@ -210,8 +207,8 @@ TEST(OutputQueue, TakesBackWhatIsAtItsEnd) {
     stream.takes_files = seed % 2 == 0;
     std::string all;
     for (int i = 0; i < 200; ++i) {
-      const std::string text = some_bytes(random, random() % 300);
-      const std::string body = some_bytes(random, random() % 40000);
+      const std::string text = random_letters(random, random() % 300);
+      const std::string body = random_letters(random, random() % 40000);
       all += text + body;
       queue.append(text);
       const Ref<PageRun> run = pages && i % 3 == 0 ? pages->reserve(body.size() + 1) : Ref<PageRun>();
@@ -269,7 +266,7 @@ TEST(InputBuffer, HoldsWhatCameAndKeepsWhatIsPinned) {
       const std::size_t most = random() % 4 == 0 ? kMax : 4096;
       const std::span<char> room = buffer.room(most);
       ASSERT_EQ(room.empty(), model.size() >= most);
-      const std::string bytes = some_bytes(random, std::min<std::size_t>(room.size(), random() % 5000));
+      const std::string bytes = random_letters(random, std::min<std::size_t>(room.size(), random() % 5000));
       std::memcpy(room.data(), bytes.data(), bytes.size());
       buffer.commit(bytes.size());
       model += bytes;

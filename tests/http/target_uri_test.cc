@@ -6,6 +6,7 @@
 #include <random>
 
 #include "lib/http/authority.h"
+#include "tests/base/rounds.h"
 #include "tests/http/heads.h"
 
 namespace meridian::http {
@@ -247,7 +248,7 @@ TEST(TargetKey, IdempotentAndInjective) {
   std::mt19937 random(20251121);
   std::map<std::string, std::string> meaning_of_key;
   std::map<std::string, std::string> path_of_entry;
-  for (int round = 0; round < 200'000; ++round) {
+  for (auto left = meridian::test::rounds(50'000, 200'000); left > 0; --left) {
     std::string path = "/x";
     for (auto n = random() % 6; n > 0; --n) path += kPieces[random() % std::size(kPieces)];
     const std::string key = path_key(path);

@@ -58,6 +58,15 @@ class RegionWatchTest : public testing::Test {
         *system_, std::make_shared<const AddressRules>(AddressRules::Options{.allows_loopback = loopback}));
   }
   void until(const std::function<bool()>& done) { ASSERT_TRUE(test::drive(*loop_, done)); }
+  // For probes that take seconds: the loop blocks between its looks.
+  void await_probes(std::size_t count) {
+    Timer look(*loop_, [&] { loop_->stop(); });
+    for (int i = 0; i < 6000 && probed_ < count; ++i) {
+      look.arm(10);
+      loop_->run();
+    }
+    ASSERT_GE(probed_, count);
+  }
 
   std::unique_ptr<EventLoop> loop_ = test::make_loop();
   std::unique_ptr<Resolver> system_ = Resolver::create(*loop_, {});
@@ -99,9 +108,9 @@ TEST_F(RegionWatchTest, AnotherAddressMayBeFartherAway) {
   ScriptedEdge near(*loop_, kGood), far(*loop_, kGood, 700);
   rules_.slow_ms = 400;
   watch_.use(rules_, resolver_, {near.url()});
-  until([&] { return probed_ >= 3; });
+  await_probes(3);
   watch_.use(rules_, resolver_, {far.url()});
-  until([&] { return probed_ >= 8; });
+  await_probes(8);
   EXPECT_EQ(watch_.mind().state(), RegionState::kUp) << watch_.mind().why();
 }
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <string>
 #include <vector>
 
@@ -63,30 +62,31 @@ inline std::string no_dead_region_serves(const Map& map, const Snapshot& now) {
   });
 }
 
-// The region of each part of an area's clients.
-inline std::array<std::string, Map::kParts> places(const Map& map, Map::ClassId of, geo::AreaId area) {
-  std::array<std::string, Map::kParts> names;
-  std::size_t place = 0;
-  for (const Share& share : map.shares(of, area)) {
-    for (unsigned i = 0; i < share.parts && place < names.size(); ++i)
-      names[place++] = map.regions()[share.region].name;
-  }
-  return names;
-}
-
 // Counts parts of areas whose clients went elsewhere although their region serves on. `most`: for each cell.
 inline std::string few_move(const Map& before, const Map& after, const Snapshot& now, unsigned most) {
+  const auto serves_on = [&](const std::string& name) {
+    return std::any_of(now.regions.begin(), now.regions.end(), [&](const Region& each) {
+      return each.name == name && each.health != RegionState::kDead && each.unreachable_from.empty();
+    });
+  };
   return in_every_cell(after, [&](Map::ClassId of, geo::AreaId area) -> std::string {
     const auto old_class = before.class_of(after.classes()[of]);
     if (!old_class) return {};
-    const auto old = places(before, *old_class, area), next = places(after, of, area);
-    unsigned moved = 0;
-    for (std::size_t i = 0; i < old.size(); ++i) {
-      const auto region = std::find_if(now.regions.begin(), now.regions.end(),
-                                       [&](const Region& each) { return each.name == old[i]; });
-      const bool serves_on = region != now.regions.end() && region->health != RegionState::kDead &&
-                             region->unreachable_from.empty();
-      moved += serves_on && next[i] != old[i] ? 1 : 0;
+    // The shares of a cell lie in a row. Clients stay where the old and the new share of their region
+    // overlap.
+    unsigned moved = 0, old_begin = 0;
+    for (const Share& old : before.shares(*old_class, area)) {
+      const std::string& name = before.regions()[old.region].name;
+      const unsigned old_end = old_begin + old.parts;
+      unsigned stayed = 0, begin = 0;
+      for (const Share& share : after.shares(of, area)) {
+        const unsigned end = begin + share.parts;
+        if (begin < old_end && old_begin < end && after.regions()[share.region].name == name)
+          stayed += std::min(end, old_end) - std::max(begin, old_begin);
+        begin = end;
+      }
+      if (stayed < old.parts && serves_on(name)) moved += old.parts - stayed;
+      old_begin = old_end;
     }
     return moved <= most ? "" : std::to_string(moved) + " parts moved without need";
   });

@@ -1,7 +1,5 @@
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-
 #include "tests/base/rounds.h"
 #include "tests/steering/checkers.h"
 #include "tests/steering/fleets.h"
@@ -13,9 +11,7 @@ namespace {
 constexpr int kEvents = 8;
 
 // MERIDIAN_SOAK=1 tries more of them.
-std::uint64_t fleets(std::uint64_t count) {
-  return std::getenv("MERIDIAN_SOAK") != nullptr ? count * 50 : meridian::test::rounds(count);
-}
+std::uint64_t fleets(std::uint64_t count) { return meridian::test::rounds(count, count * 50); }
 
 Snapshot fleet_of(Dice& dice) {
   Snapshot fleet = random_fleet(dice, 1 + dice.below(8), dice.between(0.3, 1.2));
@@ -134,6 +130,12 @@ TEST(Checkers, FindPlantedMistakes) {
   EXPECT_NE(everybody_is_served(all_at(0, 99)), "");
   EXPECT_NE(no_fence_is_broken(all_at(0, 100), fleet), "");
   EXPECT_NE(few_move(map, all_at(1, 100), fleet, kStep), "");
+  const auto split = [&](std::vector<Share> shares) {
+    return Map(map.regions(), map.classes(), std::vector<std::vector<Share>>(cells, shares), 0);
+  };
+  const Map halves = split({{0, 50}, {1, 50}}), shifted = split({{0, 40}, {1, 55}, {0, 5}});
+  EXPECT_EQ(few_move(halves, shifted, fleet, 15), "");
+  EXPECT_NE(few_move(halves, shifted, fleet, 14), "");
   EXPECT_NE(nobody_is_overloaded(all_at(0, 100), fleet), "");
   fleet.regions[0].health = RegionState::kDead;
   EXPECT_NE(no_dead_region_serves(all_at(0, 100), fleet), "");

@@ -150,7 +150,8 @@ TEST(Tidy, NothingThatClangCannotFollow) {
     }
     if (file.path == "lib/base/mutex.h") continue;
     for (std::size_t i = 0; i < file.lines.size(); ++i) {
-      EXPECT_FALSE(mentions(file.lines[i], {"std::"}) && std::regex_search(file.lines[i], lock))
+      EXPECT_FALSE(mentions(file.lines[i], {"mutex", "lock_guard", "_lock"}) &&
+                   std::regex_search(file.lines[i], lock))
           << place(file, i + 1) << "use Mutex and MutexLock of lib/base/mutex.h";
     }
   }

@@ -155,15 +155,16 @@ TEST(RingRamp, AllAgreeAndFewKeysMoveWhateverComesAndGoes) {
     const Ring shuffled(members, kRampMs);
     std::array<Ring::Index, 4> room;
     for (int i = 0; i < 25; ++i) {
-      Ring::Index before = ring.owner(hash_of_key(i), kNowMs - 1);
+      const std::uint64_t hash = hash_of_key(i);
+      Ring::Index before = ring.owner(hash, kNowMs - 1);
       int changes = 0;
       for (std::int64_t now_ms = kNowMs; now_ms < kNowMs + 2'200'000; now_ms += 2000) {
-        const Ring::Index owner = ring.owner(hash_of_key(i), now_ms);
-        ASSERT_EQ(ring.name(owner), shuffled.name(shuffled.owner(hash_of_key(i), now_ms)));
+        const Ring::Index owner = ring.owner(hash, now_ms);
+        ASSERT_EQ(ring.name(owner), shuffled.name(shuffled.owner(hash, now_ms)));
         if (owner == before) continue;
         ++changes;
         // Whoever gets a key knows who had it.
-        const auto holders = ring.holders(hash_of_key(i), owner, now_ms, room);
+        const auto holders = ring.holders(hash, owner, now_ms, room);
         ASSERT_NE(std::find(holders.begin(), holders.end(), before), holders.end())
             << i << " at " << now_ms - kNowMs;
         ASSERT_EQ(std::find(holders.begin(), holders.end(), owner), holders.end());

@@ -18,7 +18,14 @@ std::vector<RingMember> edges(unsigned count) {
   for (unsigned i = 1; i <= count; ++i) all.push_back({.name = "edge-" + std::to_string(i)});
   return all;
 }
-std::uint64_t hash_of(int i) { return Ring::hash_of("http://www.example.test/" + std::to_string(i)); }
+// Each key is hashed once: making its text takes longer than finding its owner.
+std::uint64_t hash_of(int key) {
+  static std::vector<std::uint64_t> hashes;
+  const auto at = static_cast<std::size_t>(key);
+  while (hashes.size() <= at)
+    hashes.push_back(Ring::hash_of("http://www.example.test/" + std::to_string(hashes.size())));
+  return hashes[at];
+}
 
 const std::string& owner_of(const Ring& ring, int key) { return ring.name(ring.owner(hash_of(key))); }
 
