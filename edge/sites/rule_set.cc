@@ -60,29 +60,21 @@ bool limits_rate(const config::RuleConfig& rule) {
   return rule.settings->has("limit") && !rule.settings->values.limit.empty();
 }
 
-std::vector<PathPatterns::Pattern> limited_patterns_of(const std::vector<config::RuleConfig>& rules) {
-  std::vector<PathPatterns::Pattern> patterns;
-  for (std::uint32_t i = 0; i < rules.size(); ++i) {
-    if (!limits_rate(rules[i])) continue;
-    for (const std::string& path : rules[i].paths) {
-      for (const std::string& reading : readings_of_pattern(path)) patterns.push_back({reading, i});
-    }
-  }
-  return patterns;
-}
-
 bool demands_certificate(const config::RuleConfig& rule) {
   const config::ClientCertificateConfig& wanted = rule.settings->values.client_certificate;
   return !rule.paths.empty() && ((rule.settings->has("client_certificate.optional") && !wanted.is_optional) ||
                                  !wanted.names.empty());
 }
 
-std::vector<PathPatterns::Pattern> certified_patterns_of(const std::vector<config::RuleConfig>& rules) {
+// Each reading of each path of the chosen rules.
+std::vector<PathPatterns::Pattern> readings_of_rules(
+    const std::vector<config::RuleConfig>& rules, bool (*is_chosen)(const config::RuleConfig&),
+    std::vector<std::string> (*readings_of_path)(std::string_view)) {
   std::vector<PathPatterns::Pattern> patterns;
   for (std::uint32_t i = 0; i < rules.size(); ++i) {
-    if (!demands_certificate(rules[i])) continue;
+    if (!is_chosen(rules[i])) continue;
     for (const std::string& path : rules[i].paths) {
-      for (const std::string& reading : patterns_to_protect(path)) patterns.push_back({reading, i});
+      for (const std::string& reading : readings_of_path(path)) patterns.push_back({reading, i});
     }
   }
   return patterns;
@@ -106,8 +98,8 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
 RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     : rules_(std::move(rules)),
       paths_(patterns_of(rules_)),
-      limited_paths_(limited_patterns_of(rules_)),
-      certified_paths_(certified_patterns_of(rules_)),
+      limited_paths_(readings_of_rules(rules_, limits_rate, readings_of_pattern)),
+      certified_paths_(readings_of_rules(rules_, demands_certificate, patterns_to_protect)),
       has_limits_(std::any_of(rules_.begin(), rules_.end(), limits_rate)) {
   for (const config::RuleConfig& rule : rules_) {
     const Traits& traits = traits_.emplace_back(traits_of(rule));
