@@ -13,11 +13,10 @@ Fill::View Fill::view() const {
   return view_;
 }
 
-void Fill::publish_head(FillHead&& head, bool shareable, bool retain) {
+void Fill::publish_head(bool shareable, bool retain) {
   {
     const Lock lock(*this);
     CHECK(view_.verdict == Verdict::kPending);
-    head_ = std::move(head);
     retain_ = retain;
     view_.verdict = shareable ? Verdict::kStream : Verdict::kAlone;
   }

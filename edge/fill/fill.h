@@ -100,7 +100,13 @@ class Fill : public std::enable_shared_from_this<Fill> {
   // --- for the producer, on its own loop ---
   // Before the head or the object: another edge has answered without asking the origin for this fill.
   void set_from_cache() { is_from_cache_ = true; }
-  void publish_head(FillHead&& head, bool shareable, bool retain);
+  // The producer writes the head here, and then publishes it. No reader looks at it before.
+  FillHead& draft_head() { return head_; }
+  void publish_head(bool shareable, bool retain);
+  void publish_head(FillHead&& head, bool shareable, bool retain) {
+    head_ = std::move(head);
+    publish_head(shareable, retain);
+  }
   // `object` is what the origin has confirmed.
   void publish_object(Ref<const Object> object, int fwd_status, bool shareable);
   void publish_error(Error error);  // before the head: kFailed; after it: the body is broken

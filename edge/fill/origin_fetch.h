@@ -86,12 +86,6 @@ class OriginFetch final : public RunningFetch,
   void tell_phases();
   void take_not_modified(const http::ResponseHead& head);
   void note_failure();
-  void invalidate(const http::ResponseHead& head);
-  void begin_response(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body);
-  FillHead make_head(const http::ResponseHead& head, http::StoreDecision& decision) const;
-  std::string choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
-  void note_kind(bool shareable, std::string_view vary = {}, bool is_guessed = false);
-  void mark_not_shareable(int status, http::NotStored reason);
   bool is_worth_finishing() const;
   void give_up();
   void on_disk_room();

@@ -198,8 +198,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view 
 
 // --- other edges: docs/peers.md
 
-// Only for what a store could answer; see Request::may_collapse(). An edge that lacks purges cannot tell
-// another one which purges that one has to know.
+// Only for what a store could answer; see may_collapse() in edge/request/forwarding.cc. An edge that lacks
+// purges cannot tell another one which purges that one has to know.
 bool OriginRequest::may_ask_peers() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;

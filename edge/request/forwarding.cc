@@ -5,6 +5,7 @@
 
 #include "edge/request/error_page.h"
 #include "edge/request/grpc_call.h"
+#include "edge/request/stale_use.h"
 #include "edge/store/stored_object.h"
 #include "lib/base/check.h"
 #include "lib/http/forwarding.h"
@@ -29,6 +30,34 @@ bool is_private(const Fill& fill) {
 // descriptors. Half of the reserve stays for other requests.
 bool is_deep_in_reserve(const Stream& origin, double reserve_share) {
   return origin.fd() >= (descriptor_limit() - kDescriptorsForOperators) * (1 - reserve_share / 2);
+}
+
+// Whether the response is kept by a guess that does not hold for this request.
+bool is_for_strangers(const RequestState& state, const Fill& fill, const Fill::View& view) {
+  if (view.verdict == Fill::Verdict::kObject) return !state.may_have(fill.object()->meta());
+  return view.verdict == Fill::Verdict::kStream && !state.may_have(fill.head().meta);
+}
+
+// Whether the request selects the variant that the fill brings.
+bool selects_variant(const RequestState& state, const FillHead& head) {
+  if (head.vary.empty()) return true;
+  std::string variant = state.key.entry();
+  http::append_variant(head.vary, state.head().fields, state.use().vary_policy, variant);
+  return variant == head.variant;
+}
+
+// Whether the request may wait for the fetch of another request, and others for its own.
+bool may_collapse(const RequestState& state) {
+  if (!state.cache().collapse || state.hit_for_miss || state.rounds >= kMaxRounds) return false;
+  // An answer to a request with credentials is rarely one for others; one that the client wants validated may
+  // not come from a fetch that began before it.
+  const http::RequestHead& head = state.head();
+  if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
+  if (state.outcome.miss == http::MissReason::kRequest || state.says_no_store()) return false;
+  // What must be validated for each request cannot be shared by several (RFC 9111 section 5.2.2.4).
+  if (!state.object) return true;
+  const ObjectMeta& meta = state.object->meta();
+  return (meta.flags & http::kStoredNoCache) == 0 && meta.lifetime_s != 0;
 }
 
 }  // namespace
@@ -60,20 +89,7 @@ Step Forwarding::ask() {
   hints_.send_known();
   if (state_.bypasses_cache) return ask_alone(false);
   if (!state_.hit_for_miss && finder_.expects_personal()) state_.hit_for_miss = state_.skips_peers = true;
-  return may_share() ? ask_shared() : ask_alone(true);
-}
-
-bool Forwarding::may_share() const {
-  if (!state_.cache().collapse || state_.hit_for_miss || state_.rounds >= kMaxRounds) return false;
-  // An answer to a request with credentials is rarely one for others; one that the client wants validated may
-  // not come from a fetch that began before it.
-  const http::RequestHead& head = state_.head();
-  if (head.method == http::Method::kHead || head.fields.has(http::FieldId::kAuthorization)) return false;
-  if (state_.outcome.miss == http::MissReason::kRequest || state_.says_no_store()) return false;
-  // What must be validated for each request cannot be shared by several (RFC 9111 section 5.2.2.4).
-  if (!state_.object) return true;
-  const ObjectMeta& meta = state_.object->meta();
-  return (meta.flags & http::kStoredNoCache) == 0 && meta.lifetime_s != 0;
+  return may_collapse(state_) ? ask_shared() : ask_alone(true);
 }
 
 Step Forwarding::ask_shared() {
@@ -85,7 +101,7 @@ Step Forwarding::ask_shared() {
   if (limits_.judges_fetch()) {
     // To follow a running fetch costs the origin nothing.
     if (std::shared_ptr<Fill> running = finder_.find_shared()) {
-      if (running->is_slow() && may_use_stale()) return use_stale("origin-slow");
+      if (running->is_slow() && may_use_stale(state_)) return use_stale("origin-slow");
       if (follow(std::move(running))) return settle();
     }
     if (const std::optional<Step> instead = turn_away()) return *instead;
@@ -93,7 +109,7 @@ Step Forwarding::ask_shared() {
   bool joined = false;
   std::shared_ptr<Fill> fill = finder_.join_or_make(finder_.shared_key(), joined);
   if (!joined) return lead(std::move(fill), true, true);
-  if (fill->is_slow() && may_use_stale()) return use_stale("origin-slow");
+  if (fill->is_slow() && may_use_stale(state_)) return use_stale("origin-slow");
   return follow(std::move(fill)) ? settle() : ask_alone(true);
 }
 
@@ -123,8 +139,8 @@ bool Forwarding::follow(std::shared_ptr<Fill> fill) {
   if (!finder_.may_wait_for(*fill) || !hops_.may_wait_for(*fill) || !seat_.follow(std::move(fill)))
     return false;
   const config::CachePolicyConfig& cache = state_.cache();
-  wait_timer_.arm(may_use_stale() ? std::min(cache.collapse_wait_ms, cache.stale_wait_ms)
-                                  : cache.collapse_wait_ms);
+  wait_timer_.arm(may_use_stale(state_) ? std::min(cache.collapse_wait_ms, cache.stale_wait_ms)
+                                        : cache.collapse_wait_ms);
   return true;
 }
 
@@ -144,7 +160,7 @@ Step Forwarding::lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store
   plan.unsafe = !http::is_safe(method) && !request.call;
   plan.tunnel = state_.outcome.miss == http::MissReason::kUpgrade && state_.site->config.upgrade;
   CHECK(seat_.lead(fill));
-  if (may_store && may_use_stale()) wait_timer_.arm(state_.cache().stale_wait_ms);
+  if (may_store && may_use_stale(state_)) wait_timer_.arm(state_.cache().stale_wait_ms);
   fetch_ = &finder_.make_fetch(std::move(plan), std::move(fill));
   if (std::optional<HintLearner::Visit> visit = hints_.visit()) fetch_->learn_hints(*std::move(visit));
   fetch_->start(std::move(request), this);
@@ -160,8 +176,9 @@ void Forwarding::on_fill_progress() {
 // What the fill's verdict means for this request.
 Step Forwarding::settle() {
   const Fill::View view = seat_.view();
-  if (const std::string_view why = why_stale_if_error(view); !why.empty()) return use_stale(why);
-  if (!seat_.leads() && is_for_strangers(view)) return ask_again();
+  if (const std::string_view why = why_stale_if_error(state_, seat_.fill(), view); !why.empty())
+    return use_stale(why);
+  if (!seat_.leads() && is_for_strangers(state_, seat_.fill(), view)) return ask_again();
   switch (view.verdict) {
     case Fill::Verdict::kPending:
       return Step::kWait;
@@ -186,13 +203,6 @@ Step Forwarding::settle() {
   CHECK(false);
 }
 
-// Whether the response is kept by a guess that does not hold for this request.
-bool Forwarding::is_for_strangers(const Fill::View& view) const {
-  const Fill& fill = seat_.fill();
-  if (view.verdict == Fill::Verdict::kObject) return !state_.may_have(fill.object()->meta());
-  return view.verdict == Fill::Verdict::kStream && !state_.may_have(fill.head().meta);
-}
-
 // The response may not be shared: those who waited ask for themselves, at once and all together. Where a
 // range that is not this one's has begun an object in the store that all can use, or was about a version of
 // it that is no more, the store is asked again.
@@ -208,18 +218,6 @@ Step Forwarding::ask_again() {
   return Step::kAsk;
 }
 
-// Why what is stored answers in place of the origin's failure, where the response, our policy or this very
-// request allows it (RFC 5861 section 4). Empty: it does not. Each reader of a fill decides for itself.
-std::string_view Forwarding::why_stale_if_error(const Fill::View& view) {
-  if (!state_.object || !state_.reuse.stale_if_error || view.verdict == Fill::Verdict::kPending) return {};
-  const Fill& fill = seat_.fill();
-  if (view.verdict == Fill::Verdict::kFailed)
-    return fill.error().code == ErrorCode::kCancelled ? std::string_view() : "origin-unreachable";
-  state_.outcome.fwd_status = fill.object() ? 0 : fill.head().status;
-  const bool hides = http::may_hide(state_.outcome.fwd_status, times_of(state_.object->meta()));
-  return hides ? "origin-error" : std::string_view();
-}
-
 Step Forwarding::use_stale(std::string_view why) {
   RequestOutcome& outcome = state_.outcome;
   outcome.detail = why;
@@ -230,21 +228,10 @@ Step Forwarding::use_stale(std::string_view why) {
   return Step::kDeliver;
 }
 
-// Whether the same may be done before the origin has failed: it is only slow. What is to be confirmed each
-// time, as the client or the response's lifetime says, is worth the wait.
-bool Forwarding::may_use_stale() const {
-  if (!state_.object || !state_.reuse.stale_if_error || state_.is_partly_held ||
-      state_.cache().stale_wait_ms == 0)
-    return false;
-  const ObjectMeta& meta = state_.object->meta();
-  const bool each_time = meta.lifetime_s == 0 && (meta.flags & http::kStoredStaleErrorSaid) == 0;
-  return !each_time && state_.outcome.miss != http::MissReason::kRequest;
-}
-
 // No head has come in time: what is stored answers, while the fetch goes on; or a follower asks for itself.
 Step Forwarding::stop_waiting() {
   const config::CachePolicyConfig& cache = state_.cache();
-  if (!may_use_stale() || (!seat_.leads() && cache.collapse_wait_ms < cache.stale_wait_ms)) {
+  if (!may_use_stale(state_) || (!seat_.leads() && cache.collapse_wait_ms < cache.stale_wait_ms)) {
     context_.sheet().add(stats::kLimits, stats::Limit::kCollapseWait);
     finder_.note_vain_wait();
     return ask_again();
@@ -272,14 +259,6 @@ Step Forwarding::take_object() {
   return Step::kDeliver;
 }
 
-// Whether the request selects the variant that the fill brings.
-bool Forwarding::selects(const FillHead& head) const {
-  if (head.vary.empty()) return true;
-  std::string variant = state_.key.entry();
-  http::append_variant(head.vary, state_.head().fields, state_.use().vary_policy, variant);
-  return variant == head.variant;
-}
-
 Step Forwarding::stream() {
   const FillHead& head = seat_.fill().head();
   RequestOutcome& outcome = state_.outcome;
@@ -290,7 +269,7 @@ Step Forwarding::stream() {
                                "the origin did not switch to the WebSocket protocol"});
   }
   if (!seat_.leads()) {
-    if (!selects(head)) {
+    if (!selects_variant(state_, head)) {
       leave();
       ++state_.rounds;
       return Step::kLookup;

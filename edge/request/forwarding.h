@@ -65,21 +65,16 @@ class Forwarding final : public FillReader, public FetchAsker {
   std::string trailers_for(const Error& error) override;
   void on_fetch_gone() override { fetch_ = nullptr; }
 
-  bool may_share() const;
   Step ask_shared();
   Step ask_alone(bool may_store);
   std::optional<Step> turn_away();
   bool follow(std::shared_ptr<Fill> fill);
   Step lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
   Step settle();
-  std::string_view why_stale_if_error(const Fill::View& view);
-  bool may_use_stale() const;
-  bool is_for_strangers(const Fill::View& view) const;
   Step use_stale(std::string_view why);
   Step stop_waiting();
   Step take_object();
   Step ask_again();
-  bool selects(const FillHead& head) const;
 
   LoopContext& context_;
   RequestState& state_;

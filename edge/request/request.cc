@@ -85,6 +85,21 @@ void name_purge(RequestState& state) {
     outcome.detail = http::token_of(http::MissReason::kSoftPurged);
 }
 
+// What lacks of a body, or what the disk has lost of it, is fetched by slices where that can be; else the
+// whole of it is a miss, and so is what a disk has that does not answer.
+void look_at_detached_body(RequestState& state, Store& store, const BodySlices& slices) {
+  const bool is_whole = store.has_body(*state.object);
+  if (is_whole && !store.disk_hangs()) return;
+  state.is_partly_held = !is_whole && slices.can_fill();
+  if (state.is_partly_held) return;
+  if (!is_whole) store.remove_if(*state.object);
+  state.forget_object();
+}
+
+void count_judged(stats::Sheet& sheet, Judgement verdict) {
+  sheet.add(stats::kPurgeJudged, static_cast<stats::PurgeVerdict>(verdict));
+}
+
 }  // namespace
 
 template <auto kHolds, auto kTake>
@@ -285,16 +300,17 @@ Step Request::look_up() {
   const Lookup found = search_.look_up();
   is_purged_ = is_purged_ || found.purged;
   state_.is_partly_held = false;
-  if (state_.object && state_.object->detached_body() != nullptr) look_at_detached_body();
+  if (state_.object && state_.object->detached_body() != nullptr)
+    look_at_detached_body(state_, context_.store(), slices_);
   if (state_.object) {
-    if (!state_.judged.alive()) count_judged(state_.judged.verdict);
+    if (!state_.judged.alive()) count_judged(context_.sheet(), state_.judged.verdict);
     context_.record_use(state_.variant.empty() ? state_.hash : state_.object->key_hash(), *state_.object);
     state_.outcome.forwarded = false;
     return Step::kJudge;
   }
   if (search_.wants_recall(found)) return Step::kRecall;
   state_.outcome.miss = is_purged_ ? http::MissReason::kPurged : found.reason;
-  if (is_purged_) count_judged(Judgement::kDead);
+  if (is_purged_) count_judged(context_.sheet(), Judgement::kDead);
   state_.hit_for_miss = state_.hit_for_miss || found.hit_for_miss;
   state_.skips_peers = state_.skips_peers || found.hit_for_miss;
   Step next = Step::kAsk;
@@ -304,18 +320,6 @@ Step Request::look_up() {
                                "no response is stored, and the request said only-if-cached"});
   }
   return Step::kAsk;
-}
-
-// What lacks of a body, or what the disk has lost of it, is fetched by slices where that can be; else the
-// whole of it is a miss, and so is what a disk has that does not answer.
-void Request::look_at_detached_body() {
-  Store& store = context_.store();
-  const bool is_whole = store.has_body(*state_.object);
-  if (is_whole && !store.disk_hangs()) return;
-  state_.is_partly_held = !is_whole && slices_.can_fill();
-  if (state_.is_partly_held) return;
-  if (!is_whole) store.remove_if(*state_.object);
-  state_.forget_object();
 }
 
 // From a stored part (206): only a single range that lies wholly within it, and only while it may be used.
@@ -363,10 +367,6 @@ Step Request::judge() {
                                  "the stored response is stale, and the request said only-if-cached"});
   }
   CHECK(false);
-}
-
-void Request::count_judged(Judgement verdict) {
-  context_.sheet().add(stats::kPurgeJudged, static_cast<stats::PurgeVerdict>(verdict));
 }
 
 Step Request::deliver() {

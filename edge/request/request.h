@@ -77,9 +77,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
   void on_closed(bool completed) override;
 
   Step catch_up();
-  void look_at_detached_body();
   bool deliver_part(Step& next);
-  void count_judged(Judgement verdict);
 
   LoopContext& context_;
   RequestPool& pool_;

@@ -66,9 +66,7 @@ class ResponseBody {
   bool turn_into_object();
   void let_go_of_fill(bool for_long);
   void let_go_of_object(std::int64_t still_ms);
-  void hold_form(const Object& form);
   bool may_let_go_of(const Object& object, std::int64_t still_ms);
-  void copy_queue();
   std::uint64_t take_back();
 
   LoopContext& context_;

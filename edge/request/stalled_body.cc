@@ -33,6 +33,16 @@ Ref<const Object> object_of(Fill& fill, std::string_view key, std::string_view v
                                DetachedBody::of(std::make_shared<const SsdLarge>(std::move(large))));
 }
 
+// Counts an object that RAM has let go of against the memory for slow clients. False: that memory is used up.
+bool hold_in(std::optional<LagRoom>& room, const Object& object, LoopContext& context,
+             const RequestState& state) {
+  if (!room) {
+    room.emplace(context.fill_bytes(), state.view->table->config().cache.fill_bytes / LagRoom::kShare);
+    room->hold(object.body_size());
+  }
+  return !room->is_used_up();
+}
+
 }  // namespace
 
 void ResponseBody::on_stalled(std::int64_t still_ms) {
@@ -76,13 +86,6 @@ bool ResponseBody::turn_into_object() {
   fill_.leave();
   state_.object = std::move(object);
   return true;
-}
-
-// What waits is little: it needs no source any more.
-void ResponseBody::copy_queue() {
-  context_.sheet().add(stats::kStalled);
-  is_resting_ = true;
-  state_.exchange->take_back(0);
 }
 
 // Takes back what waits, but for a little, which is copied. The plan, which is one of ranges, has it again.
@@ -134,10 +137,18 @@ void ResponseBody::let_go_of_object(std::int64_t still_ms) {
   }
   if (object.body_size() <= kSmallBytes || context_.store().holds(object)) return;
   if (state_.is_finished && outlet_.waiting_bytes() <= kSmallBytes) {
-    copy_queue();
+    // What waits is little: copied, it needs no source any more.
+    context_.sheet().add(stats::kStalled);
+    is_resting_ = true;
+    state_.exchange->take_back(0);
     return state_.forget_object();
   }
-  if (state_.sends_form) return hold_form(object);
+  if (state_.sends_form) {
+    // The origin does not have the rest of a form.
+    if (!hold_in(room_, object, context_, state_))
+      outlet_.cut("the client stopped reading, and there was no memory to hold its response");
+    return;
+  }
   if (!rest_.remember(object, next) || !may_let_go_of(object, still_ms)) return;
   plan.stand_at(next, object.body_size());
   const std::uint64_t taken = take_back();
@@ -148,29 +159,13 @@ void ResponseBody::let_go_of_object(std::int64_t still_ms) {
   if (!state_.is_finished) rest_.begin();
 }
 
-// The origin does not have the rest of a form. One that RAM has let go of is held while there is room.
-void ResponseBody::hold_form(const Object& form) {
-  if (!room_) {
-    room_.emplace(context_.fill_bytes(), state_.view->table->config().cache.fill_bytes / LagRoom::kShare);
-    room_->hold(form.body_size());
-  }
-  if (room_->is_used_up())
-    outlet_.cut("the client stopped reading, and there was no memory to hold its response");
-}
-
 // Whether the rest of an object that RAM does not hold any more can be had when the client goes on. One that
 // has changed since is nowhere else: it is held while there is room.
 bool ResponseBody::may_let_go_of(const Object& object, std::int64_t still_ms) {
   Store& store = context_.store();
   const std::uint64_t hash = object.key_hash();
-  if (const Ref<const Object> now = store.find(hash, object.key())) {
-    if (rest_.is_body_of(*now)) return true;
-    if (!room_) {
-      room_.emplace(context_.fill_bytes(), state_.view->table->config().cache.fill_bytes / LagRoom::kShare);
-      room_->hold(object.body_size());
-    }
-    return room_->is_used_up();
-  }
+  if (const Ref<const Object> now = store.find(hash, object.key()))
+    return rest_.is_body_of(*now) || !hold_in(room_, object, context_, state_);
   const bool is_lasting = times_of(object.meta()).ttl_at(context_.now_s()) >= kLastingS;
   return still_ms >= kLongMs || (is_lasting && store.may_recall(hash));
 }
