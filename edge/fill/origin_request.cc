@@ -140,7 +140,7 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   if (!forwarding.request_id_header.empty() && !to_edge)
     http::append_field(lines, forwarding.request_id_header, request_.request_id);
   if (!to_edge) {
-    lines.append(request_.identity_lines);
+    if (!request_.identity_lines.empty()) lines.append(request_.identity_lines);
     for (const config::HeaderValue& header : site.request_headers) {
       if (!header.value.empty()) http::append_field(lines, header.name, header.value);
     }
@@ -157,7 +157,7 @@ upstream::Request OriginRequest::to_origin(http::RequestHead& head, std::string_
   std::string& lines = scope_.context.scratch();
   lines.clear();
   append_fields(Receiver::kOrigin, lines);
-  lines.append(conditions);
+  if (!conditions.empty()) lines.append(conditions);
   head.method = request_.head->method;
   head.method_name = request_.head->method_name;
   head.path = plan.validate ? plan.target() : request_.head->path;

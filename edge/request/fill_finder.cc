@@ -141,11 +141,11 @@ bool FillFinder::serves_range(const Fill& fill) const {
 FetchPlan FillFinder::plan() const {
   FetchPlan plan;
   plan.key = state_.key.text;
-  plan.spelled = state_.key.spelled;
+  if (!state_.key.spelled.empty()) plan.spelled = state_.key.spelled;
   plan.host_begin = state_.key.host_begin;
   plan.path_begin = state_.key.path_begin;
   plan.hash = state_.hash;
-  plan.variant = state_.variant;
+  if (!state_.variant.empty()) plan.variant = state_.variant;
   return plan;
 }
 

@@ -306,7 +306,12 @@ Step Forwarding::stream() {
   source.is_flowing = true;
   if (hops_.describes_fill())
     hops_.describe(head.meta, {}, {head.own.lines, head.own.tag_words(), 0}, head.may_keep);
-  return state_.site->compresses ? forms_.begin_fill(seat_, source) : response_.begin(source);
+  if (state_.site->compresses) return forms_.begin_fill(seat_, source);
+  // The leader hears of the head before the first byte of the body, and is woken for that.
+  const bool awaits_body =
+      seat_.leads() && seat_.fill().produced_bytes() == 0 && seat_.view().body == Fill::Body::kFlowing;
+  const Step next = response_.begin(source);
+  return next == Step::kBody && awaits_body ? Step::kWait : next;
 }
 
 void Forwarding::take_body(std::string_view bytes, bool last, const http::FieldList& trailers) {

@@ -15,6 +15,7 @@
 #include "lib/coding/dictionary_fields.h"
 #include "lib/http/cache_status.h"
 #include "lib/http/conditional.h"
+#include "lib/http/field_writer.h"
 #include "lib/http/forwarding.h"
 #include "lib/http/range.h"
 
@@ -44,6 +45,17 @@ void keep_vary_of_forms(std::string_view block, const config::HeaderValues::Valu
     if (http::list_has(fields.value(http::FieldId::kVary), name) && !http::list_has(edit->value, name))
       http::append_field(to, "Vary", name);
   }
+}
+
+// The value is written in its place in the line, so that it is copied only once.
+void append_status_field(const http::CacheStatus& status, std::string_view cache_name, std::string& to) {
+  constexpr std::string_view kName = "Cache-Status: ";
+  constexpr std::string_view kEnd = "\r\n";
+  std::array<char, kName.size() + http::kCacheStatusBytes + kEnd.size()> line;
+  char* end = http::copy_text(line.data(), kName);
+  end += http::write_cache_status(status, cache_name, {end, http::kCacheStatusBytes}).size();
+  end = http::copy_text(end, kEnd);
+  to.append(line.data(), static_cast<std::size_t>(end - line.data()));
 }
 
 }  // namespace
@@ -166,7 +178,7 @@ void Response::send(int status, std::string_view block, std::optional<std::uint6
   if (age_s > 0 || state_.outcome.result == stats::CacheResult::kHit)
     lines_.append(http::write_age(age_s, age));
   append_cache_status(state_.reuse.ttl_s);
-  lines_.append(hops_.lines());
+  if (!hops_.lines().empty()) lines_.append(hops_.lines());
   const config::ForwardingConfig& forwarding = state_.site->config.forwarding;
   if (forwarding.request_id_response && !forwarding.request_id_header.empty())
     http::append_field(lines_, forwarding.request_id_header, caller_.ensure_request_id());
@@ -224,8 +236,7 @@ void Response::append_cache_status(std::int64_t ttl_s) {
   }
   status.detail = outcome.detail;
   if (mode == config::CacheStatusMode::kKey) status.key = state_.key.text;
-  std::array<char, http::kCacheStatusBytes> buffer;
-  http::append_field(lines_, "Cache-Status", http::write_cache_status(status, context_.cache_name(), buffer));
+  append_status_field(status, context_.cache_name(), lines_);
 }
 
 Step Response::send_error() {
@@ -307,9 +318,7 @@ Step Response::send_to_region() {
   if (state_.cache().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;
     status.detail = outcome.detail;
-    std::array<char, http::kCacheStatusBytes> buffer;
-    http::append_field(lines_, "Cache-Status",
-                       http::write_cache_status(status, context_.cache_name(), buffer));
+    append_status_field(status, context_.cache_name(), lines_);
   }
   if (edits_headers()) {
     config::HeaderValues::Value edits = header_edits();

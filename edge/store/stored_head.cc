@@ -8,6 +8,7 @@
 #include "edge/store/body_note.h"
 #include "edge/store/stored_object.h"
 #include "lib/http/date.h"
+#include "lib/http/field_writer.h"
 
 namespace meridian::edge {
 namespace {
@@ -21,17 +22,20 @@ constexpr unsigned kDateShift = 12;
 constexpr std::int64_t kMaxDateCode = 7;
 static_assert((kMaxDateCode << kDateShift) == kObjectDateMask);
 
-void append_date(std::int64_t at_s, std::string& to) {
-  std::array<char, http::kHttpDateBytes> date;
-  http::format_http_date(at_s, date.data());
-  to.append(kDateName).append(date.data(), date.size()).append(kLineEnd);
+constexpr std::size_t kDateLineBytes = kDateName.size() + http::kHttpDateBytes + kLineEnd.size();
+
+// Returns the end of the line.
+char* write_date_line(std::int64_t at_s, char* to) {
+  to = http::copy_text(to, kDateName);
+  http::format_http_date(at_s, to);
+  return http::copy_text(to + http::kHttpDateBytes, kLineEnd);
 }
 
 // Where the line with this very date stands, or npos.
 std::size_t find_date(std::string_view head, std::int64_t at_s) {
-  std::string line;
-  append_date(at_s, line);
-  const std::size_t found = head.find(line);
+  std::array<char, kDateLineBytes> line;
+  write_date_line(at_s, line.data());
+  const std::size_t found = head.find(std::string_view(line.data(), line.size()));
   const bool whole = found == 0 || (found != std::string_view::npos && found >= kLineEnd.size() &&
                                     head.substr(found - kLineEnd.size(), kLineEnd.size()) == kLineEnd);
   return whole ? found : std::string_view::npos;
@@ -41,10 +45,10 @@ void take_out_date(std::string& head, ObjectMeta& meta) {
   for (std::int64_t code = 1; code <= kMaxDateCode; ++code) {
     const std::size_t found = find_date(head, meta.response_time_s - (code - 1));
     if (found == std::string_view::npos) continue;
-    const std::size_t line = kDateName.size() + http::kHttpDateBytes + kLineEnd.size();
     // A second Date line is the origin's mistake, and stays as it is.
-    if (head.find(kDateName, found + line) != std::string::npos || head.find(kDateName) != found) return;
-    head.erase(found, line);
+    if (head.find(kDateName, found + kDateLineBytes) != std::string::npos || head.find(kDateName) != found)
+      return;
+    head.erase(found, kDateLineBytes);
     meta.flags = static_cast<std::uint16_t>(meta.flags | code << kDateShift);
     return;
   }
@@ -150,12 +154,20 @@ std::string_view whole_head(const Object& object, std::string_view via_name, std
   const ObjectMeta& meta = object.meta();
   const std::string_view lines = lines_of(object.head());
   if ((meta.flags & (kObjectDateMask | kObjectOwnVia)) == 0) return lines;
-  buffer.clear();
+  // Every hit comes here, with the buffer of an earlier one: it only grows, so that nothing is cleared.
+  const std::size_t most =
+      kDateLineBytes + lines.size() + kViaStart.size() + via_name.size() + kLineEnd.size();
+  if (buffer.size() < most) buffer.resize(most);
+  char* to = buffer.data();
   const std::int64_t code = (meta.flags & kObjectDateMask) >> kDateShift;
-  if (code != 0) append_date(meta.response_time_s - (code - 1), buffer);
-  buffer.append(lines);
-  if ((meta.flags & kObjectOwnVia) != 0) buffer.append(kViaStart).append(via_name).append(kLineEnd);
-  return buffer;
+  if (code != 0) to = write_date_line(meta.response_time_s - (code - 1), to);
+  to = http::copy_text(to, lines);
+  if ((meta.flags & kObjectOwnVia) != 0) {
+    to = http::copy_text(to, kViaStart);
+    to = http::copy_text(to, via_name);
+    to = http::copy_text(to, kLineEnd);
+  }
+  return {buffer.data(), static_cast<std::size_t>(to - buffer.data())};
 }
 
 void join_edge_fields(const EdgeFieldsView& other, std::size_t most_tags, EdgeFields& to) {

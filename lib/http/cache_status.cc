@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "lib/http/field_writer.h"
 #include "lib/http/http1.h"
 #include "lib/http/sf_chars.h"
 
@@ -21,13 +22,16 @@ class Writer {
       fits_ = false;
       return;
     }
-    std::char_traits<char>::copy(out_.data() + used_, text.data(), text.size());
+    copy_text(out_.data() + used_, text);
     used_ += text.size();
   }
   void number(std::int64_t value) {
-    char digits[20];
-    const char* end = std::to_chars(digits, digits + sizeof(digits), value).ptr;
-    text({digits, static_cast<std::size_t>(end - digits)});
+    const auto [end, error] = std::to_chars(out_.data() + used_, out_.data() + out_.size(), value);
+    if (error != std::errc()) {
+      fits_ = false;
+      return;
+    }
+    used_ = static_cast<std::size_t>(end - out_.data());
   }
   // An sf-string (RFC 8941 section 4.1.6), which holds only ASCII.
   void quoted(std::string_view value) {

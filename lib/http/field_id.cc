@@ -20,11 +20,10 @@ constexpr unsigned kTableBits = 9;
 static_assert(kCount < 128, "FieldSet has room for 128 fields");
 
 constexpr std::uint32_t key_of(const char* name, std::size_t size) {
-  const auto letter = [](char c) {
-    return static_cast<std::uint32_t>(static_cast<unsigned char>(c) | 0x20U);
-  };
+  constexpr std::uint32_t kLowerCase = 0x20202000;
+  const auto letter = [](char c) { return static_cast<std::uint32_t>(static_cast<unsigned char>(c)); };
   return static_cast<std::uint32_t>(size) | letter(name[0]) << 8U | letter(name[size - 1]) << 16U |
-         letter(name[size - 2]) << 24U;
+         letter(name[size - 2]) << 24U | kLowerCase;
 }
 
 constexpr std::size_t slot_of(std::uint32_t key, std::uint32_t factor) {

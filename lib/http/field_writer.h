@@ -9,6 +9,32 @@
 
 namespace meridian::http {
 
+// Copies a text and returns the end of the copy. Most names and values are short, and a call of memcpy would
+// cost more than their bytes: up to 32 bytes are copied as two words, which may overlap.
+[[gnu::always_inline]] inline char* copy_text(char* to, std::string_view text) {
+  const char* const from = text.data();
+  const std::size_t size = text.size();
+  if (size < 8) {
+    if (size >= 4) {
+      std::memcpy(to, from, 4);
+      std::memcpy(to + size - 4, from + size - 4, 4);
+    } else if (size > 0) {
+      to[0] = from[0];
+      to[size / 2] = from[size / 2];
+      to[size - 1] = from[size - 1];
+    }
+  } else if (size <= 16) {
+    std::memcpy(to, from, 8);
+    std::memcpy(to + size - 8, from + size - 8, 8);
+  } else if (size <= 32) {
+    std::memcpy(to, from, 16);
+    std::memcpy(to + size - 16, from + size - 16, 16);
+  } else {
+    std::memcpy(to, from, size);
+  }
+  return to + size;
+}
+
 // Appends field lines to a block. Room for all of them is made at once, so that a line costs no more than the
 // copying of its bytes: some twenty are written for each request that an origin answers. The destructor sets
 // the block to its final size. No other code may use the block before that.
@@ -24,25 +50,21 @@ class FieldWriter {
 
   // Inline, as are the next two: a request writes some twenty lines, and a call costs as much as the copy.
   [[gnu::always_inline]] void field(std::string_view name, std::string_view value) {
-    char* to = put(take(name.size() + value.size() + 4), name);
+    char* to = copy_text(take(name.size() + value.size() + 4), name);
     *to++ = ':', *to++ = ' ';
-    to = put(to, value);
+    to = copy_text(to, value);
     *to++ = '\r', *to = '\n';
   }
   // A line whose value comes in pieces: begin(), text() ..., end().
   [[gnu::always_inline]] void begin(FieldId id) {
     const std::string_view name = field_name(id);
-    char* to = put(take(name.size() + 2), name);
+    char* to = copy_text(take(name.size() + 2), name);
     *to++ = ':', *to = ' ';
   }
-  [[gnu::always_inline]] void text(std::string_view piece) { put(take(piece.size()), piece); }
+  [[gnu::always_inline]] void text(std::string_view piece) { copy_text(take(piece.size()), piece); }
   void end() { std::memcpy(take(2), "\r\n", 2); }
 
  private:
-  static char* put(char* to, std::string_view bytes) {
-    if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
-    return to + bytes.size();
-  }
   [[gnu::noinline]] void grow() { block_.resize(std::max(at_, 2 * block_.size())); }
   [[gnu::always_inline]] char* take(std::size_t bytes) {
     const std::size_t from = at_;

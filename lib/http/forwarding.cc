@@ -94,9 +94,10 @@ void write_forwarded(const RequestHead& request, bool trusted, const ForwardFact
 
 // The port that the client asked for: it is part of the key, as host and scheme are.
 std::string_view port_of(const ForwardFacts& facts) {
-  const std::size_t colon = facts.host.rfind(':');
-  const bool named = colon != std::string_view::npos && facts.host.find(']', colon) == std::string_view::npos;
-  if (named && colon + 1 < facts.host.size()) return facts.host.substr(colon + 1);
+  const std::string_view host = facts.host;
+  std::size_t digits_at = host.size();
+  while (digits_at > 0 && is_digit(host[digits_at - 1])) --digits_at;
+  if (digits_at > 0 && digits_at < host.size() && host[digits_at - 1] == ':') return host.substr(digits_at);
   return facts.scheme == "https" ? "443" : "80";
 }
 

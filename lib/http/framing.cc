@@ -19,9 +19,10 @@ bool parse_length(std::string_view text, std::uint64_t& length) {
   for (char c : text) {
     if (!is_digit(c)) return false;
     const auto digit = static_cast<std::uint64_t>(c - '0');
-    if (value > (kMax - digit) / 10) return false;
+    if (value > kMax / 10) return false;
     value = value * 10 + digit;
   }
+  if (value > kMax) return false;
   length = value;
   return true;
 }

@@ -77,9 +77,10 @@ H1Connection::Step H1Connection::begin_exchange(std::size_t head_bytes) {
 
 // Checks whether a well-formed request can be served.
 std::optional<BadMessage> H1Connection::check_request(const Framing& framing) {
-  const std::string_view scheme = stream_->tls() != nullptr ? "https" : "http";
-  if (head_.scheme.empty()) head_.scheme = scheme;
-  if (head_.scheme != scheme) return BadMessage::kMisdirected;
+  const std::string_view scheme =
+      stream_->tls() != nullptr ? std::string_view("https") : std::string_view("http");
+  if (!head_.scheme.empty() && head_.scheme != scheme) return BadMessage::kMisdirected;
+  head_.scheme = scheme;
   if (limits_.body_bytes != 0 && framing.length > limits_.body_bytes) return BadMessage::kBodyTooLarge;
   expects_continue_ = false;
   // In HTTP/1.0 an expectation means nothing (RFC 9110 section 10.1.1), and an empty one expects nothing.

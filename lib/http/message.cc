@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/chars.h"
+#include "lib/http/field_writer.h"
 
 namespace meridian::http {
 namespace {
@@ -151,9 +152,9 @@ OwnedResponse::OwnedResponse(const ResponseHead& head) : head_(head) {
 void append_field(std::string& block, std::string_view name, std::string_view value) {
   const std::size_t at = block.size();
   block.resize(at + name.size() + value.size() + 4);
-  char* to = std::copy_n(name.data(), name.size(), block.data() + at);
+  char* to = copy_text(block.data() + at, name);
   *to++ = ':', *to++ = ' ';
-  to = std::copy_n(value.data(), value.size(), to);
+  to = copy_text(to, value);
   *to++ = '\r', *to = '\n';
 }
 

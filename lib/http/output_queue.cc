@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/http/field_writer.h"
+
 namespace meridian::http {
 
 void OutputQueue::append(std::string_view text) {
@@ -17,9 +19,9 @@ void OutputQueue::append_head(std::string_view line, std::span<const std::string
   for (const std::string_view block : blocks) bytes += block.size();
   const std::size_t before = text_.size();
   text_.resize(before + bytes);
-  char* to = std::copy_n(line.data(), line.size(), text_.data() + before);
+  char* to = copy_text(text_.data() + before, line);
   for (const std::string_view block : blocks) to = std::copy_n(block.data(), block.size(), to);
-  std::copy_n(end.data(), end.size(), to);
+  copy_text(to, end);
   note_text(bytes);
 }
 

@@ -77,17 +77,32 @@ void SocketAddress::set_port(std::uint16_t port) { storage_.v4.sin_port = htons(
 
 namespace {
 
+// A byte in decimal, and a dot.
+struct DottedByte {
+  std::array<char, 4> text = {};
+  std::uint8_t size = 0;
+};
+constexpr auto kDottedBytes = [] {
+  std::array<DottedByte, 256> all{};
+  for (unsigned byte = 0; byte < all.size(); ++byte) {
+    DottedByte& to = all[byte];
+    if (byte >= 100) to.text[to.size++] = static_cast<char>('0' + byte / 100);
+    if (byte >= 10) to.text[to.size++] = static_cast<char>('0' + byte / 10 % 10);
+    to.text[to.size++] = static_cast<char>('0' + byte % 10);
+    to.text[to.size++] = '.';
+  }
+  return all;
+}();
+
 // Every request that goes to an origin carries one of these, and inet_ntop goes through printf for it.
 std::string v4_text(const in_addr& address) {
   std::array<char, INET_ADDRSTRLEN> text;
   char* to = text.data();
   const std::uint32_t all = ntohl(address.s_addr);
   for (unsigned shift = 32; shift > 0; shift -= 8) {
-    const std::uint32_t part = all >> (shift - 8) & 0xffU;
-    if (part >= 100) *to++ = static_cast<char>('0' + part / 100);
-    if (part >= 10) *to++ = static_cast<char>('0' + part / 10 % 10);
-    *to++ = static_cast<char>('0' + part % 10);
-    *to++ = '.';
+    const DottedByte& part = kDottedBytes[all >> (shift - 8) & 0xffU];
+    std::memcpy(to, part.text.data(), part.text.size());
+    to += part.size;
   }
   return {text.data(), to - 1};
 }

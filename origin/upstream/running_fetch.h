@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "lib/base/recycled.h"
 #include "origin/upstream/connection.h"
 #include "origin/upstream/connector.h"
 #include "origin/upstream/group_core.h"
@@ -35,7 +36,11 @@ namespace meridian::upstream {
 //
 // A slow client holds no slot that others need: a small body is gathered before the request takes one, and a
 // request whose client is slow in the middle of a body offers its slot to those who wait.
-class RunningFetch final : public Fetch, private ExchangeUser, private SlotWaiter, private SlotHolder {
+class RunningFetch final : public Fetch,
+                           private ExchangeUser,
+                           private SlotWaiter,
+                           private SlotHolder,
+                           public Recycled<RunningFetch> {
  public:
   RunningFetch(std::shared_ptr<GroupCore> core, const Request& request, FetchHandler& handler);
   ~RunningFetch() override;
