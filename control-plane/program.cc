@@ -254,6 +254,9 @@ void Program::assemble() {
   parts.overview = overview_.get();
   parts.traffic = traffic_.get();
   parts.certificates = certificates_.get();
+  parts.oldest_node = [this] {
+    return oldest_reported_node(*reports_, log_->state()->members().edges(), loop_->now_ms());
+  };
   handlers_ = std::make_unique<RouteHandlers>(parts);
   api_ = std::make_unique<Api>(*loop_, *log_, *rates_, handlers_->by_group(), sessions_.get());
 }

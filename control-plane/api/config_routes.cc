@@ -74,6 +74,19 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
   if (const ConfigVersion* const before = version_before(config)) to.key("before").number(before->number);
 }
 
+// Checks a request's document against the state of this moment. The result may run on another thread.
+auto document_check(const ConfigRoutes::Parts& parts, const ApiRequest& request) {
+  return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
+          oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
+    tl::expected<CheckedConfig, ApiAnswer> wanted =
+        check_config(*body, origins.get(), state->members().edges());
+    if (!wanted || !oldest) return wanted;
+    if (const auto refusal = refusal_for_older_node(wanted->document, state->config(), *oldest))
+      wanted = tl::unexpected<ApiAnswer>(*refusal);
+    return wanted;
+  };
+}
+
 }  // namespace
 
 void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
@@ -144,9 +157,9 @@ void ConfigRoutes::version(const ApiRequest& request) {
 }
 
 void ConfigRoutes::plan(const ApiRequest& request) {
-  const auto plan = [body = request.call->shared_body(), origins = parts_.origins, state = parts_.log.state(),
+  const auto plan = [check = document_check(parts_, request), state = parts_.log.state(),
                      edges = parts_.rollout.edges()] {
-    const auto wanted = check_config(*body, origins.get(), state->members().edges());
+    const auto wanted = check();
     if (!wanted) return wanted.error();
     const ConfigHistory& config = state->config();
     return with_etag(json_answer(plan_text(config, wanted->document, wanted->plan, edges)),
@@ -157,15 +170,11 @@ void ConfigRoutes::plan(const ApiRequest& request) {
 }
 
 void ConfigRoutes::apply(const ApiRequest& request) {
-  compute(
-      checks_, parts_.thread, request,
-      [body = request.call->shared_body(), origins = parts_.origins, state = parts_.log.state()] {
-        return check_config(*body, origins.get(), state->members().edges());
-      },
-      [this, request](tl::expected<CheckedConfig, ApiAnswer> wanted) {
-        if (!wanted) return request.answer(wanted.error());
-        apply_checked(request, *std::move(wanted));
-      });
+  compute(checks_, parts_.thread, request, document_check(parts_, request),
+          [this, request](tl::expected<CheckedConfig, ApiAnswer> wanted) {
+            if (!wanted) return request.answer(wanted.error());
+            apply_checked(request, *std::move(wanted));
+          });
 }
 
 void ConfigRoutes::apply_checked(const ApiRequest& request, CheckedConfig wanted) {

@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "control-plane/api/api_request.h"
 #include "control-plane/api/config_change.h"
+#include "control-plane/api/older_nodes.h"
 #include "control-plane/api/work_queue.h"
 #include "control-plane/cluster/cluster_log.h"
 #include "control-plane/leader/rollout_controller.h"
@@ -16,12 +18,14 @@ namespace meridian::control {
 // The fleet's configuration: its versions, and how they are rolled out.
 class ConfigRoutes final : public RouteHandler {
  public:
+  using OldestNode = std::function<std::optional<ReportedNode>()>;
   struct Parts {
     ClusterLog& log;
     RolloutController& rollout;
     BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
     // The addresses that origins may have; nullptr: any.
     std::shared_ptr<const AddressRules> origins = nullptr;
+    OldestNode oldest_node = nullptr;  // nullptr: this node gets no reports of edges
   };
   // `most_checks`: documents that may wait to be checked, of those to apply and of those to plan.
   ConfigRoutes(const Parts& parts, std::size_t most_checks)

@@ -159,6 +159,7 @@ void EdgeRoutes::keep_dead_letters(const ApiRequest& request,
     ApiAnswer answer;
     if (limits_.questions) answer.body = limits_.questions(request.edge->name);
     if (answer.body.empty()) answer.status = 204;
+    http::append_field(answer.fields, wire::kLogFormatField, std::to_string(wire::kLogFormat));
     request.answer(answer);
   };
   std::vector<Command> commands;

@@ -45,6 +45,7 @@ class RouteHandlers {
     RouteHandler* overview = nullptr;
     RouteHandler* traffic = nullptr;
     RouteHandler* certificates = nullptr;
+    ConfigRoutes::OldestNode oldest_node = nullptr;
   };
   explicit RouteHandlers(const Parts& parts);
 

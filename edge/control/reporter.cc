@@ -5,6 +5,7 @@
 
 #include "lib/http/message.h"
 #include "lib/wire/json.h"
+#include "lib/wire/parameters.h"
 
 namespace meridian::edge {
 
@@ -62,7 +63,18 @@ std::string Reporter::text(std::size_t index) {
         std::count_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.has_taken; }));
   }
   site_news_[index].add_to(report, options_.count_sites, loop_.now_ms());
+  report.older_node = older_node(index);
   return serialize(report);
+}
+
+std::optional<wire::OlderNode> Reporter::older_node(std::size_t reader) const {
+  std::optional<wire::OlderNode> oldest;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    const std::uint64_t format = nodes_[i].log_format.value_or(wire::kLogFormat);
+    if (i != reader && format < (oldest ? oldest->log_format : wire::kLogFormat))
+      oldest = wire::OlderNode{servers_.url(i), format};
+  }
+  return oldest;
 }
 
 void Reporter::send(std::size_t index) {
@@ -89,12 +101,15 @@ void Reporter::on_answer(std::size_t index, const Result<http::ClientResponse>& 
   if (node.has_taken) {
     ++counts_.sent;
     said_.clear();
+    node.log_format = wire::parse_number(answer->log_format).value_or(wire::kFirstLogFormat);
     state_.forget_widened(node.widened_up_to);
     site_news_[index].on_taken();
     if (!had_taken) reached_(index);
     if (on_taken_) on_taken_(index, answer->body);
   } else {
     ++counts_.failures;
+    // A node that is away keeps the format that it has named.
+    if (!node.log_format) node.log_format = 0;
     if (answer && answer->status == 403) tell_refusal(*answer);
     // But for 429, which is over in a moment.
     const bool is_refused = answer && answer->status / 100 == 4 && answer->status != 429;

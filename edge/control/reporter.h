@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,11 +61,14 @@ class Reporter {
     std::uint64_t widened_up_to = 0;  // seq of the last widened purge in the running report
     bool wants_more = false;          // something changed since that was made
     bool has_taken = false;           // the last report
+    // See wire::OlderNode. Nothing: the first report is still under way.
+    std::optional<std::uint64_t> log_format;
   };
   void send_all();
   void send(std::size_t index);
   void on_answer(std::size_t index, const Result<http::ClientResponse>& answer);
   std::string text(std::size_t index);
+  std::optional<wire::OlderNode> older_node(std::size_t reader) const;
   void tell_refusal(const http::ClientResponse& answer);
 
   EventLoop& loop_;

@@ -6,6 +6,7 @@
 #include "lib/base/check.h"
 #include "lib/http/authority.h"
 #include "lib/net/lifeline.h"
+#include "lib/wire/report.h"
 
 namespace meridian::http {
 namespace {
@@ -298,6 +299,8 @@ std::unique_ptr<Operation> Client::send(ClientRequest request, Done done) {
     response->status = head.status;
     response->content_type = head.fields.value(FieldId::kContentType);
     response->retry_after = head.fields.value(FieldId::kRetryAfter);
+    if (const Field* const format = head.fields.find(wire::kLogFormatField))
+      response->log_format = format->value;
   };
   handlers.on_bytes = [response](std::string_view bytes) { response->body.append(bytes); };
   handlers.on_end = [response, done = std::move(done)](Result<void> end) {

@@ -43,6 +43,7 @@ struct ClientResponse {
   int status = 0;
   std::string content_type;
   std::string retry_after;
+  std::string log_format;  // of a control node; see lib/wire/report.h
   std::string body;
 };
 

@@ -77,6 +77,13 @@ SiteTraffic read_site(JsonFields& fields) {
   return site;
 }
 
+void read_older_node(const Json& json, Report& to, JsonFields& outer) {
+  JsonFields fields(json, "older_node");
+  fields.allow_unknown();
+  to.older_node = OlderNode{fields.text("url", 0, kMostNodeUrlBytes), fields.number("log_format")};
+  if (const auto finished = fields.finish(); !finished) outer.wrong("older_node", finished.error().context);
+}
+
 void read_numbers(JsonFields& fields, Report& to) {
   to.started_ms = fields.time_ms("started_ms");
   to.after_crash = fields.flag_or("after_crash", false);
@@ -129,6 +136,11 @@ std::string serialize(const Report& report) {
   if (!report.metrics.empty() && report.metrics.size() <= kMostMetricsBytes)
     writer.key("metrics").string(report.metrics);
   if (!report.sites.empty()) write_sites(report.sites, writer);
+  if (report.older_node) {
+    writer.key("older_node").begin_object();
+    writer.key("url").string(fitting(report.older_node->url, kMostNodeUrlBytes));
+    writer.key("log_format").number(report.older_node->log_format).end_object();
+  }
   writer.end_object();
   return text;
 }
@@ -166,6 +178,8 @@ Result<Report> parse_report(std::string_view text) {
     fields.wrong("areas", "must be names of areas with three numbers each");
   report.metrics = fields.text_or("metrics", "", kMostMetricsBytes);
   report.sites = read_list<SiteTraffic>(fields, "sites", kMostReportedSites, read_site);
+  if (const Json* const node = fields.has("older_node") ? fields.object("older_node") : nullptr)
+    read_older_node(*node, report, fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return report;
 }

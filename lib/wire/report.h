@@ -24,6 +24,7 @@
 //    "purge_hits":[{"seq":121,"objects":14}],"widened":[{"seq":119,"to":"site shop","why":"..."}],
 //    "sight":{"again_ms":1000,"nodes":2,"reaches_origin":true,"regions":[{"region":"us","state":"up"}]},
 //    "areas":"DE 6400 23 460000","metrics":"https://10.0.1.11:9180",
+//    "older_node":{"url":"https://control-2:7400","log_format":1},
 //    "sites":[{"site":"shop","span_ms":10000,"counts":"120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0"}]}
 //
 // All counters but those of `sites` start at `started_ms`. To get rates, take the difference of two reports.
@@ -50,6 +51,20 @@ struct RefusedConfig {
   std::uint64_t version = 0;
   std::string why;
   bool operator==(const RefusedConfig&) const = default;
+};
+
+// The kinds of log entries that a node can read. Format 1 is that of the first release. Format 2 adds
+// verdicts, maps, drains, client load and certificates. A node names its format in each answer to a report.
+inline constexpr std::uint64_t kFirstLogFormat = 1;
+inline constexpr std::uint64_t kLogFormat = 2;
+inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
+
+// A control node that would stop at an entry of kLogFormat, or may do so. Nodes do not talk to each other, so
+// the edges tell them.
+struct OlderNode {
+  std::string url;
+  std::uint64_t log_format = 0;  // 0: the node has accepted no report of this edge
+  bool operator==(const OlderNode&) const = default;
 };
 
 struct Report {
@@ -82,6 +97,7 @@ struct Report {
   std::string metrics;
   // The sites that have had requests since the last report on them to this node, in some of the reports.
   std::vector<SiteTraffic> sites;
+  std::optional<OlderNode> older_node;  // the oldest of the edge's other nodes, if any is older
   bool operator==(const Report&) const = default;
 };
 
@@ -90,6 +106,7 @@ inline constexpr std::size_t kMostPurgeHits = 256;
 inline constexpr std::size_t kMostWidened = 16;
 inline constexpr std::size_t kMostReasonBytes = 1024;
 inline constexpr std::size_t kMostMetricsBytes = 300;
+inline constexpr std::size_t kMostNodeUrlBytes = 300;
 
 // Shortens values that exceed the limits above, so that the result can always be parsed.
 std::string serialize(const Report& report);

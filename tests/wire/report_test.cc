@@ -35,6 +35,14 @@ TEST(Report, IsReadAsItWasWritten) {
   EXPECT_EQ(*parse_report(serialize(least)), least);
 }
 
+TEST(Report, NamesAnOlderNode) {
+  Report report = full();
+  report.older_node = OlderNode{"https://control-2:7400", kFirstLogFormat};
+  const std::string text = serialize(report);
+  EXPECT_TRUE(text.ends_with(R"("older_node":{"url":"https://control-2:7400","log_format":1}})")) << text;
+  EXPECT_EQ(*parse_report(text), report);
+}
+
 constexpr std::string_view kRest =
     R"("started_ms":1,"applied_seq":2,"epoch":3,"chain":"0000000000000000","config":{"version":0,"hash":""})";
 
