@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/http/chars.h"
 #include "lib/http/http1.h"
 #include "lib/http/sf.h"
 
@@ -38,7 +39,9 @@ constexpr Directive kDirectives[] = {
 
 const Directive* find_directive(std::string_view name) {
   for (const Directive& directive : kDirectives) {
-    if (directive.name.size() == name.size() && equals_ignoring_case(directive.name, name)) return &directive;
+    if (directive.name.size() == name.size() && directive.name[0] == to_lower(name[0]) &&
+        equals_ignoring_case(directive.name, name))
+      return &directive;
   }
   return nullptr;
 }
@@ -108,6 +111,8 @@ std::optional<std::int64_t> parse_delta_seconds(std::string_view text) {
 }
 
 void parse_cache_control(std::string_view value, CacheControl& to) {
+  // A response that is not stored often has one word here, which needs no splitting.
+  if (const Directive* const alone = find_directive(value)) return apply(*alone, {}, false, to);
   for_each_member(value, [&](std::string_view member) {
     const std::size_t equals = member.find('=');
     const Directive* directive = find_directive(member.substr(0, equals));
