@@ -21,6 +21,7 @@ if(CCACHE)
 endif()
 
 include(lib/cmake/dependencies.cmake)
+include(lib/cmake/flags.cmake)
 include(lib/cmake/module.cmake)
 
 add_subdirectory(lib)

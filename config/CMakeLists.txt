@@ -1,2 +1,2 @@
-meridian_module(meridian_config COLD DIR ${CMAKE_CURRENT_SOURCE_DIR}
-  LINK meridian_dns meridian_geo meridian_health meridian_http meridian_coding meridian_wire yaml-cpp CLI11::CLI11)
+meridian_module(meridian_config UNIT config DIR .
+  LINK meridian_dns meridian_geo meridian_health meridian_http meridian_coding meridian_wire yaml-cpp)

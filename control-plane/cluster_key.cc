@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kDigits = 64;
 
-Failure wrong(const std::string& sentence) {
+Failure bad_key(const std::string& sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, sentence);
 }
 
@@ -26,15 +26,15 @@ bool is_open_to_others(const struct stat& info) {
 
 Result<Aes256Gcm::Key> read_key(const std::string& path) {
   struct stat info {};
-  if (::stat(path.c_str(), &info) != 0) return wrong(path + ": the file of the cluster key does not exist");
+  if (::stat(path.c_str(), &info) != 0) return bad_key(path + ": the file of the cluster key does not exist");
   if (is_open_to_others(info))
-    return wrong(path + ": other users can read the cluster key; run: chmod 600 " + path);
+    return bad_key(path + ": other users can read the cluster key; run: chmod 600 " + path);
   std::ifstream file(path);
   std::string line;
   std::getline(file, line);
   Aes256Gcm::Key key{};
   if (line.size() != kDigits || !is_hex(line))
-    return wrong(path + ": a cluster key must be 64 hex digits in lower case");
+    return bad_key(path + ": a cluster key must be 64 hex digits in lower case");
   for (std::size_t i = 0; i < key.size(); ++i)
     key[i] = static_cast<unsigned char>(http::hex_value(line[2 * i]) * 16 + http::hex_value(line[2 * i + 1]));
   return key;

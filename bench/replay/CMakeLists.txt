@@ -1,5 +1,5 @@
 # meridian-replay, and as a library what its tests use.
-meridian_module(meridian_replay DIR ${CMAKE_CURRENT_SOURCE_DIR} EXCLUDE main.cc
+meridian_module(meridian_replay UNIT replay DIR .
   LINK meridian_tiers meridian_ssd nlohmann_json::nlohmann_json)
 add_executable(meridian-replay main.cc)
 target_compile_options(meridian-replay PRIVATE ${cold_options})

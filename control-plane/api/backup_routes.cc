@@ -5,7 +5,7 @@
 namespace meridian::control {
 namespace {
 
-constexpr std::size_t kPieceBytes = std::size_t{128} * 1024;
+constexpr std::size_t kBackupPieceBytes = std::size_t{128} * 1024;
 
 // Sends a copy to one client, as fast as the client takes it. Owned by the call's handlers.
 class CopySending final : public std::enable_shared_from_this<CopySending> {
@@ -28,7 +28,7 @@ class CopySending final : public std::enable_shared_from_this<CopySending> {
       return call_->end_bytes();
     }
     reading_ = true;
-    const auto read = [copy = copy_, at = sent_] { return copy->read(at, kPieceBytes); };
+    const auto read = [copy = copy_, at = sent_] { return copy->read(at, kBackupPieceBytes); };
     const auto send = [self = shared_from_this()](const Result<std::string>& piece) { self->send(piece); };
     if (thread_ == nullptr) return send(read());
     thread_->ask(read, send);

@@ -105,7 +105,7 @@ bool has_other_token(const config::RequireJwtConfig& jwt, const http::RequestHea
 
 }  // namespace
 
-void Admission::clear() {
+void AdmittedRequest::clear() {
   parameters.clear();
   cookies.clear();
   has_cloudfront_cookies = has_authorization = is_personal = false;

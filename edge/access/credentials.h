@@ -28,7 +28,7 @@ struct Applicant {
 };
 
 // The result of checking a request's credentials, for its later steps. Names are views of the configuration.
-struct Admission {
+struct AdmittedRequest {
   // Consumed: neither the key nor the origin's request has them.
   std::vector<std::string_view> parameters;
   std::vector<std::string_view> cookies;
@@ -59,7 +59,7 @@ class Credentials {
                       std::optional<PasswordChecker::Question>& question);
   void accept_login(const Requirement& requirement, const Applicant& applicant);
 
-  Admission& admission() { return admission_; }
+  AdmittedRequest& admission() { return admission_; }
 
  private:
   // Begins the name of a credential in the memory.
@@ -75,7 +75,7 @@ class Credentials {
 
   VerifiedMemory& memory_;
   stats::Sheet& sheet_;
-  Admission admission_;
+  AdmittedRequest admission_;
   std::string name_;
   std::uint64_t version_ = 0;  // of the source, in that name
   std::string target_;         // without its signature

@@ -11,7 +11,7 @@ namespace {
 // All edges of a fleet hear of a drain at the same moment.
 constexpr std::uint64_t kMostFirstMs = 500;
 // Until there are sites and other edges.
-constexpr std::int64_t kAgainMs = 1000;
+constexpr std::int64_t kPrefetchRetryMs = 1000;
 // Memory for all lists together.
 constexpr std::size_t kMostListBytes = std::size_t{16} << 20U;
 // Each takes a round trip, perhaps around the world.
@@ -51,7 +51,7 @@ void RegionPrefetch::begin() {
   const std::vector<std::uint16_t> edges =
       view.peers ? edges_in(view.peers->table()) : std::vector<std::uint16_t>();
   const double share = view.peers ? view.peers->table().config().prefetch : 0;
-  if (edges.empty() || share <= 0 || context_.purges().distrusts()) return begin_timer_.arm(kAgainMs);
+  if (edges.empty() || share <= 0 || context_.purges().distrusts()) return begin_timer_.arm(kPrefetchRetryMs);
   left_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(view.table->config().cache.ram_bytes));
   const std::size_t most_bytes = std::min(wire::HotObject::kMostAnswerBytes, kMostListBytes / edges.size());
   awaited_ = edges.size();

@@ -8,8 +8,6 @@
 namespace meridian::edge {
 namespace {
 
-constexpr int kProcessing = 102;
-
 stats::HopRole role_of(const HopStep& step) {
   const bool is_holder = step.from_store && step.role == wire::HopRole::kShieldPeer;
   return is_holder ? stats::HopRole::kFormerOwner : static_cast<stats::HopRole>(step.role);
@@ -52,7 +50,7 @@ bool HopAttempt::show() {
 // 102 is the sign of an edge that has to wait itself, and for us alone; all else is the origin's.
 void HopAttempt::on_informational(const http::ResponseHead& head) {
   if (!show()) return;
-  if (is_origin() || head.status != kProcessing) hop_->handler().on_informational(head);
+  if (is_origin() || head.status != wire::kHopProgressStatus) hop_->handler().on_informational(head);
 }
 
 void HopAttempt::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr unsigned kMostTries = 5;
 // An edge makes its list once for all who ask: by then it may be ready.
-constexpr std::int64_t kAgainMs = 1000;
+constexpr std::int64_t kListRetryMs = 1000;
 
 }  // namespace
 
@@ -59,7 +59,7 @@ void PeerHotList::on_error(const Error&) { fail(); }
 
 void PeerHotList::fail() {
   fetch_.reset();
-  if (tries_ < kMostTries) return again_.arm(kAgainMs);
+  if (tries_ < kMostTries) return again_.arm(kListRetryMs);
   status_ = 0;
   end();
 }

@@ -32,7 +32,8 @@ bool protects_variant(const config::RuleConfig* rule) {
 }
 
 // The token stays, although a wider requirement has consumed it.
-void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fields, Admission& admission) {
+void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
+                 AdmittedRequest& admission) {
   if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
     admission.has_authorization = false;
   std::erase(admission.parameters, jwt.query);
@@ -155,7 +156,7 @@ Step AccessCheck::take_verdict(bool is_right) {
 }
 
 Step AccessCheck::admit() {
-  Admission& admission = credentials_.admission();
+  AdmittedRequest& admission = credentials_.admission();
   // The client could else have the edge drop what the edge itself says of it.
   for (const http::Field& field : state_.head().fields) {
     const auto is_listed = [&](const auto& header) { return http::list_has(field.value, header.first); };
@@ -184,7 +185,7 @@ Step AccessCheck::admit() {
 }
 
 void AccessCheck::remove_cookies() {
-  const Admission& admission = credentials_.admission();
+  const AdmittedRequest& admission = credentials_.admission();
   cookies_.clear();
   each_cookie(state_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
     const bool is_consumed =

@@ -9,7 +9,6 @@
 namespace meridian::edge {
 namespace {
 
-constexpr int kProcessing = 102;
 // So often is an edge told that its request is being worked on, in the time for which this edge may be
 // silent.
 constexpr std::int64_t kSignsInTime = 2;
@@ -67,7 +66,7 @@ Step HopService::refuse(wire::HopRefusal refusal) {
 // waits would take it for dead.
 void HopService::send_progress() {
   if (state_.is_responding || (progress_timer_ && progress_timer_->armed())) return;
-  state_.exchange->send_informational(kProcessing, {});
+  state_.exchange->send_informational(wire::kHopProgressStatus, {});
   if (!progress_timer_)
     progress_timer_ = std::make_unique<Timer>(context_.loop(), [this] { show_progress(); });
   const std::int64_t most_ms = state_.view->peers->table().config().first_byte_timeout_ms;

@@ -10,7 +10,7 @@ namespace meridian::edge {
 namespace {
 
 // Ten thousand sites have a line each.
-constexpr std::size_t kMostFileBytes = 4 * 1024 * 1024;
+constexpr std::size_t kMostNamesFileBytes = 4 * 1024 * 1024;
 
 // A host so that those below one domain stand together, once they are sorted: by the letters from its end on.
 std::string backwards(const config::HostPattern& host) {
@@ -57,7 +57,7 @@ SiteNames::SiteNames(std::string file) : file_(std::move(file)) { read(); }
 
 void SiteNames::read() {
   if (file_.empty()) return;
-  const auto text = read_private_file(file_, kMostFileBytes);
+  const auto text = read_private_file(file_, kMostNamesFileBytes);
   if (!text || !*text) return;
   std::istringstream lines(**text);
   std::uint32_t site = 0;

@@ -15,7 +15,7 @@ constexpr std::uint64_t kTicksPerS = 1000 / kTickMs;
 // Where there is nothing to do, how often it is looked whether there is.
 constexpr std::int64_t kIdleMs = 500;
 // What was too old to let a purge be forgotten may have gone after so long.
-constexpr std::int64_t kAgainMs = 60'000;
+constexpr std::int64_t kSweepAgainMs = 60'000;
 
 }  // namespace
 
@@ -35,7 +35,7 @@ PurgeSweep::~PurgeSweep() { *self_ = nullptr; }
 
 void PurgeSweep::tick() {
   const bool has_new = purges_.newest_purge() > std::max(walked_seq_, purges_.floor());
-  const bool has_old = purges_.records() > 0 && loop_.now_ms() - walked_ms_ >= kAgainMs;
+  const bool has_old = purges_.records() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
   if (!walking_ && !asking_ && (has_new || has_old)) begin();
   if (walking_) look();
   timer_.arm(walking_ ? kTickMs : kIdleMs);

@@ -10,7 +10,7 @@ namespace meridian::edge {
 namespace {
 
 // Four for each key of an answer: what is not among the largest at one worker may be so in all.
-constexpr std::size_t kCounters = 4 * live::kMostKeys;
+constexpr std::size_t kKeyCounters = 4 * live::kMostKeys;
 
 // Whether a list has this request, and what it counts there.
 std::uint64_t amount_of(live::TopBy by, const live::SeenRequest& request, const RequestRecord& record) {
@@ -53,7 +53,7 @@ void LiveRequests::use(const live::OpenQuestions& questions) {
       continue;
     }
     open.push_back({asked, live::PartialAnswer(asked->question, system_random().u64()), std::nullopt});
-    if (asked->question.top) open.back().keys.emplace(kCounters, system_random().u64());
+    if (asked->question.top) open.back().keys.emplace(kKeyCounters, system_random().u64());
   }
   open_ = std::move(open);
 }

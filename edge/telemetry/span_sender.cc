@@ -14,7 +14,7 @@ constexpr std::int64_t kFirstBackoffMs = 1000;
 constexpr std::int64_t kMostBackoffMs = 30'000;
 // A collector that asks for a longer pause is asked again after this one.
 constexpr std::int64_t kMostPauseMs = 3'600'000;
-constexpr std::size_t kMostAnswerBytes = 64 * 1024;
+constexpr std::size_t kMostCollectorAnswerBytes = 64 * 1024;
 
 // By the specification of OTLP/HTTP: what comes again may be taken then.
 bool is_temporary(int status) { return status == 429 || status == 502 || status == 503 || status == 504; }
@@ -33,7 +33,7 @@ SpanSender::SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Op
     : loop_(loop),
       queue_(queue),
       options_(std::move(options)),
-      client_(loop, resolver, options_.server, {.head = {}, .body_bytes = kMostAnswerBytes}),
+      client_(loop, resolver, options_.server, {.head = {}, .body_bytes = kMostCollectorAnswerBytes}),
       timer_(loop, [this] { send(); }),
       finish_timer_(loop, [this] { end(); }) {}
 

@@ -14,7 +14,7 @@ namespace meridian::edge {
 namespace {
 
 // Of a trace that may not be wanted. Further attempts are not shown then.
-constexpr std::size_t kMostKept = 16;
+constexpr std::size_t kMostKeptAttempts = 16;
 
 bool is_known(http::Method method) {
   return method != http::Method::kOther && method != http::Method::kPurge;
@@ -77,7 +77,7 @@ http::TraceParent Trace::begin() {
 
 void Trace::end(const http::TraceParent& parent, const upstream::Attempt& attempt) {
   if (here_.is_sampled || fate_ == Fate::kWritten) return write_attempt(parent, attempt);
-  if (fate_ == Fate::kOpen && kept_.size() < kMostKept)
+  if (fate_ == Fate::kOpen && kept_.size() < kMostKeptAttempts)
     kept_.push_back({parent, std::string(attempt.target), attempt});
 }
 

@@ -16,12 +16,6 @@ static_assert(alignof(Slice) <= alignof(Object));
 
 namespace {
 
-std::uint64_t total_size(std::span<const Slice> body) {
-  std::uint64_t total = 0;
-  for (const Slice& slice : body) total += slice.size;
-  return total;
-}
-
 char* append(char* to, std::string_view bytes) {
   if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
   return to + bytes.size();

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -114,5 +115,11 @@ struct Slice {
   static Slice copy_of(std::string_view bytes);
   static Slice of_static(std::string_view bytes) { return {{}, bytes.data(), bytes.size()}; }
 };
+
+inline std::uint64_t total_size(std::span<const Slice> slices) {
+  std::uint64_t total = 0;
+  for (const Slice& slice : slices) total += slice.size;
+  return total;
+}
 
 }  // namespace meridian

@@ -8,7 +8,7 @@
 namespace meridian {
 namespace {
 
-constexpr unsigned kMostAtOnce = 256;
+constexpr unsigned kMostSendsAtOnce = 256;
 
 IoResult result_of(long sent) {
   if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
@@ -70,11 +70,11 @@ void SendBatch::run() {
 // Opened by the thread that uses it, when there is a use for it.
 bool SendBatch::open_ring() {
   if (ring_ || is_refused_) return !is_refused_;
-  Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMostAtOnce);
+  Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMostSendsAtOnce);
   is_refused_ = !ring;
   if (ring) {
     ring_ = *std::move(ring);
-    pieces_.resize(kMostAtOnce);
+    pieces_.resize(kMostSendsAtOnce);
   }
   return !is_refused_;
 }
@@ -83,7 +83,7 @@ void SendBatch::send_together(SoonLink& sends) {
   SoonLink* at = sends.next;
   while (at != &sends) {
     asked_.clear();
-    for (; at != &sends && asked_.size() < kMostAtOnce; at = at->next) {
+    for (; at != &sends && asked_.size() < kMostSendsAtOnce; at = at->next) {
       auto& send = static_cast<BatchedSend&>(*at);
       const BatchedSend::Message message = send.owner_.to_send();
       if (message.second.empty()) {

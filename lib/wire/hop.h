@@ -88,4 +88,7 @@ std::optional<HopRefusal> parse_hop_refusal(std::string_view value);
 inline constexpr std::size_t kMostHopBytes = 1024;
 inline constexpr std::size_t kMostHopText = 255;
 
+// 102 Processing: an edge tells the one that asked it that the answer is still on its way.
+inline constexpr int kHopProgressStatus = 102;
+
 }  // namespace meridian::wire

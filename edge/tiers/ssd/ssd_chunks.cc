@@ -55,12 +55,6 @@ bool SsdTier::put_chunk(const SsdLarge& object, std::uint64_t chunk, std::span<c
 
 namespace {
 
-std::uint64_t total_size(std::span<const Slice> body) {
-  std::uint64_t bytes = 0;
-  for (const Slice& slice : body) bytes += slice.size;
-  return bytes;
-}
-
 bool has_whole_chunks(const SsdLarge& object, std::uint64_t begin, std::uint64_t bytes) {
   const std::uint64_t end = begin + bytes;
   return bytes > 0 && begin % object.chunk_bytes == 0 && end <= object.length &&

@@ -1,0 +1,51 @@
+# The options of the compiler: warnings, sanitizers, and the levels of optimization.
+add_library(meridian_flags INTERFACE)
+target_compile_options(meridian_flags INTERFACE
+  -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror -fno-omit-frame-pointer
+  # A call into a library goes there without a detour: some two hundred of these make a request.
+  -fno-plt
+  # Messages name a source as the project does, and builds in different folders are the same.
+  -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
+target_include_directories(meridian_flags INTERFACE ${PROJECT_SOURCE_DIR})
+if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
+  target_compile_options(meridian_flags INTERFACE -Wthread-safety)
+else()
+  # g++ 12 takes strings that are joined by + for copies out of bounds (GCC bug 105651).
+  target_compile_options(meridian_flags INTERFACE -Wno-array-bounds -Wno-restrict)
+  # g++ takes a file of a unity build for a header, whose unnamed namespace would be another one in each file.
+  if(CMAKE_UNITY_BUILD)
+    target_compile_options(meridian_flags INTERFACE -Wno-subobject-linkage)
+  endif()
+endif()
+if(MERIDIAN_SANITIZE)
+  # g++ 12 sees uninitialized members in the standard library's own code once sanitizers are on.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    add_compile_options(-Wno-maybe-uninitialized)
+  endif()
+  add_compile_options(-fsanitize=${MERIDIAN_SANITIZE} -fno-sanitize-recover=all)
+  # These checks stand at every use of a pointer. AddressSanitizer or a crash reports nearly all that they would.
+  if(MERIDIAN_SANITIZE MATCHES undefined)
+    add_compile_options(-fno-sanitize=null,object-size,vptr)
+  endif()
+  add_compile_definitions(MERIDIAN_SANITIZED)
+  # lld links these large programs in a fraction of the time.
+  add_link_options(-fsanitize=${MERIDIAN_SANITIZE} -fuse-ld=lld)
+endif()
+if(MERIDIAN_FUZZ)
+  add_compile_options(-fsanitize=fuzzer-no-link)
+  if(NOT MERIDIAN_FUZZ_COMPARISONS)
+    add_compile_options(-fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
+  endif()
+endif()
+
+# Cold code runs at the start, or for a person. With less optimization it compiles in half the time.
+if(MERIDIAN_SANITIZE)
+  set(cold_options -O0)
+  # The rooms that compute with addresses are not cold.
+  if(MERIDIAN_SANITIZE MATCHES undefined)
+    list(APPEND cold_options -fno-sanitize=alignment,pointer-overflow)
+  endif()
+else()
+  # With -O1 g++ 12 takes an std::optional that is checked for one that is not.
+  set(cold_options $<$<CONFIG:RelWithDebInfo>:-O1> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endif()
