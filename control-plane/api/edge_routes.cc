@@ -11,11 +11,7 @@
 namespace meridian::control {
 namespace {
 
-std::string new_secret() {
-  std::string random(24, '\0');
-  fill_random(random.data(), random.size());
-  return hex(random);
-}
+std::string new_secret() { return random_hex(24); }
 
 ApiAnswer no_such_edge() { return problem(404, "no-such-edge", "No edge has this name."); }
 

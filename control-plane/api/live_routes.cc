@@ -26,11 +26,7 @@ Failure wrong(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
 }
 
-std::string new_id() {
-  std::string random(8, '\0');
-  fill_random(random.data(), random.size());
-  return hex(random);
-}
+std::string new_id() { return random_hex(8); }
 
 // The parameters that are no filters, each taken out of the query.
 class Parameters {

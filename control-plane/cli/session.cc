@@ -54,11 +54,7 @@ Error with_key(Error error, const std::string& key) {
 
 }  // namespace
 
-std::string random_key() {
-  std::string bytes(12, '\0');
-  fill_random(bytes.data(), bytes.size());
-  return hex(bytes);
-}
+std::string random_key() { return random_hex(12); }
 
 Result<std::unique_ptr<Session>> Session::open(const Login& login, const std::string& certificate_name) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();

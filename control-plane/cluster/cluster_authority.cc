@@ -12,12 +12,6 @@ Failure unavailable(std::string why) {
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(why), true);
 }
 
-std::string random_hex(std::size_t bytes) {
-  std::string random(bytes, '\0');
-  fill_random(random.data(), random.size());
-  return hex(random);
-}
-
 }  // namespace
 
 ClusterAuthority::ClusterAuthority(const Aes256Gcm::Key& cluster_key) : seal_(cluster_key, kPurpose) {}

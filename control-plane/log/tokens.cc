@@ -17,12 +17,6 @@ constexpr std::string_view kBegin = "mer_";
 constexpr std::size_t kIdDigits = 16;
 constexpr std::size_t kSecretDigits = 48;
 
-std::string random_hex(std::size_t digits) {
-  std::string bytes(digits / 2, '\0');
-  fill_random(bytes.data(), bytes.size());
-  return hex(bytes);
-}
-
 }  // namespace
 
 std::string_view name_of(Role role) { return kRoles[static_cast<std::size_t>(role)]; }
@@ -44,11 +38,11 @@ bool is_token_name(std::string_view name) {
 
 NewToken make_token(std::string name, Role role, std::vector<std::string> sites) {
   NewToken made;
-  made.token.id = random_hex(kIdDigits);
+  made.token.id = random_hex(kIdDigits / 2);
   made.token.name = std::move(name);
   made.token.role = role;
   made.token.sites = std::move(sites);
-  made.text = std::string(kBegin) + made.token.id + random_hex(kSecretDigits);
+  made.text = std::string(kBegin) + made.token.id + random_hex(kSecretDigits / 2);
   made.token.digest = sha256_hex(made.text);
   return made;
 }

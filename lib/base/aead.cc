@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "lib/base/check.h"
+#include "lib/base/digest.h"
 
 namespace meridian {
 namespace {
@@ -62,6 +63,12 @@ Aes256Gcm::Key derive_key(const Aes256Gcm::Key& master, std::string_view context
 
 void fill_random(void* to, std::size_t size) {
   CHECK(RAND_bytes(static_cast<unsigned char*>(to), static_cast<int>(size)) == 1);
+}
+
+std::string random_hex(std::size_t bytes) {
+  std::string random(bytes, '\0');
+  fill_random(random.data(), random.size());
+  return hex(random);
 }
 
 std::uint64_t random_u64() {

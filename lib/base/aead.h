@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace meridian {
@@ -35,5 +36,7 @@ Aes256Gcm::Key derive_key(const Aes256Gcm::Key& master, std::string_view context
 // Unpredictable bytes from the system.
 void fill_random(void* to, std::size_t size);
 std::uint64_t random_u64();
+// Two hex digits for each byte.
+std::string random_hex(std::size_t bytes);
 
 }  // namespace meridian
