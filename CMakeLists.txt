@@ -1,5 +1,5 @@
-# Meridian's build. One library target per room; who may link whom is the include
-# rule of docs/architecture.md, and tests/tidy_test.cc holds the sources to it.
+# Meridian's build. Each room is a target (lib/cmake/module.cmake). docs/architecture.md says which room may include which, and
+# tests/tidy holds the sources to that.
 cmake_minimum_required(VERSION 3.25)
 project(meridian VERSION 0.1.0 LANGUAGES C CXX)
 

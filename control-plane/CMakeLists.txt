@@ -1,19 +1,19 @@
-meridian_module(meridian_control_log UNIT control_hot DIR log LINK meridian_base meridian_wire)
-meridian_module(meridian_control_store UNIT control_cold DIR store
+meridian_module(meridian_control_log UNIT control DIR log LINK meridian_base meridian_wire)
+meridian_module(meridian_control_store UNIT control DIR store
   LINK meridian_control_log meridian_http SQLite::SQLite3)
-meridian_module(meridian_rollout UNIT control_hot DIR rollout LINK meridian_wire)
-meridian_module(meridian_verdicts UNIT control_hot DIR health LINK meridian_wire)
-meridian_module(meridian_observer UNIT control_hot DIR observer
+meridian_module(meridian_rollout UNIT control DIR rollout LINK meridian_wire)
+meridian_module(meridian_verdicts UNIT steering DIR health LINK meridian_wire)
+meridian_module(meridian_observer UNIT steering DIR observer
   LINK meridian_verdicts meridian_probe meridian_config)
-meridian_module(meridian_steering UNIT control_hot DIR steering LINK meridian_steering_map)
-meridian_module(meridian_steering_fleet UNIT control_hot DIR steering/fleet
+meridian_module(meridian_steering UNIT steering DIR steering LINK meridian_steering_map)
+meridian_module(meridian_steering_fleet UNIT steering DIR steering/fleet
   LINK meridian_steering meridian_config)
-meridian_module(meridian_cluster UNIT control_cold DIR cluster LINK meridian_control_log meridian_net)
-meridian_module(meridian_leader UNIT control_cold DIR leader
+meridian_module(meridian_cluster UNIT control DIR cluster LINK meridian_control_log meridian_net)
+meridian_module(meridian_leader UNIT control DIR leader
   LINK meridian_cluster meridian_acme meridian_rollout meridian_verdicts meridian_health meridian_steering)
-meridian_module(meridian_control_api UNIT control_cold DIR api
+meridian_module(meridian_control_api UNIT control DIR api
   LINK meridian_leader meridian_live meridian_config meridian_stats meridian_http)
-meridian_module(meridian_control UNIT control_cold DIR .
+meridian_module(meridian_control UNIT control DIR .
   LINK meridian_control_api meridian_control_store meridian_steering_fleet meridian_observer)
 # The console's page becomes a part of the program.
 set(console ${CMAKE_CURRENT_SOURCE_DIR}/console)
@@ -30,8 +30,8 @@ foreach(runbook ${runbooks})
   string(APPEND MERIDIAN_RUNBOOKS "${text}")
 endforeach()
 configure_file(${console}/page.cc.in console_page.cc @ONLY)
-target_sources(unit_control_cold PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/console_page.cc)
-set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/console_page.cc TARGET_DIRECTORY unit_control_cold
+target_sources(unit_control PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/console_page.cc)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/console_page.cc TARGET_DIRECTORY unit_control
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_executable(meridian-control main.cc)
 target_link_libraries(meridian-control PRIVATE meridian_control)

@@ -4,7 +4,7 @@ meridian_module(meridian_ssd UNIT tiers DIR tiers/ssd LINK meridian_tiers meridi
 meridian_module(meridian_memcached UNIT tiers DIR tiers/memcached
   LINK meridian_tiers meridian_net meridian_stats PkgConfig::LIBMEMCACHED)
 meridian_module(meridian_purge UNIT tiers DIR purge LINK meridian_base meridian_wire)
-meridian_module(meridian_edge_control UNIT edge_hot DIR control
+meridian_module(meridian_edge_control UNIT edge_cold DIR control
   LINK meridian_purge meridian_ssd meridian_steering_map meridian_live meridian_config meridian_http meridian_wire
     meridian_stats)
 meridian_module(meridian_edge_announce UNIT edge_cold DIR announce

@@ -7,7 +7,7 @@ namespace {
 
 // A disk that needs longer keeps the new process from serving: that one goes without the tier then.
 constexpr std::int64_t kDiskPatienceMs = 10'000;
-constexpr std::int64_t kAgainMs = 25;
+constexpr std::int64_t kSsdRetryMs = 25;
 
 }  // namespace
 
@@ -88,7 +88,7 @@ void SsdHandover::take_back(std::function<void()> done) {
 }
 
 void SsdHandover::try_to_take_back() {
-  if (!cold_.ssd()->take_back()) return retry_.arm(kAgainMs);
+  if (!cold_.ssd()->take_back()) return retry_.arm(kSsdRetryMs);
   go_on();
 }
 

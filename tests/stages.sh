@@ -96,8 +96,7 @@ in_parallel() (
 # --- builds
 
 # The targets whose code runs on several threads at once.
-concurrent_tests=(base_test stats_test net_test upstream_test tiers_test memcached_test purge_test edge_test
-  control_plane_test)
+concurrent_tests=(edge_test control_plane_test net_test tiers_test upstream_test)
 
 # build_preset PRESET [TARGET...]
 build_preset() {
@@ -160,11 +159,14 @@ end_behind() {
 # What one binary may take for each of its rounds.
 readonly unit_test_limit_s=900
 
-# Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios with code that smaller tests
-# run too; those of the second one do all their work on one thread.
-readonly only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*'
+# Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios or fill a table to its limit, with
+# code that smaller tests run too. Those of the second one do all their work on one thread.
+only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*:State.HasRoomFor*:State.OldPurgesGo*'
+only_counting+=':KeyMemory.RemembersTheNewest:SiteNames.AsManyAs*:TopKeys.FindsTheTop*:Ring.OneEdgeOfTen*'
 one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'
 one_thread+=':*/RamTierModel.*:PurgeIndex.EqualsWhat*:PurgeExpression.*:StalledSources.ManySlowReadersOfABodyThatIsNotStored'
+one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission.*:HotObjects.TheHotOnes*:MapControllerTest.*:RamTier.*:Ram/TierContract/*'
+one_thread+=':StoredObjectTest.*'
 declare -A left_out=([asan-ubsan]=$only_counting [tsan]=$one_thread)
 
 # What a log says of a failure: a sanitizer's first words, or the end.
@@ -228,8 +230,8 @@ scenarios() {
   shift
   local report=$logs/$preset-scenarios.xml again=$logs/$preset-scenarios-again.xml status late limit_s=120
   if [[ $preset != release ]]; then limit_s=300; fi
-  # In its own folder pytest would keep the files of three runs, 13 GB each.
-  local run=("$python" -m pytest -q -p no:cacheprovider --rootdir="$PWD" --basetemp="$scratch/pytest" --timeout="$limit_s")
+  # In its own folder pytest would keep the files of three runs, 13 GB each. The long forms of scenarios have a stage of their own.
+  local run=(env -u MERIDIAN_SOAK "$python" -m pytest -q -p no:cacheprovider --rootdir="$PWD" --basetemp="$scratch/pytest" --timeout="$limit_s")
   export MERIDIAN_BIN_DIR=$PWD/build/$preset/bin
   timeout --foreground 1800 "${run[@]}" -n $((jobs < 8 ? 2 * jobs : 16)) --junitxml="$report" "$@"
   status=$?

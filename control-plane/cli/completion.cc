@@ -24,7 +24,7 @@ std::string joined(const std::vector<std::string>& words, std::string_view betwe
 }
 
 // Within single quotes of a shell.
-std::string quoted(std::string_view text) {
+std::string shell_word(std::string_view text) {
   std::string out = "'";
   for (const char c : text) c == '\'' ? out += "'\\''" : out += c;
   return out + "'";
@@ -74,8 +74,8 @@ bool takes_a_file(const CommandText& command) {
 // else to another command. An option of a command that has others below it may stand behind these, too.
 std::string pattern_of(const CommandText& command, const std::string& path, const OptionText& option) {
   const std::string name = " " + option.long_name();
-  if (command.commands.empty()) return quoted(path + name);
-  return (path.empty() ? "*" : quoted(path) + "*") + quoted(name);
+  if (command.commands.empty()) return shell_word(path + name);
+  return (path.empty() ? "*" : shell_word(path) + "*") + shell_word(name);
 }
 
 // The parts that bash and zsh have in common: how the commands before the cursor are found, and which options
@@ -94,7 +94,7 @@ struct Parts {
 Parts parts_of(const CommandText& program) {
   Parts parts;
   each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    if (!path.empty()) parts.paths.push_back(quoted(path));
+    if (!path.empty()) parts.paths.push_back(shell_word(path));
     for (const OptionText& option : command.options) {
       if (option.is_argument || option.value.empty()) continue;
       const std::string pattern = pattern_of(command, path, option);
@@ -137,7 +137,7 @@ std::string bash(const CommandText& program) {
   text += find_command(parts, "${COMP_WORDS[i]}") + "  done\n  case \"$at $prev\" in\n";
   for (const Parts::Valued& each : parts.choices) {
     text.append("    ").append(each.pattern).append(") COMPREPLY=($(compgen -W ");
-    text.append(quoted(joined(each.option->choices, " "))).append(" -- \"$cur\")); return ;;\n");
+    text.append(shell_word(joined(each.option->choices, " "))).append(" -- \"$cur\")); return ;;\n");
   }
   for (const Parts::Valued& each : parts.names) {
     text.append("    ").append(each.pattern).append(") _" + program.name + "_names ");
@@ -148,8 +148,8 @@ std::string bash(const CommandText& program) {
       .append(") _" + program.name + "_files \"$cur\"; return ;;\n");
   text.append("    ").append(joined(parts.with_value, "|")).append(") return ;;\n  esac\n  case $at in\n");
   each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    text.append("    ").append(quoted(path)).append(") words=");
-    text.append(quoted(joined(words_of(program, command), " ")));
+    text.append("    ").append(shell_word(path)).append(") words=");
+    text.append(shell_word(joined(words_of(program, command), " ")));
     if (takes_a_file(command))
       text.append("; [[ $cur == -* ]] || { _" + program.name + "_files \"$cur\"; return; }");
     if (const std::string kind = kind_of_argument(command); !kind.empty())
@@ -171,7 +171,7 @@ std::string described(std::string_view name, std::string_view about) {
     if (c == ':') text += '\\';
     text += c;
   }
-  return quoted(text);
+  return shell_word(text);
 }
 
 std::string zsh(const CommandText& program) {
@@ -193,7 +193,7 @@ std::string zsh(const CommandText& program) {
   text.append("    ").append(joined(parts.with_file, "|")).append(") _files; return ;;\n");
   text.append("    ").append(joined(parts.with_value, "|")).append(") return ;;\n  esac\n  case $at in\n");
   each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    text.append("    ").append(quoted(path)).append(") items=(");
+    text.append("    ").append(shell_word(path)).append(") items=(");
     for (const CommandText& below : command.commands)
       text.append(described(below.name, below.about)).append(" ");
     for (const OptionText& option : command.options) {
@@ -241,21 +241,25 @@ std::string fish(const CommandText& program) {
                                   ? condition
                                   : condition + "; and not __fish_seen_subcommand_from " + joined(below, " ");
     for (const CommandText& each : command.commands) {
-      text.append("complete -c ").append(program.name).append(" -n ").append(quoted(alone)).append(" -a ");
-      text.append(each.name).append(" -d ").append(quoted(each.about)).append("\n");
+      text.append("complete -c ")
+          .append(program.name)
+          .append(" -n ")
+          .append(shell_word(alone))
+          .append(" -a ");
+      text.append(each.name).append(" -d ").append(shell_word(each.about)).append("\n");
     }
     for (const OptionText& option : command.options) {
       text.append("complete -c ").append(program.name);
-      if (!path.empty()) text.append(" -n ").append(quoted(condition));
+      if (!path.empty()) text.append(" -n ").append(shell_word(condition));
       const std::string kind = kind_of_names(option);
-      const std::string names = quoted("(" + program.name + " names " + kind + " 2>/dev/null)");
+      const std::string names = shell_word("(" + program.name + " names " + kind + " 2>/dev/null)");
       if (option.is_argument) {
-        text.append(" -a ").append(kind.empty() ? quoted(joined(option.choices, " ")) : names);
+        text.append(" -a ").append(kind.empty() ? shell_word(joined(option.choices, " ")) : names);
       } else {
         text.append(" -l ").append(option.long_name().substr(2));
       }
       if (!option.choices.empty() && !option.is_argument) {
-        text.append(" -x -a ").append(quoted(joined(option.choices, " ")));
+        text.append(" -x -a ").append(shell_word(joined(option.choices, " ")));
       } else if (!kind.empty()) {
         text.append(option.is_argument ? "" : " -x -a " + names);
       } else if (option.names_a_file()) {
@@ -263,7 +267,7 @@ std::string fish(const CommandText& program) {
       } else if (!option.value.empty() && !option.is_argument) {
         text.append(" -x");
       }
-      text.append(" -d ").append(quoted(option.about)).append("\n");
+      text.append(" -d ").append(shell_word(option.about)).append("\n");
     }
   });
   return text;

@@ -5,7 +5,7 @@
 namespace meridian::control {
 namespace {
 
-using Kind = RolloutDecision::Kind;
+using DecisionKind = RolloutDecision::Kind;
 
 std::string percent(std::uint64_t ppm) {
   const std::string digits = std::to_string(ppm % 10'000 / 100);
@@ -92,14 +92,14 @@ bool RolloutCore::knows_who_is_silent(std::int64_t now_ms, std::span<const Obser
 
 RolloutDecision RolloutCore::next_stage(const wire::Rollout& rollout,
                                         std::span<const ObservedEdge> edges) const {
-  if (rollout.stage + 1 == rollout.plan.stages.size()) return {Kind::kFinish, "", {}};
+  if (rollout.stage + 1 == rollout.plan.stages.size()) return {DecisionKind::kFinish, "", {}};
   ErrorCounts joining;
   for (const ObservedEdge& edge : edges) {
     const bool joins =
         !is_let_in(rollout.plan, rollout.stage, edge) && is_let_in(rollout.plan, rollout.stage + 1, edge);
     if (joins) joining += rates_.lately(edge.name);
   }
-  RolloutDecision decision{Kind::kStage, "", {}};
+  RolloutDecision decision{DecisionKind::kStage, "", {}};
   if (joining.requests >= std::max<std::uint64_t>(rollout.plan.least_requests, 1))
     decision.baseline_ppm = std::max(joining.ppm(), rollout.baseline_ppm.value_or(0));
   return decision;
@@ -121,7 +121,7 @@ RolloutDecision RolloutCore::decide(std::int64_t now_ms, const wire::FleetConfig
   }
   if (rollout->is_halted) return {};
   const StageProgress progress = this->progress(now_ms, *rollout, edges);
-  const Kind on_failure = fleet.stable() == nullptr ? Kind::kHalt : Kind::kRollBack;
+  const DecisionKind on_failure = fleet.stable() == nullptr ? DecisionKind::kHalt : DecisionKind::kRollBack;
   if (!progress.refused_by.empty())
     return {on_failure, progress.refused_by + " has refused the version: " + progress.refusal, {}};
   if (progress.most_crashes >= kMostCrashes) {
@@ -145,7 +145,7 @@ RolloutDecision RolloutCore::decide(std::int64_t now_ms, const wire::FleetConfig
     good_since_ms_.reset();
     if (now_ms - began_ms_ < rollout->plan.apply_timeout_ms) return {};
     const std::string names = names_of(progress);
-    return {Kind::kHalt,
+    return {DecisionKind::kHalt,
             names.empty() ? "no edge of the stage has reported" : "not applied in time by " + names,
             {}};
   }

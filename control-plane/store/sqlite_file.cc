@@ -15,7 +15,7 @@ namespace {
 
 // "MERL" in the file's header, so that no other database is taken for a log.
 constexpr std::int64_t kApplicationId = 0x4D45524C;
-constexpr std::int64_t kFormat = 1;
+constexpr std::int64_t kFileFormat = 1;
 
 constexpr std::string_view kTables =
     "CREATE TABLE log (seq INTEGER PRIMARY KEY, line BLOB NOT NULL, sum INTEGER NOT NULL);"
@@ -183,14 +183,14 @@ Result<void> SqliteFile::check_identity() {
     Transaction transaction(*this);
     if (auto begun = transaction.begin(); !begun) return begun;
     const std::string sql = std::string(kTables) + "PRAGMA application_id=" + std::to_string(kApplicationId) +
-                            ";PRAGMA user_version=" + std::to_string(kFormat);
+                            ";PRAGMA user_version=" + std::to_string(kFileFormat);
     if (auto made = run(sql); !made) return made;
     return transaction.commit();
   }
   if (*identity != std::to_string(kApplicationId))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path_ + ": the file is not the log of a control plane");
-  if (*format != std::to_string(kFormat))
+  if (*format != std::to_string(kFileFormat))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path_ + ": this version of meridian-control does not know the log format " + *format +
                     "; use a newer one");

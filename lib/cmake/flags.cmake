@@ -1,7 +1,7 @@
 # The options of the compiler: warnings, sanitizers, and the levels of optimization.
 add_library(meridian_flags INTERFACE)
 target_compile_options(meridian_flags INTERFACE
-  -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror -fno-omit-frame-pointer
+  -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror -fno-omit-frame-pointer -pipe
   # A call into a library goes there without a detour: some two hundred of these make a request.
   -fno-plt
   # Messages name a source as the project does, and builds in different folders are the same.
@@ -19,9 +19,7 @@ else()
 endif()
 if(MERIDIAN_SANITIZE)
   # g++ 12 sees uninitialized members in the standard library's own code once sanitizers are on.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    add_compile_options(-Wno-maybe-uninitialized)
-  endif()
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   add_compile_options(-fsanitize=${MERIDIAN_SANITIZE} -fno-sanitize-recover=all)
   # These checks stand at every use of a pointer. AddressSanitizer or a crash reports nearly all that they would.
   if(MERIDIAN_SANITIZE MATCHES undefined)
@@ -32,7 +30,9 @@ if(MERIDIAN_SANITIZE)
   add_link_options(-fsanitize=${MERIDIAN_SANITIZE} -fuse-ld=lld)
 endif()
 if(MERIDIAN_FUZZ)
-  add_compile_options(-fsanitize=fuzzer-no-link)
+  # libFuzzer reads the counters of all linked code after each input, so the linker drops the code that a target never calls.
+  add_compile_options(-fsanitize=fuzzer-no-link -ffunction-sections -fdata-sections)
+  add_link_options(-Wl,--gc-sections)
   if(NOT MERIDIAN_FUZZ_COMPARISONS)
     add_compile_options(-fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
   endif()
@@ -40,6 +40,8 @@ endif()
 
 # Cold code runs at the start, or for a person. With less optimization it compiles in half the time.
 if(MERIDIAN_SANITIZE)
+  # With sanitizers, optimizing the large hot units takes longer than their tests gain from it.
+  set(large_options -O0)
   set(cold_options -O0)
   # The rooms that compute with addresses are not cold.
   if(MERIDIAN_SANITIZE MATCHES undefined)

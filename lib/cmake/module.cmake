@@ -2,22 +2,36 @@
 #
 # A unit is a library of several rooms. A unity build compiles it as one file, so the compiler reads each header and makes each
 # template once. A name in an unnamed namespace must therefore be unique in its unit.
+#
+# The compiler needs up to 2 GB for a unit, and 10 GB for all at once. A machine with less memory compiles them in parts.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
+math(EXPR needed_mib "${processors} * 2200")
+if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
+  if(memory_mib LESS needed_mib AND memory_mib LESS 12000)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
+  else()
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+  endif()
+endif()
+
 function(meridian_unit name)
   add_library(unit_${name} STATIC)
   target_compile_options(unit_${name} PRIVATE ${ARGN})
   target_compile_definitions(unit_${name} PRIVATE MERIDIAN_VERSION="${PROJECT_VERSION}")
 endfunction()
 
-meridian_unit(edge_hot)
+# The largest units come first, so that no processor works alone at the end.
+meridian_unit(edge_hot ${large_options})
 meridian_unit(lib)
-meridian_unit(control_cold ${cold_options})
+meridian_unit(control ${cold_options})
 meridian_unit(cli ${cold_options})
-meridian_unit(tiers)
 meridian_unit(edge_cold ${cold_options})
 meridian_unit(config ${cold_options})
-meridian_unit(control_hot)
+meridian_unit(tiers)
+meridian_unit(steering ${cold_options})
 meridian_unit(origin ${cold_options})
-meridian_unit(name_server)
+meridian_unit(name_server ${large_options})
 meridian_unit(lab ${cold_options})
 meridian_unit(replay)
 meridian_unit(docs ${cold_options} -O0)
@@ -36,6 +50,10 @@ function(meridian_module name)
   target_link_libraries(unit_${ARG_UNIT} PUBLIC meridian_flags ${ARG_LINK})
   add_library(${name} INTERFACE)
   target_link_libraries(${name} INTERFACE unit_${ARG_UNIT})
+  # The linker keeps the first copy of a template, and that must be the most optimized one. Objects come before libraries.
+  if(ARG_UNIT MATCHES "^(edge_hot|lib|tiers)$" AND NOT MERIDIAN_SANITIZE)
+    target_link_libraries(${name} INTERFACE $<TARGET_OBJECTS:unit_${ARG_UNIT}>)
+  endif()
   if(command_lines)
     target_sources(unit_command_lines PRIVATE ${command_lines})
     target_link_libraries(unit_${ARG_UNIT} PUBLIC unit_command_lines)

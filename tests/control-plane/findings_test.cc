@@ -6,7 +6,7 @@
 namespace meridian::control {
 namespace {
 
-using Kind = Finding::Kind;
+using FindingKind = Finding::Kind;
 
 class FindingsTest : public SteppedTest {
  protected:
@@ -46,13 +46,13 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
   ill.requests_per_s = 100, ill.errors_per_s = 30, ill.highest_load_permille = 950;
   const std::vector<Finding> findings =
       found({{"eu", region(1, 3)}, {"us", region(2, 0)}, {"ap", ill}}, false);
-  std::vector<std::pair<Kind, std::string>> kinds;
+  std::vector<std::pair<FindingKind, std::string>> kinds;
   for (const Finding& finding : findings) kinds.emplace_back(finding.kind, finding.subject);
-  EXPECT_EQ(kinds, (std::vector<std::pair<Kind, std::string>>{{Kind::kEdgesGone, "us"},
-                                                              {Kind::kRegionErrors, "ap"},
-                                                              {Kind::kNoCommands, ""},
-                                                              {Kind::kEdgesGone, "eu"},
-                                                              {Kind::kEdgeBusy, "ap"}}));
+  EXPECT_EQ(kinds, (std::vector<std::pair<FindingKind, std::string>>{{FindingKind::kEdgesGone, "us"},
+                                                                     {FindingKind::kRegionErrors, "ap"},
+                                                                     {FindingKind::kNoCommands, ""},
+                                                                     {FindingKind::kEdgesGone, "eu"},
+                                                                     {FindingKind::kEdgeBusy, "ap"}}));
   EXPECT_EQ(
       text({findings[0]}),
       R"([{"kind":"edges-gone","subject":"us","edges":2,"of":2,"since_ms":0,"before":false,"urgent":true,)"
@@ -66,7 +66,7 @@ TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
   ASSERT_EQ(state_.apply(entry), std::nullopt);
   const std::vector<Finding> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
   ASSERT_EQ(findings.size(), 1U);
-  EXPECT_EQ(findings[0].kind, Kind::kRegionDead);
+  EXPECT_EQ(findings[0].kind, FindingKind::kRegionDead);
   EXPECT_TRUE(found({{"eu", region(0, 3)}, {"us", region(0, 3)}}, true, false).empty())
       << "the document has no `health` any more";
   RegionSum left;
@@ -96,8 +96,8 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
     times.date(findings, now_ms);
     return findings;
   };
-  const Finding old = {.kind = Kind::kEdgeBusy, .subject = "eu"},
-                young = {.kind = Kind::kEdgeBusy, .subject = "us"};
+  const Finding old = {.kind = FindingKind::kEdgeBusy, .subject = "eu"},
+                young = {.kind = FindingKind::kEdgeBusy, .subject = "us"};
   EXPECT_TRUE(dated(1000, {old})[0].was_before) << "nobody saw it begin";
   EXPECT_EQ(dated(3000, {old, young})[1].since_ms, 3000);
   const auto later = dated(9000, {old, young});
@@ -114,7 +114,7 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
 
 TEST(FindingTimes, WhatTheLogSaysHolds) {
   FindingTimes times;
-  std::vector<Finding> findings = {{.kind = Kind::kRegionDead, .subject = "eu", .began_ms = 500}};
+  std::vector<Finding> findings = {{.kind = FindingKind::kRegionDead, .subject = "eu", .began_ms = 500}};
   times.date(findings, 1000);
   EXPECT_EQ(findings[0].since_ms, 500);
   EXPECT_FALSE(findings[0].was_before);

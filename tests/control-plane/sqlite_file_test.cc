@@ -220,7 +220,7 @@ TEST_F(SqliteFileTest, AKilledProcessHasKeptWhatItAcknowledged) {
         const Appended appended = (*file)->append(at, {numbered_entry(at.seq + 1)});
         if (appended.end != AppendEnd::kAppended) _exit(2);
         at = appended.head;
-        if (write(pipe_fds[1], &at.seq, sizeof at.seq) != sizeof at.seq) _exit(3);
+        if (::write(pipe_fds[1], &at.seq, sizeof at.seq) != sizeof at.seq) _exit(3);
       }
     }
     close(pipe_fds[1]);

@@ -34,8 +34,8 @@ Wishes wish_for(const config::AnnounceConfig& config, Preference preference = Pr
 }
 
 // An edge's process, as far as announcements go.
-struct Edge {
-  explicit Edge(const Clock& clock) : loop(*EventLoop::create(clock)) {}
+struct AnnouncingEdge {
+  explicit AnnouncingEdge(const Clock& clock) : loop(*EventLoop::create(clock)) {}
   // "192.0.2.10 normal, ..." by what the kernel has.
   std::string told() const {
     std::string text;
@@ -64,7 +64,7 @@ class AnnouncerTest : public testing::Test {
     }).join();
     if (!has_network) GTEST_SKIP() << "network namespaces and TUN devices need root and /dev/net/tun";
   }
-  void pass_ms(Edge& edge, std::int64_t ms) {
+  void pass_ms(AnnouncingEdge& edge, std::int64_t ms) {
     clock.advance_ms(ms);
     edge.loop->run_once();
   }
@@ -73,7 +73,7 @@ class AnnouncerTest : public testing::Test {
 
 TEST_F(AnnouncerTest, AnAddressIsLocalBeforeItIsAnnounced) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     const auto config = announcing({"192.0.2.10", "2001:db8::1"});
     ASSERT_TRUE(edge.announcer.prepare(config));
     EXPECT_EQ(edge.told(), "192.0.2.10 none, 2001:db8::1 none");
@@ -87,7 +87,7 @@ TEST_F(AnnouncerTest, AnAddressIsLocalBeforeItIsAnnounced) {
 
 TEST_F(AnnouncerTest, AnEndGoesByWayOfTheLowerPreference) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10"})));
     bool is_done = false;
     edge.announcer.retreat([&] { is_done = true; });
@@ -105,7 +105,7 @@ TEST_F(AnnouncerTest, AnEndGoesByWayOfTheLowerPreference) {
 
 TEST_F(AnnouncerTest, ASuccessorThatServesMeanwhileEndsTheRetreat) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10"})));
     bool is_done = false;
     edge.announcer.retreat([&] { is_done = true; });
@@ -117,12 +117,12 @@ TEST_F(AnnouncerTest, ASuccessorThatServesMeanwhileEndsTheRetreat) {
 
 TEST_F(AnnouncerTest, WhatIsNotAnnouncedNeedsNoTime) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     bool is_done = false;
     edge.announcer.retreat([&] { is_done = true; });
     EXPECT_TRUE(is_done);
     // One that has been the last resort for long is withdrawn at once.
-    Edge drained(clock);
+    AnnouncingEdge drained(clock);
     ASSERT_TRUE(drained.serve(announcing({"192.0.2.10"}), Preference::kLow));
     pass_ms(drained, 5000);
     drained.announcer.retreat([] {});
@@ -133,7 +133,7 @@ TEST_F(AnnouncerTest, WhatIsNotAnnouncedNeedsNoTime) {
 
 TEST_F(AnnouncerTest, AnAddressThatIsTakenAwayIsServedUntilRoutersKnow) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10", "192.0.2.11", "2001:db8::1"})));
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.11", "2001:db8::1"})));
     EXPECT_EQ(edge.told(), "192.0.2.11 normal, 2001:db8::1 normal");
@@ -146,7 +146,7 @@ TEST_F(AnnouncerTest, AnAddressThatIsTakenAwayIsServedUntilRoutersKnow) {
 
 TEST_F(AnnouncerTest, AnotherNetworkForTheSameAddressIsTaken) {
   on_machine([this] {
-    Edge edge(clock);
+    AnnouncingEdge edge(clock);
     auto config = announcing({"192.0.2.10", "2001:db8::1"});
     ASSERT_TRUE(edge.serve(config));
     config.networks.clear();
@@ -161,9 +161,9 @@ TEST_F(AnnouncerTest, AnotherNetworkForTheSameAddressIsTaken) {
 TEST_F(AnnouncerTest, ASuccessorTakesOverWithoutAGap) {
   on_machine([this] {
     const auto config = announcing({"192.0.2.10"});
-    Edge stranger(clock), successor(clock);
+    AnnouncingEdge stranger(clock), successor(clock);
     {
-      Edge first(clock);
+      AnnouncingEdge first(clock);
       ASSERT_TRUE(first.serve(config));
       const auto refused = stranger.announcer.prepare(config);
       ASSERT_FALSE(refused);
@@ -184,10 +184,10 @@ TEST_F(AnnouncerTest, ASuccessorTakesOverWithoutAGap) {
 TEST_F(AnnouncerTest, WhatAFailedSuccessorHasChangedIsMended) {
   on_machine([this] {
     const auto config = announcing({"192.0.2.10"});
-    Edge first(clock);
+    AnnouncingEdge first(clock);
     ASSERT_TRUE(first.serve(config));
     {
-      Edge successor(clock);
+      AnnouncingEdge successor(clock);
       successor.announcer.follow_predecessor();
       ASSERT_TRUE(successor.serve(announcing({"192.0.2.11"})));
     }

@@ -5,12 +5,12 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kDayMs = 86'400'000;
+constexpr std::int64_t kOneDayMs = 86'400'000;
 constexpr std::int64_t kNowMs = 1'700'000'000'000;
 
 std::string warning(std::int64_t from_days, std::int64_t until_days) {
   return certificate_warning(SocketAddress::parse("127.0.0.1:443").value(), "cert.pem",
-                             {kNowMs + from_days * kDayMs, kNowMs + until_days * kDayMs}, kNowMs);
+                             {kNowMs + from_days * kOneDayMs, kNowMs + until_days * kOneDayMs}, kNowMs);
 }
 
 TEST(CertificateWarning, ComesBeforeAndAfterTheEnd) {

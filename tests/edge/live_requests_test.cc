@@ -29,7 +29,7 @@ class LiveRequestsTest : public testing::Test {
     live_.add(seen, record, exchange.peer(), writer_);
   }
 
-  const std::unique_ptr<EventLoop> loop_ = test::make_loop();
+  const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
   const RecordWriter writer_{"fra-1", "eu", config::AccessLogConfig()};
   LiveRequests live_;
 };

@@ -61,7 +61,7 @@ struct Fields {
   http::FieldList list;
 };
 
-constexpr std::int64_t kNow = 1'700'000'000;
+constexpr std::int64_t kPlanNow = 1'700'000'000;
 const std::string kOld = "Wed, 01 Jan 2020 00:00:00 GMT";
 const std::string kSecondLater = "Wed, 01 Jan 2020 00:00:01 GMT";
 
@@ -87,7 +87,7 @@ TEST(StrongValidator, TagOrDate) {
   };
   for (const auto& one : cases) {
     const Fields fields(one.lines);
-    EXPECT_EQ(strong_validator(fields.list, kNow), one.validator) << fields.block;
+    EXPECT_EQ(strong_validator(fields.list, kPlanNow), one.validator) << fields.block;
   }
 }
 
@@ -97,7 +97,7 @@ struct JudgeSlice : testing::Test {
     http::ResponseHead head;
     head.status = status;
     head.fields = fields.list;
-    return judge_slice(head, {300, 600}, stored.list, 1000, kNow);
+    return judge_slice(head, {300, 600}, stored.list, 1000, kPlanNow);
   }
   const Fields stored{{{"ETag", "\"a\""}, {"Content-Type", "video/mp4"}}};
 };

@@ -7,6 +7,7 @@ foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
   string(REGEX REPLACE "_fuzz$" "" corpus ${name})
   add_executable(${name} ${source})
+  target_compile_options(${name} PRIVATE ${cold_options})
   add_dependencies(fuzz_targets ${name})
   target_link_libraries(${name} PRIVATE meridian_ssd meridian_memcached meridian_wire meridian_dns meridian_http meridian_config
     meridian_upstream meridian_origin_server meridian_replay meridian_control

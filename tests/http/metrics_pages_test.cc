@@ -34,7 +34,7 @@ MetricsKind kind_of(std::string_view accept, std::string_view encoding = "") {
 }
 
 TEST(Gzip, UnpacksToWhatItWas) {
-  const std::string text = test::pattern(300'000);
+  const std::string text = meridian::test::pattern(300'000);
   EXPECT_EQ(unpacked(gzip(text)), text);
   EXPECT_EQ(unpacked(gzip("")), "");
 }
@@ -67,10 +67,10 @@ class MetricsPagesTest : public testing::Test {
     pages_.ask(kind, [this, kind](const MetricsPage& page) { made_.push_back({kind, page}); });
   }
   bool wait_for(std::size_t count) {
-    return test::drive(*loop_, [&] { return made_.size() >= count; });
+    return meridian::test::drive(*loop_, [&] { return made_.size() >= count; });
   }
 
-  const std::unique_ptr<EventLoop> loop_ = test::make_loop();
+  const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
   const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kEdge, "1");
   int scrapes_ = 0;
   const std::unique_ptr<stats::Registry::Source> source_ =

@@ -14,16 +14,16 @@ using testing::HasSubstr;
 class PageServerTest : public testing::Test {
  protected:
   // A client that is connected.
-  std::unique_ptr<test::Peer> connected() {
-    auto client = std::make_unique<test::Peer>();
+  std::unique_ptr<meridian::test::Peer> connected() {
+    auto client = std::make_unique<meridian::test::Peer>();
     const auto connecting = connect(*loop_, server_.address(), {}, [&](Result<std::unique_ptr<Stream>> made) {
       client->take(*std::move(made));
     });
-    EXPECT_TRUE(test::drive(*loop_, [&] { return client->connected(); }));
+    EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return client->connected(); }));
     return client;
   }
 
-  const std::unique_ptr<EventLoop> loop_ = test::make_loop();
+  const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
   const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kDns, "1");
   std::string text_ = "well\n";
   int asked_ = 0;
@@ -41,7 +41,7 @@ TEST_F(PageServerTest, AnswersEachRequestWithAPage) {
   client->send(
       "GET /good HTTP/1.1\r\nHost: a\r\n\r\nHEAD /good HTTP/1.1\r\nHost: a\r\n\r\n"
       "PUT /bad HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-  ASSERT_TRUE(test::drive(*loop_, [&] { return client->ended(); }));
+  ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return client->ended(); }));
   const std::string& received = client->received();
   EXPECT_THAT(received, HasSubstr("Cache-Control: no-store\r\n"));
   EXPECT_THAT(received, HasSubstr(" GMT\r\n")) << "Date";
@@ -56,7 +56,7 @@ TEST_F(PageServerTest, MetricsComeInTheirOrder) {
   client->send(
       "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\nHEAD /metrics HTTP/1.1\r\nHost: a\r\n\r\n"
       "GET /good HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-  ASSERT_TRUE(test::drive(*loop_, [&] { return client->ended(); }));
+  ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return client->ended(); }));
   const std::string& received = client->received();
   EXPECT_THAT(received, HasSubstr("Content-Type: text/plain; version=0.0.4; charset=utf-8\r\n"));
   EXPECT_THAT(received, HasSubstr("\nmeridian_build_info{program=\"meridian-dns\",version=\"1\"} 1\n"));
@@ -69,39 +69,40 @@ TEST_F(PageServerTest, AClientMayLeaveBeforeItsMetricsCome) {
   client->drop();
   const auto other = connected();
   other->send("GET /metrics HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-  EXPECT_TRUE(test::drive(*loop_, [&] { return other->ended(); }));
+  EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return other->ended(); }));
 }
 
 // As in an upgrade: the socket is the same one in both processes.
 TEST_F(PageServerTest, AfterAHandOverOnlyTheOtherOneAnswers) {
   const auto kept = connected();
   kept->send("GET /good HTTP/1.1\r\nHost: a\r\n\r\n");
-  ASSERT_TRUE(test::drive(*loop_, [&] { return kept->received().ends_with("well\n"); }));
+  ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return kept->received().ends_with("well\n"); }));
   PageServer successor(*loop_, *ListenSocket::adopt(::fcntl(server_.socket().fd(), F_DUPFD_CLOEXEC, 0)),
                        *registry_, [](const RequestHead&) { return Page{.text = "newer\n"}; });
   server_.hand_over();
-  EXPECT_TRUE(test::drive(*loop_, [&] { return kept->ended(); }));
+  EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return kept->ended(); }));
   for (int i = 0; i < 20; ++i) {
     const auto client = connected();
     client->send("GET /good HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-    ASSERT_TRUE(test::drive(*loop_, [&] { return client->ended(); }));
+    ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return client->ended(); }));
     EXPECT_TRUE(client->received().ends_with("newer\n"));
   }
 }
 
 TEST_F(PageServerTest, ClientsThatDoNotReadAreCutOffWhenTheyHoldTooMuch) {
   text_.assign(PageServer::kMostUnreadBytes / 2, 'x');
-  std::vector<std::unique_ptr<test::Peer>> lazy;
+  std::vector<std::unique_ptr<meridian::test::Peer>> lazy;
   for (int i = 1; i <= 3; ++i) {
     lazy.push_back(connected());
     lazy.back()->send("GET /good HTTP/1.1\r\nHost: a\r\n\r\n");
     lazy.back()->stream().want(false, false);
-    ASSERT_TRUE(test::drive(*loop_, [&] { return asked_ == i; }));
+    ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return asked_ == i; }));
   }
   for (const auto& client : lazy) client->stream().want(true, false);
-  EXPECT_TRUE(test::drive(*loop_, [&] { return lazy[0]->failed(); })) << "it has held its answer for longest";
-  EXPECT_TRUE(test::drive(*loop_, [&] { return lazy[1]->received().size() > text_.size(); }));
-  EXPECT_TRUE(test::drive(*loop_, [&] { return lazy[2]->received().size() > text_.size(); }));
+  EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return lazy[0]->failed(); }))
+      << "it has held its answer for longest";
+  EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return lazy[1]->received().size() > text_.size(); }));
+  EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return lazy[2]->received().size() > text_.size(); }));
 }
 
 }  // namespace

@@ -16,9 +16,9 @@ using test::FaultDisk;
 using test::History;
 
 // An edge's state on a disk that fails when told to, and what it has led to.
-struct Edge {
-  explicit Edge(ssd::Disk& disk, const std::string& folder = "d", bool has_lasting_tiers = false,
-                std::uint64_t journal_bytes = 1 << 20)
+struct StatefulEdge {
+  explicit StatefulEdge(ssd::Disk& disk, const std::string& folder = "d", bool has_lasting_tiers = false,
+                        std::uint64_t journal_bytes = 1 << 20)
       : state(disk, {folder, journal_bytes, 1 << 20, has_lasting_tiers}, sink) {
     state.subscribe(subscriber);
     state.open();
@@ -49,14 +49,14 @@ TEST(ControlState, ComesBackFromARealDiskAsItWas) {
   const std::string path = folder.path("");
   History history = some(20);
   {
-    Edge edge(ssd::system_disk(), path);
+    StatefulEdge edge(ssd::system_disk(), path);
     EXPECT_TRUE(edge.state.owns());
     EXPECT_FALSE(edge.state.ask_from());
     EXPECT_TRUE(edge.take(history.snapshot(10), true).was_all);
     EXPECT_TRUE(edge.state.take(std::span(history.deltas()).subspan(10), false).was_all);
     EXPECT_EQ(edge.state.durable(), end_of(history));
   }
-  Edge edge(ssd::system_disk(), path, true);
+  StatefulEdge edge(ssd::system_disk(), path, true);
   EXPECT_EQ(edge.state.durable(), end_of(history));
   EXPECT_EQ(edge.state.ask_from(), end_of(history));
   EXPECT_EQ(edge.sink.applied.size(), 16U);
@@ -87,7 +87,7 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
       old.back().chain = random();
     }
     FaultDisk disk, other_disk;
-    Edge straight(disk), shaken(other_disk);
+    StatefulEdge straight(disk), shaken(other_disk);
     straight.take(history.snapshot(1), true);
     shaken.take(history.snapshot(1), true);
     straight.state.take(history.deltas(), false);
@@ -119,7 +119,7 @@ TEST(ControlState, NothingIsAcknowledgedThatIsNotDurableButItIsApplied) {
   for (const bool is_sync : {true, false}) {
     FaultDisk disk;
     History history = some(3);
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(history.snapshot(), true);
     const Position before = edge.state.durable();
     (is_sync ? disk.fail_sync : disk.fail_write) = ENOSPC;
@@ -140,7 +140,7 @@ TEST(ControlState, NothingIsAcknowledgedThatIsNotDurableButItIsApplied) {
     EXPECT_TRUE(edge.state.take(history.deltas(), false).was_all);
     EXPECT_EQ(edge.state.durable(), end_of(history));
     EXPECT_EQ(edge.state.trouble(), "");
-    const Edge again(disk);
+    const StatefulEdge again(disk);
     EXPECT_EQ(again.state.durable(), end_of(history));
     EXPECT_EQ(again.sink.applied.size(), 6U);
   }
@@ -149,7 +149,7 @@ TEST(ControlState, NothingIsAcknowledgedThatIsNotDurableButItIsApplied) {
 TEST(ControlState, ASnapshotThatCannotBeWrittenIsAppliedAndAskedForAgain) {
   FaultDisk disk;
   History history = some(10);
-  Edge edge(disk);
+  StatefulEdge edge(disk);
   disk.fail_sync = EIO;
   edge.take(history.snapshot(), true);
   EXPECT_EQ(edge.sink.applied.size(), 8U);
@@ -165,7 +165,7 @@ TEST(ControlState, AFolderThatCannotBeHadIsTriedAgain) {
   FaultDisk disk;
   History history = some(10);
   disk.fail_open = EACCES;
-  Edge edge(disk, "d", true);
+  StatefulEdge edge(disk, "d", true);
   EXPECT_TRUE(edge.sink.distrusts);
   edge.take(history.snapshot(), true);
   EXPECT_EQ(edge.sink.applied.size(), 8U);
@@ -186,7 +186,7 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
   std::vector<std::pair<std::size_t, std::uint64_t>> acknowledged;  // events on the disk, seq
   std::string base;
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(history.snapshot(), true);
     base = disk.bytes("d/journal");
     const std::size_t begun = disk.event_count("d/journal");
@@ -203,7 +203,7 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
     for (std::uint64_t i = 0; i < test::rounds(20); ++i) {
       FaultDisk crashed;
       crashed.set_bytes("d/journal", states.state_at(cut, random));
-      Edge edge(crashed, "d", true);
+      StatefulEdge edge(crashed, "d", true);
       ASSERT_GE(edge.state.durable().seq, least);
       // Once it knows everything again it is as if nothing had been.
       edge.take(edge.state.ask_from() ? history.heartbeat() : history.snapshot(), true);
@@ -219,7 +219,7 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
   FaultDisk disk;
   History history = some(8);
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(history.snapshot(4), true);
     for (std::size_t i = 4; i < 8; ++i) edge.take(history.deltas()[i]);
   }
@@ -230,7 +230,7 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
     FaultDisk damaged;
     damaged.set_bytes("d/journal", bad);
     {
-      Edge edge(damaged);
+      StatefulEdge edge(damaged);
       EXPECT_TRUE(edge.sink.distrusts) << at;
       EXPECT_FALSE(edge.state.ask_from()) << at;
       EXPECT_EQ(edge.state.counts().damaged, 1U);
@@ -239,13 +239,13 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
       edge.take(history.deltas()[5]);
     }
     {
-      Edge edge(damaged);
+      StatefulEdge edge(damaged);
       EXPECT_TRUE(edge.sink.distrusts) << at;
       EXPECT_FALSE(edge.state.ask_from()) << at;
       edge.take(history.snapshot(), true);
       EXPECT_FALSE(edge.sink.distrusts) << at;
     }
-    Edge edge(damaged);
+    StatefulEdge edge(damaged);
     EXPECT_FALSE(edge.sink.distrusts) << at;
     EXPECT_EQ(edge.state.durable(), end_of(history)) << at;
     EXPECT_EQ(edge.sink.applied.size(), 7U) << at;
@@ -256,12 +256,12 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
 TEST(ControlState, WithoutAJournalWhatIsStoredProvesNothing) {
   FaultDisk disk, other;
   const History history = some(5);
-  Edge lasting(disk, "d", true);
+  StatefulEdge lasting(disk, "d", true);
   EXPECT_TRUE(lasting.sink.distrusts);
   EXPECT_EQ(lasting.state.counts().damaged, 0U);
   lasting.take(history.snapshot(), true);
   EXPECT_FALSE(lasting.sink.distrusts);
-  const Edge ram_only(other, "d", false);
+  const StatefulEdge ram_only(other, "d", false);
   EXPECT_FALSE(ram_only.sink.distrusts);
 }
 
@@ -271,14 +271,14 @@ TEST(ControlState, AnotherHistoryRaisesTheFloorForGood) {
   History other;
   for (int i = 0; i < 3; ++i) other.purge("o" + std::to_string(i));
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(mine.snapshot(), true);
     EXPECT_TRUE(edge.take(other.snapshot(), true).was_all);
     EXPECT_EQ(edge.sink.floor, mine.seq() + 1);
     EXPECT_EQ(edge.state.durable(), end_of(other));
     EXPECT_EQ(edge.subscriber.other_histories, 1);
   }
-  Edge edge(disk);
+  StatefulEdge edge(disk);
   EXPECT_EQ(edge.sink.floor, mine.seq() + 1);
   EXPECT_EQ(edge.state.ask_from(), end_of(other));
   EXPECT_EQ(edge.sink.applied.size(), 3U);
@@ -292,14 +292,14 @@ TEST(ControlState, ALaterLogIsNewerThanAllThatWasStored) {
     old.purge("old");
     std::uint64_t stored = 0;
     {
-      Edge edge(disk, "d", true);
+      StatefulEdge edge(disk, "d", true);
       edge.take(old.snapshot());
       stored = edge.sink.applied_seq;
       EXPECT_EQ(stored, 1'000'000 + old.seq());
     }
     History later(1, 1, 2'000'000);
     later.purge("new");
-    Edge edge(has_journal ? disk : empty, "d", true);
+    StatefulEdge edge(has_journal ? disk : empty, "d", true);
     EXPECT_TRUE(edge.take(later.snapshot(), has_journal).was_all);
     EXPECT_EQ(edge.state.durable(), end_of(later));
     EXPECT_GT(edge.sink.floor, stored) << "what purged it is not known any more";
@@ -314,7 +314,7 @@ TEST(ControlState, WhoHasLostSomethingSaysWhereItIs) {
   FaultDisk disk;
   const History history = some(8);
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     EXPECT_EQ(edge.state.stream_query(false), "");
     edge.take(history.snapshot(4));
     edge.take(history.deltas()[4]);
@@ -323,7 +323,7 @@ TEST(ControlState, WhoHasLostSomethingSaysWhereItIs) {
                                                   "&epoch=1&era=0");
   }
   disk.set_bytes("d/journal", disk.bytes("d/journal") + "torn");
-  Edge edge(disk);
+  StatefulEdge edge(disk);
   EXPECT_TRUE(edge.state.stream_query(false).ends_with("&epoch=1&era=0&snapshot=true"));
   // A node that lags behind is asked by nobody who has said so; what it sends does not take the edge back.
   EXPECT_EQ(edge.take(history.snapshot(3)).follows, Follows::kBehind);
@@ -336,12 +336,12 @@ TEST(ControlState, WhatTheControlPlaneForgetsIsRememberedHere) {
   History history;
   for (int i = 0; i < 9; ++i) history.purge("t" + std::to_string(i));
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(history.snapshot(6), true);
     edge.take(history.snapshot(9, 5));
     EXPECT_EQ(edge.sink.floor, 0U);
   }
-  const Edge edge(disk);
+  const StatefulEdge edge(disk);
   EXPECT_EQ(edge.sink.applied.size(), 9U);
   EXPECT_EQ(edge.sink.floor, 0U);
 }
@@ -351,7 +351,7 @@ TEST(ControlState, WhatWasNeverSavedAndIsForgottenLeavesAFloor) {
   FaultDisk disk;
   History history = some(6);
   {
-    Edge edge(disk);
+    StatefulEdge edge(disk);
     edge.take(history.snapshot(), true);
     disk.fail_write = ENOSPC;
     edge.take(history.purge("seven"));
@@ -364,7 +364,7 @@ TEST(ControlState, WhatWasNeverSavedAndIsForgottenLeavesAFloor) {
     history.purge("ten");
     edge.take(history.snapshot(10, 1));
   }
-  const Edge edge(disk);
+  const StatefulEdge edge(disk);
   EXPECT_EQ(edge.sink.floor, history.seq() - 2);
 }
 
@@ -372,7 +372,7 @@ TEST(ControlState, TheJournalIsMadeSmaller) {
   FaultDisk disk;
   History history = some(1);
   {
-    Edge edge(disk, "d", false, 20'000);
+    StatefulEdge edge(disk, "d", false, 20'000);
     edge.take(history.snapshot(), true);
     std::uint64_t most = 0;
     for (int i = 0; i < 500; ++i) {
@@ -382,7 +382,7 @@ TEST(ControlState, TheJournalIsMadeSmaller) {
     edge.take(history.add("config", "{}"));
     EXPECT_LT(disk.bytes("d/journal").size(), 110'000U);
   }
-  const Edge edge(disk);
+  const StatefulEdge edge(disk);
   EXPECT_EQ(edge.state.durable(), end_of(history));
   EXPECT_EQ(edge.sink.applied.size(), 501U);
   EXPECT_EQ(edge.subscriber.changes.size(), 1U);
@@ -392,7 +392,7 @@ TEST(ControlState, TheJournalIsMadeSmaller) {
 TEST(ControlState, AJournalFullOfChangesWantsASnapshot) {
   FaultDisk disk;
   History history = some(3);
-  Edge edge(disk, "d", false, 64 << 10);
+  StatefulEdge edge(disk, "d", false, 64 << 10);
   edge.take(history.snapshot(), true);
   for (int i = 0; i < 200; ++i) edge.take(history.purge(std::string(1000, 'x')));
   EXPECT_FALSE(edge.state.wants_snapshot());
@@ -412,9 +412,9 @@ TEST(ControlState, OnlyOneProcessWrites) {
   test::Folder folder;
   const std::string path = folder.path("");
   History history = some(4);
-  Edge first(ssd::system_disk(), path);
+  StatefulEdge first(ssd::system_disk(), path);
   first.take(history.snapshot(), true);
-  Edge second(ssd::system_disk(), path);
+  StatefulEdge second(ssd::system_disk(), path);
   EXPECT_FALSE(second.state.owns());
   EXPECT_TRUE(second.sink.distrusts);
   EXPECT_EQ(second.sink.applied_seq, history.seq());
@@ -446,7 +446,7 @@ TEST(ControlState, WhatCannotBeReadIsWidenedAndListed) {
   history.add("purge", R"({"mode":"soft","targets":[{"regex":"x"}]})");
   history.add("purge", R"({"mode":"hard","unless":{},"targets":[{"tag":"t"}]})");
   history.add("purge", R"({"mode":"freeze","targets":[{"tag":"t"}]})");
-  Edge edge(disk);
+  StatefulEdge edge(disk);
   EXPECT_TRUE(edge.state.take(history.deltas(), true).was_all);
   EXPECT_EQ(edge.state.durable(), end_of(history));
   EXPECT_EQ(edge.sink.applied[1], R"({"mode":"hard","targets":[{"site":"shop"},{"tag":"t"}]})");

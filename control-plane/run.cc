@@ -1,0 +1,55 @@
+#include "control-plane/run.h"
+
+#include <csignal>
+#include <cstdio>
+
+#include "control-plane/options.h"
+#include "control-plane/program.h"
+#include "control-plane/restore.h"
+#include "lib/base/systemd.h"
+#include "lib/net/signal_watch.h"
+
+namespace meridian::control {
+namespace {
+
+int serve(const config::ControlConfig& config) {
+  SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
+  auto program = Program::create(config);
+  if (!program) {
+    std::fprintf(stderr, "meridian-control: %s\n", program.error().context.c_str());
+    return 1;
+  }
+  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
+    if (signal == SIGHUP) return (*program)->reload();
+    tell_systemd("STOPPING=1");
+    (*program)->end();
+  });
+  std::fprintf(stderr, "meridian-control: the log is in %s\n", (*program)->store().c_str());
+  std::printf("listening on %s\n", (*program)->address().to_string().c_str());
+  std::fflush(stdout);
+  tell_systemd("READY=1");
+  (*program)->run();
+  return 0;
+}
+
+int restore_and_report(const config::ControlConfig& config, const std::string& backup) {
+  const auto restored = restore(config, backup);
+  if (restored) {
+    std::printf("%s\n", restored->c_str());
+    return 0;
+  }
+  std::fprintf(stderr, "meridian-control: %s\n", restored.error().context.c_str());
+  return 1;
+}
+
+}  // namespace
+
+int run(int argc, char** argv) {
+  const auto line = parse_command_line(argc, argv);
+  if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
+  if (line.config) return serve(*line.config);
+  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  return line.exit_status;
+}
+
+}  // namespace meridian::control

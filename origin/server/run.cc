@@ -1,0 +1,44 @@
+#include "origin/server/run.h"
+
+#include <csignal>
+#include <cstdio>
+
+#include "lib/base/systemd.h"
+#include "lib/net/signal_watch.h"
+#include "origin/server/options.h"
+#include "origin/server/program.h"
+
+namespace meridian::origin {
+namespace {
+
+int serve(const config::OriginServerConfig& config) {
+  SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
+  auto program = Program::create(config);
+  if (!program) {
+    std::fprintf(stderr, "meridian-origin: %s\n", program.error().context.c_str());
+    return 1;
+  }
+  SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
+    if (signal == SIGHUP) return (*program)->reopen_log();
+    tell_systemd("STOPPING=1");
+    (*program)->end();
+  });
+  std::printf("listening on %s\n", (*program)->address().to_string().c_str());
+  if (const auto* admin = (*program)->admin())
+    std::printf("admin on %s\n", admin->address().to_string().c_str());
+  std::fflush(stdout);
+  tell_systemd("READY=1");
+  (*program)->run();
+  return 0;
+}
+
+}  // namespace
+
+int run(int argc, char** argv) {
+  const auto line = parse_command_line(argc, argv);
+  if (line.config) return serve(*line.config);
+  std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
+  return line.exit_status;
+}
+
+}  // namespace meridian::origin
