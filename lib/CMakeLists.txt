@@ -1,20 +1,37 @@
-meridian_module(meridian_base UNIT lib DIR base
+meridian_module(meridian_base UNIT lib_hot DIR base
+  COLD private_file systemd
   LINK tl::expected PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
-  set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")
+  set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")
 endif()
-meridian_module(meridian_wire UNIT lib DIR wire LINK meridian_base)
-meridian_module(meridian_stats UNIT lib DIR stats LINK meridian_base meridian_wire prometheus-cpp::core)
-meridian_module(meridian_health UNIT lib DIR health LINK meridian_wire)
-meridian_module(meridian_net UNIT lib DIR net LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
-meridian_module(meridian_dns UNIT lib DIR dns LINK meridian_base meridian_net)
-meridian_module(meridian_http UNIT lib DIR http LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB)
+meridian_module(meridian_wire UNIT lib_hot DIR wire
+  COLD area_traffic event event_lines fleet_config fleet_entries followed_edge hot_object join json_fields limit_counts logged_map
+    managed_certificate purge region_drain report rollout_plan site_traffic verdict
+  LINK meridian_base)
+meridian_module(meridian_stats UNIT lib_hot DIR stats
+  COLD open_metrics_text process prometheus_text registry sourced_values table
+  LINK meridian_base meridian_wire prometheus-cpp::core)
+meridian_module(meridian_health UNIT lib_cold DIR health LINK meridian_wire)
+meridian_module(meridian_net UNIT lib_hot DIR net
+  COLD acme_keys certificate_info certificate_request certificate_summary certificates client_authority dns_channel dns_client
+    hosts_file listen_socket record_source resolv_conf revocation_lists service_records service_resolver x509
+  LINK meridian_base PkgConfig::LIBEVENT PkgConfig::CARES OpenSSL::SSL)
+meridian_module(meridian_dns UNIT lib_hot DIR dns LINK meridian_base meridian_net)
+meridian_module(meridian_http UNIT lib_hot DIR http
+  COLD client metrics_pages page_server
+  LINK meridian_base meridian_net meridian_stats ZLIB::ZLIB)
 meridian_module(meridian_http2 UNIT edge_hot DIR http/h2 LINK meridian_http PkgConfig::NGHTTP2)
-meridian_module(meridian_coding UNIT lib DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
-meridian_module(meridian_signing UNIT lib DIR signing LINK meridian_http meridian_wire OpenSSL::Crypto)
-meridian_module(meridian_probe UNIT lib DIR probe LINK meridian_health meridian_http)
-meridian_module(meridian_acme UNIT config DIR acme LINK meridian_http meridian_wire)
-meridian_module(meridian_geo UNIT lib DIR geo LINK meridian_base meridian_net PkgConfig::MAXMINDDB)
-meridian_module(meridian_steering_map UNIT lib DIR steering LINK meridian_geo meridian_wire)
-meridian_module(meridian_live UNIT lib DIR live LINK meridian_http meridian_stats meridian_wire)
+meridian_module(meridian_coding UNIT lib_hot DIR coding LINK meridian_http PkgConfig::CODERS ZLIB::ZLIB)
+meridian_module(meridian_signing UNIT lib_hot DIR signing
+  COLD key_file
+  LINK meridian_http meridian_wire OpenSSL::Crypto)
+meridian_module(meridian_probe UNIT lib_cold DIR probe LINK meridian_health meridian_http)
+meridian_module(meridian_acme UNIT lib_cold DIR acme LINK meridian_http meridian_wire)
+meridian_module(meridian_geo UNIT lib_hot DIR geo
+  COLD keeper memory_file
+  LINK meridian_base meridian_net PkgConfig::MAXMINDDB)
+meridian_module(meridian_steering_map UNIT lib_hot DIR steering
+  COLD map_text
+  LINK meridian_geo meridian_wire)
+meridian_module(meridian_live UNIT lib_cold DIR live LINK meridian_http meridian_stats meridian_wire)

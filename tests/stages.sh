@@ -95,6 +95,14 @@ in_parallel() (
 
 # --- builds
 
+# install_for_tests SECTION...: Debian's packages, then those that tests would fetch while they run. A test that lacks its package says so.
+install_for_tests() {
+  local name
+  deploy/packages "$@" || return
+  for name in browser grpc signers; do deploy/node_packages "tests/$name" "build/$name" || true; done
+  tests/apps/get || true
+}
+
 # The targets whose code runs on several threads at once.
 concurrent_tests=(edge_test control_plane_test net_test tiers_test upstream_test)
 

@@ -7,7 +7,7 @@ namespace meridian::edge {
 namespace {
 
 // An unchanged key set is stored so often, for its date.
-constexpr std::int64_t kStoreAgainMs = 3'600'000;
+constexpr std::int64_t kStoreKeySetAgainMs = 3'600'000;
 
 Result<std::string> key_set_in(Result<http::ClientResponse> response) {
   if (!response) return Failure(response.error());
@@ -100,7 +100,7 @@ void KeyWatch::restore(KeySource& source) {
 void KeyWatch::store(const KeySource& source, const std::string& text) {
   if (source.version() == stored_version_ && loop_.now_ms() < store_again_ms_) return;
   stored_version_ = source.version();
-  store_again_ms_ = loop_.now_ms() + kStoreAgainMs;
+  store_again_ms_ = loop_.now_ms() + kStoreKeySetAgainMs;
   if (const Result<void> written = stored_.write(source.place(), text, loop_.wall_ms()); !written)
     unstored_ =
         "cannot store the keys of " + source.place().name + " for a restart: " + written.error().context;

@@ -1,4 +1,5 @@
 # The options of the compiler: warnings, sanitizers, and the levels of optimization.
+# -fno-exceptions would save 5 % of the build, but with it tl::expected 1.0 copies what it should move.
 add_library(meridian_flags INTERFACE)
 target_compile_options(meridian_flags INTERFACE
   -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror -fno-omit-frame-pointer -pipe
@@ -49,5 +50,5 @@ if(MERIDIAN_SANITIZE)
   endif()
 else()
   # With -O1 g++ 12 takes an std::optional that is checked for one that is not.
-  set(cold_options $<$<CONFIG:RelWithDebInfo>:-O1> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  set(cold_options $<$<CONFIG:RelWithDebInfo>:-O1> $<$<CONFIG:RelWithDebInfo>:-g0> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()

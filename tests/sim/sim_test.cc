@@ -11,7 +11,6 @@
 #include <thread>
 #include <vector>
 
-#include "tests/base/rounds.h"
 #include "tests/base/source_dir.h"
 #include "tests/sim/fleet.h"
 
@@ -69,7 +68,7 @@ int run(const Flags& flags) {
 TEST(Simulation, PromisesHoldInEverySchedule) {
   const char* const soak = std::getenv("MERIDIAN_SIM_SCHEDULES");
   Flags flags;
-  flags.schedules = soak != nullptr ? std::strtoull(soak, nullptr, 10) : meridian::test::rounds(1000, 10'000);
+  flags.schedules = soak != nullptr ? std::strtoull(soak, nullptr, 10) : 10'000;
   const unsigned processes = std::max(1U, std::thread::hardware_concurrency());
   flags.step = processes;
   std::vector<pid_t> children;

@@ -34,9 +34,7 @@ def files_of(compiled: pathlib.Path) -> list[pathlib.Path]:
     if compiled.parent.name != "Unity":
         return [compiled]
     sources = [pathlib.Path(name) for name in re.findall(r'^#include "(.+)"$', compiled.read_text(encoding="utf-8"), re.MULTILINE)]
-    # The command lines share a unit, but their headers belong to the units of their rooms.
-    folders = sorted({source.parent for source in sources}) if "unit_command_lines" not in str(compiled) else []
-    return sources + [header for folder in folders for header in sorted(folder.glob("*.h"))]
+    return sources + [header for folder in sorted({source.parent for source in sources}) for header in sorted(folder.glob("*.h"))]
 
 
 def options_of(command: str) -> list[str]:
@@ -65,16 +63,17 @@ def main() -> int:
     changed = None if args.all else changed_files()
     work = build / "clang-tidy"
     work.mkdir(exist_ok=True)
-    checked = 0
+    checked: set[pathlib.Path] = set()
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         runs = []
         for number, entry in enumerate(units):
-            files = [file for file in files_of(pathlib.Path(entry["file"])) if build not in file.parents and (changed is None or file in changed)]
+            files = [file for file in files_of(pathlib.Path(entry["file"]))
+                     if file not in checked and build not in file.parents and (changed is None or file in changed)]
             if files:
-                checked += len(files)
+                checked.update(files)
                 runs.append(pool.submit(passes, work / f"{number}.cc", files, options_of(entry["command"])))
         failed = sum(not run.result() for run in runs)
-    print(f"{checked} files checked in {len(runs)} units, {failed} units failed")
+    print(f"{len(checked)} files checked in {len(runs)} units, {failed} units failed")
     return 1 if failed else 0
 
 

@@ -176,7 +176,6 @@ inline const std::vector<ThirdParty> kThirdParty = {
     {"llhttp.h", {"tests/fuzz/", "tests/http/", "bench/"}},
     {"xxhash.h", {"lib/base/"}},
     {"nlohmann/", {"edge/", "origin/server/", "tests/", "bench/"}},
-    {"fmt/", {"edge/", "origin/server/"}},
     {"CLI/", {"config/command_line.", "edge/", "origin/server/", "control-plane/", "deploy/lab/", "bench/"}},
     {"brotli/", {"lib/coding/"}},
     {"zstd.h", {"lib/coding/"}},
