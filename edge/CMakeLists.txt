@@ -39,7 +39,6 @@ meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
 meridian_module(meridian_edge_request UNIT edge_hot DIR request
   LINK meridian_edge_fill meridian_edge_certificates meridian_edge_telemetry)
 meridian_module(meridian_edge UNIT edge_cold DIR .
-  LINK meridian_edge_request meridian_edge_health meridian_edge_announce meridian_http2
-    nlohmann_json::nlohmann_json)
+  LINK meridian_edge_request meridian_edge_health meridian_edge_announce meridian_http2 meridian_wire)
 add_executable(meridian-edge main.cc)
 target_link_libraries(meridian-edge PRIVATE meridian_edge)

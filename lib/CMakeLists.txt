@@ -6,7 +6,8 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
-  COLD area_traffic event event_lines fleet_config fleet_entries followed_edge hot_object join json_fields limit_counts logged_map
+  COLD area_traffic event event_lines fleet_config fleet_entries followed_edge hot_object join json_fields json_format
+    limit_counts logged_map
     managed_certificate purge region_drain report rollout_plan site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats

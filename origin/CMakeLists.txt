@@ -2,6 +2,6 @@ meridian_module(meridian_upstream UNIT edge_hot DIR upstream
   COLD grpc_health health_check health_prober origin_url
   LINK meridian_http2 meridian_stats)
 meridian_module(meridian_origin_server UNIT origin DIR server
-  LINK meridian_http meridian_stats meridian_config nlohmann_json::nlohmann_json)
+  LINK meridian_http meridian_stats meridian_config meridian_wire)
 add_executable(meridian-origin server/main.cc)
 target_link_libraries(meridian-origin PRIVATE meridian_origin_server)

@@ -2,22 +2,32 @@
 
 #include <cinttypes>
 #include <cstdio>
-#include <nlohmann/json.hpp>
+
+#include "lib/wire/json.h"
+#include "lib/wire/json_format.h"
 
 namespace meridian::origin {
+
 std::string echo_json(const http::RequestHead& head, std::string_view peer, const BodyDigest& body) {
-  nlohmann::ordered_json fields = nlohmann::ordered_json::array();
-  for (const http::Field& field : head.fields)
-    fields.push_back(nlohmann::ordered_json::array({field.name, field.value}));
   char digest[17];
   std::snprintf(digest, sizeof digest, "%016" PRIx64, body.fnv1a64);
-  const nlohmann::ordered_json echo = {
-      {"method", head.method_name},  {"target", head.path},    {"version", http::version_name(head.version)},
-      {"authority", head.authority}, {"peer", peer},           {"headers", std::move(fields)},
-      {"body_bytes", body.bytes},    {"body_fnv1a64", digest},
-  };
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object();
+  json.key("method").string(head.method_name);
+  json.key("target").string(head.path);
+  json.key("version").string(http::version_name(head.version));
+  json.key("authority").string(head.authority);
+  json.key("peer").string(peer);
+  json.key("headers").begin_array();
   // Field values may hold bytes that are no UTF-8: they are shown as replacement characters.
-  return echo.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+  for (const http::Field& field : head.fields)
+    json.begin_array().string(field.name).string(field.value).end_array();
+  json.end_array();
+  json.key("body_bytes").number(body.bytes);
+  json.key("body_fnv1a64").string(digest);
+  json.end_object();
+  return wire::indented_json(text) + "\n";
 }
 
 }  // namespace meridian::origin

@@ -1,62 +1,77 @@
 #include "origin/server/faults_json.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
 #include "config/origin_server_tables.h"
 #include "config/values.h"
+#include "lib/wire/json.h"
+#include "lib/wire/json_format.h"
 
 namespace meridian::origin {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-// Visits the table of a fault and notes each parameter as the loader would read it.
+// Visits the table of a fault and notes each parameter as JSON text, as the loader would read it.
 class ParameterList {
  public:
   explicit ParameterList(config::FaultConfig fault) { visit(*this, fault); }
 
   template <class Value, class Kind>
   void param(std::string_view key, const Value& value, Kind kind, const config::Allowed&, std::string_view) {
-    list_.emplace_back(key, shown(kind, value));
+    std::string text;
+    wire::JsonWriter json(text);
+    write(kind, value, json);
+    list_.emplace_back(key, std::move(text));
   }
-  const std::vector<std::pair<std::string, Json>>& list() const { return list_; }
+  const std::vector<std::pair<std::string, std::string>>& list() const { return list_; }
 
  private:
-  static Json shown(config::Count, unsigned value) { return value; }
-  static Json shown(config::Share, double value) { return value; }
-  static Json shown(config::Tokens, const std::vector<std::string>& value) { return value; }
+  static void write(config::Count, unsigned value, wire::JsonWriter& json) { json.number(value); }
+  static void write(config::Share, double value, wire::JsonWriter& json) {
+    json.raw(wire::json_double(value));
+  }
+  static void write(config::Tokens, const std::vector<std::string>& tokens, wire::JsonWriter& json) {
+    json.begin_array();
+    for (const std::string& token : tokens) json.string(token);
+    json.end_array();
+  }
   template <class Kind>
-  static Json shown(Kind, const std::string& value) {
-    return value;
+  static void write(Kind, const std::string& value, wire::JsonWriter& json) {
+    json.string(value);
   }
   template <class Kind, class Value>
-  static Json shown(Kind kind, const Value& value) {
-    return config::show(kind, value);
+  static void write(Kind kind, const Value& value, wire::JsonWriter& json) {
+    json.string(config::show(kind, value));
   }
-  std::vector<std::pair<std::string, Json>> list_;
+  std::vector<std::pair<std::string, std::string>> list_;
 };
 
-Json fault_json(const ActiveFault& fault, const ParameterList& defaults, std::int64_t now_ms) {
-  Json json = Json::object();
+void write_active_fault(const ActiveFault& fault, const ParameterList& defaults, std::int64_t now_ms,
+                        wire::JsonWriter& json) {
+  json.begin_object().key("fault").begin_object();
   const ParameterList parameters(fault.rule);
   for (std::size_t i = 0; i < parameters.list().size(); ++i) {
     const auto& [key, value] = parameters.list()[i];
-    if (value != defaults.list()[i].second || key == "path") json[key] = value;
+    if (value != defaults.list()[i].second || key == "path") json.key(key).raw(value);
   }
+  json.end_object();
   const std::uint64_t hits = fault.hits.load(std::memory_order_relaxed);
   const bool spent = fault.rule.count != 0 && hits >= fault.rule.count;
-  return {{"fault", std::move(json)}, {"hits", hits}, {"active", !spent && fault.is_down(now_ms)}};
+  json.key("hits").number(hits);
+  json.key("active").flag(!spent && fault.is_down(now_ms));
+  json.end_object();
 }
 
 }  // namespace
 
 std::string faults_json(const FaultSet& faults, std::int64_t now_ms) {
   const ParameterList defaults{config::FaultConfig{}};
-  Json list = Json::array();
-  for (const auto& fault : faults) list.push_back(fault_json(*fault, defaults, now_ms));
-  return Json{{"faults", std::move(list)}}.dump(2) + "\n";
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object().key("faults").begin_array();
+  for (const auto& fault : faults) write_active_fault(*fault, defaults, now_ms, json);
+  json.end_array().end_object();
+  return wire::indented_json(text) + "\n";
 }
 
 }  // namespace meridian::origin

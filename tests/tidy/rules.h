@@ -175,7 +175,7 @@ inline const std::vector<ThirdParty> kThirdParty = {
     {"yaml-cpp/", {"config/"}},
     {"llhttp.h", {"tests/fuzz/", "tests/http/", "bench/"}},
     {"xxhash.h", {"lib/base/"}},
-    {"nlohmann/", {"edge/", "origin/server/", "tests/", "bench/"}},
+    {"nlohmann/", {"tests/", "bench/"}},
     {"CLI/", {"config/command_line.", "edge/", "origin/server/", "control-plane/", "deploy/lab/", "bench/"}},
     {"brotli/", {"lib/coding/"}},
     {"zstd.h", {"lib/coding/"}},
