@@ -94,7 +94,7 @@ def test_the_readme_shows_what_it_prints_and_a_region_can_be_lost(quickstart):
     # The README has the same lines.
     visits = re.search(r"\$ build/quickstart/visit.*?```", readme, re.S)[0]
     for line in (before + after).splitlines():
-        assert line.startswith(("Cache-Status", "us-1 does not", "trying until")) or line in visits
+        assert line.startswith(("Cache-Status", "us-1 does not", "retrying until")) or line in visits
     assert run(command["why"]).stdout.startswith("us is dead since ")
     assert run(f"curl -sf {command['open']}").returncode == 0
     run(command["start us"])
