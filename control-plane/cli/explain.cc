@@ -51,9 +51,9 @@ void explain_region(const Map& map, const Snapshot& now, Map::ClassId of, geo::A
   const bool is_first =
       std::find(region.first_for.begin(), region.first_for.end(), area) != region.first_for.end();
   to.emplace_back("decided by", is_first         ? "`first_for` of the region, which names the area"
-                                : passed.empty() ? "distance: it is the nearest region"
+                                : passed.empty() ? "distance: this region is the nearest"
                                                  : "distance: nearer regions do not serve this client");
-  for (const auto& each : passed) to.emplace_back("not " + each.region, "it " + each.why);
+  for (const auto& each : passed) to.emplace_back("not " + each.region, "that region " + each.why);
 }
 
 // Any edge of the region may get the request. What each has stored decides where the response comes from.

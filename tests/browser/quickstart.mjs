@@ -45,8 +45,8 @@ async function all(visit, quickstart) {
 
   await cases.run('the page says which region answers, and why', async () => {
     await shows('Served by edge eu-1 in region eu');
-    await shows(/clients there to eu: it is the nearest region/);
-    await row(/New York\s*us\s*it is the nearest region/);
+    await shows(/clients there to eu: this region is the nearest/);
+    await row(/New York\s*us\s*this region is the nearest/);
     assert.deepEqual(visit.complaints, []);
   });
 
@@ -56,7 +56,7 @@ async function all(visit, quickstart) {
     // Only a region that others have seen alive can die.
     await until(/^us +up .* 1 of 1 /m, printed(/the fleet +(\S+)/), 'region', 'list');
     process.kill(Number(printed(/kill us +kill -9 (\d+)/)), 'SIGKILL');
-    await row(/New York\s*eu\s*us: it is dead/);
+    await row(/New York\s*eu\s*us: that region is dead/);
     await shows('Served by edge eu-1 in region eu');
   });
 

@@ -358,4 +358,4 @@ def test_explain_says_which_edge_has_it_stored_and_where_clients_go_instead(worl
         assert client.ask("/page").status == 200
     assert f"({region}-1; hit" in explained()
     it.kill(region)
-    until(lambda: f"not {region}      it is dead" in explained())
+    until(lambda: f"not {region}      that region is dead" in explained())

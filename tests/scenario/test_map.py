@@ -123,7 +123,7 @@ def test_explain_names_the_rule(meridian, document, places):  # noqa: F811
         return done.stdout
 
     near = explained("https://www.shop.test/a?b", BRITISH)
-    assert "GB" in near and "eu-west" in near and "it is the nearest region" in near
+    assert "GB" in near and "eu-west" in near and "this region is the nearest" in near
     fenced = explained("bank.test", BRITISH, bank="SG")
     assert "ap-south" in fenced and "not eu-west" in fenced and "serve_from" in fenced
     assert "send the client to ap-south.bank.test" in fenced

@@ -124,4 +124,4 @@ def test_the_commands_ask_the_control_plane(world, meridian):  # noqa: F811
     moved = meridian("map", "diff", "--weights", "eu=0")
     assert moved.returncode == 0 and "of all clients would move" in moved.stdout, moved.stderr
     explained = json.loads(meridian("--output", "json", "explain", "http://shop.test/", "--client", "203.0.113.7").stdout)
-    assert explained["region"] == "eu" and "nearest region" in explained["decided by"]
+    assert explained["region"] == "eu" and "is the nearest" in explained["decided by"]

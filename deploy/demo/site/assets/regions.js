@@ -5,7 +5,7 @@ import { cacheName } from './cache-status.js';
 const byId = (id) => document.getElementById(id);
 let known = null;
 
-// An answer of `meridian explain`, in a few words: "us: it is dead", or why the region is the right one.
+// An answer of `meridian explain`, in a few words: "us: that region is dead", or why the region is the right one.
 export function reason(answer) {
   const passed = Object.entries(answer).filter(([name]) => name.startsWith('not '));
   if (passed.length === 0) return answer['decided by'].replace(/^distance: /, '');
