@@ -40,7 +40,7 @@ def _run(build, disk, program, options):
     done = subprocess.run([build / program, "--json", answer, *options, *folder], capture_output=True, text=True,
                           check=False, cwd=harness.ROOT)
     if done.returncode != 0 or not answer.exists():
-        raise harness.BenchError(f"{program} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+        raise harness.BenchError(f"{program} exited with status {done.returncode}:\n{done.stdout}{done.stderr}")
     return json.loads(answer.read_text(encoding="utf-8"))
 
 
@@ -63,7 +63,7 @@ def show(rows):
         if not row["at_most"]:
             return ["-", ""]
         return [f"<= {row['at_most']:g}", "MISSED" if row["value"] > row["at_most"] else "ok"]
-    return harness.table(["by itself", "value", "unit", "bar", ""],
+    return harness.table(["tier in isolation", "value", "unit", "bar", ""],
                          [[row["name"], f"{row['value']:.3g}" if row["value"] < 100 else f"{row['value']:.0f}",
                            row["unit"], *bar(row)] for row in rows])
 

@@ -71,10 +71,10 @@ try {
     const times = [];
     for (let i = 0; i < Number(rounds); ++i) times.push(await measure(browser, name));
     times.sort((a, b) => a - b);
-    figures[`page ${name}: ms after signing in`] = times[Math.floor(times.length / 2)];
-    figures[`page ${name}: ms, the slowest`] = times.at(-1);
+    figures[`page ${name}: ms after signing in, median`] = times[Math.floor(times.length / 2)];
+    figures[`page ${name}: ms after signing in, slowest`] = times.at(-1);
   }
-  figures[`${tabs} tabs: longest ms without news`] = await longestGap(browser);
+  figures[`${tabs} tabs: longest time without an update, ms`] = await longestGap(browser);
   console.log(JSON.stringify(figures));
 } finally {
   await browser.close();

@@ -156,17 +156,17 @@ class Bench {
   Cost bare(int runs) {
     const SocketAddress address = SocketAddress::from_ip("127.0.0.1", port_).value();
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (connect(fd, address.raw(), address.raw_size()) != 0) give_up("no connection");
+    if (connect(fd, address.raw(), address.raw_size()) != 0) give_up("cannot connect to memcached");
     const std::string wire(memcached::WireKey(key_of(0)).view());
     const std::size_t head = ("VALUE " + wire + " 0 " + std::to_string(value_bytes_) + "\r\n").size();
     const std::size_t whole = head + value_bytes_ + std::strlen("\r\nEND\r\n");
     std::vector<char> buffer(whole);
     const Cost cost = measure(runs, [&](int) {
       const std::string question = "get " + wire + "\r\n";
-      if (send(fd, question.data(), question.size(), 0) < 0) give_up("bare send");
+      if (send(fd, question.data(), question.size(), 0) < 0) give_up("cannot send to memcached");
       for (std::size_t got = 0; got < whole;) {
         const ssize_t now = recv(fd, buffer.data(), buffer.size(), 0);
-        if (now <= 0) give_up("bare recv");
+        if (now <= 0) give_up("cannot receive from memcached");
         got += static_cast<std::size_t>(now);
       }
     });
@@ -202,7 +202,7 @@ double policy_ns() {
     hash = hash * 6364136223846793005ULL + 1442695040888963407ULL;
     written += hot.on_hit((hash >> 50U) * 0x9E3779B97F4A7C15ULL, 1000) ? 1U : 0U;
   }
-  if (written == 0) give_up("nothing was hot");
+  if (written == 0) give_up("no object became hot enough for memcached");
   return (bench::cpu_ns() - start) / kHits;
 }
 

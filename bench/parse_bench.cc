@@ -47,7 +47,7 @@ void ours(benchmark::State& state, std::string_view bytes) {
     benchmark::DoNotOptimize(result);
     benchmark::DoNotOptimize(framed);
     benchmark::ClobberMemory();
-    if (result.state != ParseState::kDone) return state.SkipWithError("not taken");
+    if (result.state != ParseState::kDone) return state.SkipWithError("the parser rejected the request");
   }
   state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations()) *
                           static_cast<std::int64_t>(bytes.size()));
@@ -98,7 +98,7 @@ void llhttp(benchmark::State& state, std::string_view bytes) {
     llhttp_reset(&parser);
     benchmark::DoNotOptimize(llhttp_execute(&parser, bytes.data(), bytes.size()));
     benchmark::ClobberMemory();
-    if (!noted.done) return state.SkipWithError("not taken");
+    if (!noted.done) return state.SkipWithError("the parser rejected the request");
   }
   state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations()) *
                           static_cast<std::int64_t>(bytes.size()));

@@ -122,7 +122,7 @@ void fill_in_child(const std::string& path, std::uint64_t size_bytes, std::uint6
   }
   char byte = 0;
   ::close(ready[1]);
-  if (::read(ready[0], &byte, 1) != 1) std::fprintf(stderr, "the child failed\n"), std::exit(1);
+  if (::read(ready[0], &byte, 1) != 1) std::fprintf(stderr, "the writer process failed\n"), std::exit(1);
   ::close(ready[0]);
   test::kill_child(child);
 }
@@ -153,7 +153,8 @@ Recovery recover(const std::string& path, std::uint64_t size_bytes, std::uint64_
   const double start = seconds_of(CLOCK_MONOTONIC);
   const double cpu_start = cpu_ns();
   auto tier = open_tier(options_for(path, size_bytes));
-  if (!finds(*tier, 0) || !finds(*tier, count - 1)) std::fprintf(stderr, "not found\n"), std::exit(1);
+  if (!finds(*tier, 0) || !finds(*tier, count - 1))
+    std::fprintf(stderr, "an object is missing after recovery\n"), std::exit(1);
   Recovery taken;
   taken.seconds = seconds_of(CLOCK_MONOTONIC) - start;
   taken.cpu_seconds = (cpu_ns() - cpu_start) / 1e9;

@@ -83,13 +83,14 @@ def hit(setting: Setting) -> Figures:
     with running_shop(1024) as shop:
         plain, signed = Edge(setting, shop, {}), Edge(setting, shop, {"rules": [rule]})
         ruled = Edge(setting, shop, {"rules": [{"path": path, "body_limit": "1MiB"} for path in paths]})
-        cases = {"open": (plain, FILE), "10,000 rules": (ruled, FILE), "signed, CloudFront": (signed, cloudfront), "signed, Akamai": (signed, akamai)}
+        cases = {"unprotected": (plain, FILE), "10,000 rules": (ruled, FILE),
+                 "signed, CloudFront": (signed, cloudfront), "signed, Akamai": (signed, akamai)}
         turns = [{name: cpu_us_of_hit(setting, *case) for name, case in cases.items()} for _ in range(1 if setting.quick else 9)]
-    # The machine changes its pace, so each case is compared with the open hit of its own turn.
-    share = {name: statistics.median(turn[name] / turn["open"] for turn in turns) for name in cases}
+    # The machine changes its pace, so each case is compared with the unprotected hit of its own turn.
+    share = {name: statistics.median(turn[name] / turn["unprotected"] for turn in turns) for name in cases}
     return {**{f"hit of 1 KiB, CPU us: {name}": statistics.median(turn[name] for turn in turns) for name in cases},
-            "hit with 10,000 rules, of the open hit's CPU": share["10,000 rules"],
-            "hit by a signature seen before, of the open hit's CPU": max(share["signed, CloudFront"], share["signed, Akamai"])}
+            "hit with 10,000 rules: CPU relative to an unprotected hit": share["10,000 rules"],
+            "hit with a known signature: CPU relative to an unprotected hit": max(share["signed, CloudFront"], share["signed, Akamai"])}
 
 
 ROWS = {"access-hit": hit}

@@ -59,9 +59,9 @@ def killed_leaders(setting: Setting) -> Figures:
         fleet.kill_leaders(front, steps, lambda: fleet.apply(hosts, {"authorities": [front.config], "retry": "1s"}))
         until(lambda: sum(each["state"] == "valid" for each in fleet.certificates().values()) == len(hosts))
         shown = [fleet.serials(host) for host in hosts]
-    return {"killed leaders: kills": kills, "killed leaders: hosts": len(hosts), "killed leaders: accounts": len(front.registrations),
+    return {"killed leaders: kills": kills, "killed leaders: hosts": len(hosts), "killed leaders: ACME accounts": len(front.registrations),
             "killed leaders: most certificates for one host": max(front.issued.values()),
-            "killed leaders: hosts without their one certificate at some edge": sum(None in each or len(each) > 1 for each in shown)}
+            "killed leaders: hosts whose certificate is missing or differs at an edge": sum(None in each or len(each) > 1 for each in shown)}
 
 
 ROWS = {"acme-leaders": killed_leaders}

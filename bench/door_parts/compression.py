@@ -114,7 +114,7 @@ def ask(address: tuple[str, int], path: str, coding: str, control: str = "") -> 
         connection.request("GET", path, headers={"Host": servers.HOST, "Accept-Encoding": coding, "Cache-Control": control})
         answer = connection.getresponse()
         if answer.status == 200 and answer.getheader("Content-Encoding", "identity") != coding:
-            raise harness.BenchError(f"{path} did not come in the coding {coding}")
+            raise harness.BenchError(f"{path} was not served with the content coding {coding}")
         return answer.status, answer.read()
 
 
@@ -153,8 +153,8 @@ def hit(setting: Setting) -> Figures:
         turns = [{name: cpu_us_of_hit(setting, *case) for name, case in cases.items()} for _ in range(1 if setting.quick else 5)]
     us = {name: statistics.median(turn[name] for turn in turns) for name in cases}
     return {**{f"hit of a 130 KB script, CPU us: {name}": value for name, value in us.items()},
-            "compressed hit, of the plain hit's CPU": us["brotli"] / us["plain"],
-            "compressed hit, of the CPU of nginx with gzip": us["brotli"] / us["nginx with gzip"]}
+            "compressed hit: CPU relative to an uncompressed hit": us["brotli"] / us["plain"],
+            "compressed hit: CPU relative to nginx with gzip": us["brotli"] / us["nginx with gzip"]}
 
 
 async def ask_at_once(edges: list[Edge], askers: int) -> list[bytes]:
@@ -181,8 +181,9 @@ def cold_region(setting: Setting) -> Figures:
         made = [sum(edge.forms_made(coding) for edge in edges) for coding in CODINGS]
         forms = [ask(edges[0].address, "/react-dom/new", coding)[1] for coding in CODINGS]
         others = sum(answer.partition(b"\r\n\r\n")[2] != forms[number % 4] for number, answer in enumerate(answers))
-        return {"1,000 cold askers: requests to the app": app.asked["/react-dom/new"], "1,000 cold askers: most times that a coding was made": max(made),
-                "1,000 cold askers: answers that are not the stored form": others}
+        return {"1,000 clients, cold cache: origin requests": app.asked["/react-dom/new"],
+                "1,000 clients, cold cache: max compressions per coding": max(made),
+                "1,000 clients, cold cache: bodies that differ from the stored one": others}
 
 
 def texts_in_ram(setting: Setting) -> Figures:
@@ -195,8 +196,8 @@ def texts_in_ram(setting: Setting) -> Figures:
             for path in paths:
                 ask(edge.address, path, coding)
             held[coding] = sum(ask(edge.address, path, coding, "only-if-cached")[0] == 200 for path in paths)
-    return {f"texts in {ram_mib} MiB: without compression": held["identity"], f"texts in {ram_mib} MiB: with": held["br"],
-            "RAM of a text, of that without compression": held["identity"] / held["br"]}
+    return {f"responses in {ram_mib} MiB: uncompressed": held["identity"], f"responses in {ram_mib} MiB: brotli": held["br"],
+            "RAM per response: brotli relative to uncompressed": held["identity"] / held["br"]}
 
 
 def deltas(setting: Setting) -> Figures:
@@ -216,7 +217,7 @@ def deltas(setting: Setting) -> Figures:
                 raise harness.BenchError(f"Chromium got no delta of {name}, or decoded it to a different text")
             delta, brotli = found[package][0], len(ask(edge.address, f"/{package}/new", "br")[1])
             figures |= {f"next release of {name}, bytes: brotli": brotli, f"next release of {name}, bytes: delta": delta,
-                        f"next release of {name}, of brotli's bytes": delta / brotli}
+                        f"next release of {name}: delta size relative to brotli": delta / brotli}
     return figures
 
 

@@ -106,8 +106,8 @@ def transfers(setting: Setting) -> Figures:
             more = ["-T", str(body)] if way == "up" else []
             turns = [[path.seconds("client", target, version, *more) for version in ("1.1", "2")] for _ in range(1 if setting.quick else 5)]
             old, new = (statistics.median(times) for times in zip(*turns))
-            figures |= {f"10 MiB {way} at 100 ms, s: HTTP/1.1": old, f"10 MiB {way} at 100 ms, s: HTTP/2": new,
-                        f"10 MiB {way} at 100 ms, of HTTP/1.1's time": new / old}
+            figures |= {f"10 MiB {way}load at 100 ms, seconds: HTTP/1.1": old, f"10 MiB {way}load at 100 ms, seconds: HTTP/2": new,
+                        f"10 MiB {way}load at 100 ms: time relative to HTTP/1.1": new / old}
     return figures
 
 
@@ -126,9 +126,9 @@ def urgency(setting: Setting) -> Figures:
             waits.append((time.monotonic() - began) / ROUND_TRIP_S)
         client.socket.close()
     if client.failed:
-        raise harness.BenchError("a request beside the download has failed")
+        raise harness.BenchError("a request failed during the download")
     return {"style sheet during a download, round trips: median": statistics.median(waits),
-            "style sheet during a download, round trips: most": max(waits)}
+            "style sheet during a download, round trips: max": max(waits)}
 
 
 ROWS = {"h2-transfers": transfers, "h2-urgency": urgency}

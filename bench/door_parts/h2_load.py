@@ -58,8 +58,8 @@ def hit(setting: Setting) -> Figures:
     turns = [{name: cpu_us_of_hit(setting, child, port, requests) for name, (child, port) in all_servers.items()} for _ in range(rounds)]
     us = {name: statistics.median(turn[name] for turn in turns) for name in all_servers}
     return {**{f"HTTP/2 hit, CPU us: {name}": value for name, value in us.items()},
-            "HTTP/2 hit, of HAProxy's CPU": us["the edge"] / us["HAProxy"],
-            "HTTP/2 hit, of bare nghttp2's CPU": us["the edge"] / us["bare nghttp2"]}
+            "HTTP/2 hit: CPU relative to HAProxy": us["the edge"] / us["HAProxy"],
+            "HTTP/2 hit: CPU relative to bare nghttp2": us["the edge"] / us["bare nghttp2"]}
 
 
 class Load:
@@ -126,7 +126,7 @@ def changes(setting: Setting) -> Figures:
             end = time.monotonic() + PATIENCE_S
             while os.waitpid(pid, os.WNOHANG)[0] == 0:
                 if time.monotonic() > end:
-                    raise harness.BenchError(f"the upgrade did not end:\n{edge.child.output()}")
+                    raise harness.BenchError(f"the upgrade did not finish:\n{edge.child.output()}")
                 load.turn()
         load.run(requests)
         load.finish()
@@ -134,7 +134,7 @@ def changes(setting: Setting) -> Figures:
         for pid in edges():
             os.kill(pid, signal.SIGKILL)
             os.waitpid(pid, 0)
-    return {"reloads and upgrades: of each": times, "reloads and upgrades: requests": load.count("answered") + load.count("failed"),
+    return {"reloads and upgrades: number of each": times, "reloads and upgrades: requests": load.count("answered") + load.count("failed"),
             "reloads and upgrades: failed requests": load.count("failed")}
 
 

@@ -60,8 +60,8 @@ def region(setting: Setting) -> Figures:
             passed[name] += answer.status == 200
     figures: Figures = {}
     for name in loads:
-        figures[f"limit across 3 edges, {name} load: passed"] = passed[name]
-        figures[f"limit across 3 edges, {name} load: off by"] = abs(passed[name] / allowed - 1)
+        figures[f"limit across 3 edges, {name} load: requests allowed"] = passed[name]
+        figures[f"limit across 3 edges, {name} load: relative error"] = abs(passed[name] / allowed - 1)
     return figures
 
 
@@ -161,11 +161,11 @@ def overload(setting: Setting) -> Figures:
     refused_hits = [asked for path, status, asked, _ in answers if path == HIT and status != 200]
     hit_waits = sorted(answered - asked for path, asked, answered in served if path == HIT)
     rate = sum(answered - began <= seconds for _, _, answered in served) / seconds
-    return {"overload: best answers a second": best, "overload: answers a second at 1.5 x": rate,
-            "overload: answers lost, of its best": max(0.0, 1 - rate / best),
+    return {"overload: peak responses per second": best, "overload: responses per second at 1.5 x the peak load": rate,
+            "overload: share of the peak rate lost": max(0.0, 1 - rate / best),
             "overload: misses refused": sum(path == MISS and status != 200 for path, status, _, _ in answers),
-            "overload: hits refused while misses are let in": sum(int(asked * 10) in tenths_with_misses for asked in refused_hits),
-            "overload: wait of a hit, ms: median": 1000 * hit_waits[len(hit_waits) // 2],
+            "overload: hits refused while misses are admitted": sum(int(asked * 10) in tenths_with_misses for asked in refused_hits),
+            "overload: hit latency, ms: median": 1000 * hit_waits[len(hit_waits) // 2],
             "overload: requests that found no free connection": unsent}
 
 

@@ -65,12 +65,12 @@ def loop_turns(setting: Setting) -> Figures:
             setting.stage.stop(edge.child)
             if not any(coders) and not any(elsewhere):
                 raise harness.BenchError("the probe saw no calls of compression libraries; the edge must link them dynamically")
-            for what, values in (("coders on the loop", coders), ("whole turn", turns)):
-                for share, label in ((0.5, "p50"), (0.99, "p99"), (1, "most")):
+            for what, values in (("compression on the event loop", coders), ("whole loop iteration", turns)):
+                for share, label in ((0.5, "p50"), (0.99, "p99"), (1, "max")):
                     figures[f"{name}, {what}, ms: {label}"] = values[int(share * (len(values) - 1))] / 1e6
-            figures[f"{name}, coders on other threads, ms in all"] = sum(elsewhere) / 1e6
+            figures[f"{name}, compression on other threads, total ms"] = sum(elsewhere) / 1e6
             most_ns = max(most_ns, coders[-1])
-    return {**figures, "coders on an event loop, ms in one turn: most": most_ns / 1e6}
+    return {**figures, "compression on an event loop, ms per iteration: max": most_ns / 1e6}
 
 
 ROWS = {"compressed-loop": loop_turns}

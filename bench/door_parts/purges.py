@@ -57,7 +57,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 @dataclasses.dataclass
 class Racer:
-    """An answer is old if its version is below that of the last purge that its edge had applied before the request."""
+    """A response is outdated if its version is below that of the last purge that its edge had applied before the request."""
 
     edge: Edge
     purged: int = 0
@@ -66,7 +66,7 @@ class Racer:
         return bool(json.loads(ask(self.edge.admin, "/readyz", "identity")[1])["control"]["applied_seq"] >= seq)
 
     def ask_until(self, over: threading.Event, signed: list[str], speaks_http2: bool, seed: int) -> collections.Counter[str]:
-        """Returns the number of answers, of old ones, and of each of KINDS."""
+        """Returns the number of responses, of outdated ones, and of each of KINDS."""
         seen: collections.Counter[str] = collections.Counter()
         dice, tags = random.Random(seed), dict[str, str]()
         with (Client2 if speaks_http2 else Client)(self.edge.address, servers.HOST) as client:
@@ -82,7 +82,8 @@ class Racer:
                 got = client.ask(target, fields=fields)
                 versions = versions_in(got, target)
                 tags[target] = got["ETag"]
-                seen.update({"answers": 1, "old answers": min(versions) < least, "304" if got.status == 304 else got["Content-Encoding"] or "identity": 1,
+                seen.update({"responses": 1, "outdated responses": min(versions) < least,
+                             "304" if got.status == 304 else got["Content-Encoding"] or "identity": 1,
                              "103": len(versions) > 1, "signed": target in signed, "HTTP/2": speaks_http2,
                              "through a peer": "detail=peer" in got["Cache-Status"]})
         return seen
@@ -146,8 +147,8 @@ def racing_purges(setting: Setting) -> Figures:
         over.set()
         seen = sum((client.result() for client in clients), collections.Counter[str]())
     if missing := [kind for kind in KINDS if not seen[kind]]:
-        raise harness.BenchError(f"no answer was of these kinds: {', '.join(missing)}")
-    return {"racing purges: versions purged": rounds, **{f"racing purges: {kind}": seen[kind] for kind in ("answers", *KINDS, "old answers")}}
+        raise harness.BenchError(f"no response was of these kinds: {', '.join(missing)}")
+    return {"racing purges: versions purged": rounds, **{f"racing purges: {kind}": seen[kind] for kind in ("responses", *KINDS, "outdated responses")}}
 
 
 ROWS = {"racing-purges": racing_purges}

@@ -87,7 +87,7 @@ def start(setting: Setting) -> Figures:
     # Once: it takes long.
     nginx = seconds_to_handshake(setting, nginx_command(setting, ports[0], folder, hosts), ports[0], hosts[-1])
     return {f"start with {count:,} certificates, seconds: the edge": edge, f"start with {count:,} certificates, seconds: nginx": nginx,
-            f"start with {count:,} certificates, of nginx's time": edge / nginx}
+            f"start with {count:,} certificates: time relative to nginx": edge / nginx}
 
 
 def visit(port: int, context: ssl.SSLContext, session: ssl.SSLSession | None) -> tuple[bool, ssl.SSLSession | None]:
@@ -118,7 +118,7 @@ def sessions(setting: Setting) -> Figures:
         for step in range(1, 6):
             was_resumed, session = visit(ports[(client + step) % 3], context, session)
             resumed.append(was_resumed)
-    return {"sessions at another edge: visits": len(resumed), "sessions at another edge: % not resumed": 100 * resumed.count(False) / len(resumed)}
+    return {"TLS sessions at another edge: visits": len(resumed), "TLS sessions at another edge: % not resumed": 100 * resumed.count(False) / len(resumed)}
 
 
 ROWS = {"certificates": start, "sessions": sessions}
