@@ -63,7 +63,7 @@
 
 namespace meridian::edge {
 
-// A whole edge: its workers on their threads and what they share. Its own methods are called on the main
+// A whole edge: its workers on their threads and what they share. Server's own methods are called on the main
 // thread's loop.
 class Server {
  public:

@@ -14,7 +14,7 @@
 #include <string>
 
 // The least that a process needs to read a file past the page cache without waiting: one io_uring with the
-// file registered. Its descriptor is readable while answers wait.
+// file registered. The ring's descriptor is readable while answers wait.
 namespace meridian::bench {
 
 class BareRing {

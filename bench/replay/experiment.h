@@ -14,8 +14,8 @@ namespace meridian::replay {
 struct Contender {
   enum class Kind : unsigned char {
     kOnline,
-    kKnowsFuture,  // what could be reached, and by what
-    kBound,        // what cannot be passed
+    kKnowsFuture,  // an offline policy: shows a reachable hit ratio, and how to reach it
+    kBound,        // an upper bound that no policy can exceed
   };
   std::string name;
   Kind kind = Kind::kOnline;

@@ -14,7 +14,8 @@
 namespace meridian::control {
 
 // The routes about the certificates of the fleet's hosts: operators list them, and edges ask for them and
-// follow them. Keys leave a node only on that stream, which needs the certificate of an edge. Its lines:
+// follow them. Keys leave a node only on that stream, which needs the certificate of an edge. The stream's
+// lines:
 //
 //   {"event":"fleet","era":E,"thumbprint":"...","ticket_secret":"..."}    first, at a change, and as
 //   heartbeat

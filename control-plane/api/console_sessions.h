@@ -28,7 +28,7 @@ class ConsoleSessions {
   ConsoleSessions(const Aes256Gcm::Key& key, bool is_encrypted);
 
   struct Session {
-    std::string token;  // its id
+    std::string token;  // the token's id
     std::int64_t until_ms = 0;
   };
   // The number of ended sessions that are remembered. Beyond it those with the least time left are forgotten.
@@ -55,7 +55,7 @@ class ConsoleSessions {
 
   const Aes256Gcm::Key key_;
   const bool is_encrypted_;
-  const std::string cookie_;  // its name
+  const std::string cookie_;  // the cookie's name
   // Sessions that were ended: until when they would have lasted, and their tokens.
   std::set<std::pair<std::int64_t, std::string>> ended_;
   struct Link {

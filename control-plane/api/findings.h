@@ -36,7 +36,7 @@ struct Finding {
   double share = 0;                           // of answers that are errors, or of an edge's capacity
   bool is_of_origin = false;                  // most of a site's errors are its origins'
   std::optional<std::int64_t> began_ms = {};  // if the finding has its own start time
-  bool was_before = false;                    // it began before this node could see it
+  bool was_before = false;                    // the problem began before this node could see it
   std::int64_t since_ms = 0;                  // see FindingTimes
   bool operator==(const Finding&) const = default;
 };

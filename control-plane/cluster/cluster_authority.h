@@ -34,7 +34,7 @@ class ClusterAuthority {
     std::string key;  // digest of the public key
     std::int64_t until_ms = 0;
   };
-  // Signs a certificate for an edge, for use as a server and as a client. Its common name is the edge's name;
+  // Signs a certificate for an edge, for use as a server and as a client. The common name is the edge's name;
   // other programs check it for wire::certificate_name(), or for wire::kAnyEdge.
   [[nodiscard]] Result<Issued> issue_for_edge(const Membership& members, const std::string& edge,
                                               std::string_view request, std::int64_t now_ms,

@@ -79,7 +79,7 @@ class EdgeReports {
   enum class Presence : std::uint8_t {
     kNotJoined,    // not yet, or not again since it was revoked
     kUnreachable,  // this node gets no reports from it
-    kLate,         // it reports, but has not applied an entry in time
+    kLate,         // the edge reports, but has not applied an entry in time
     kDraining,
     kUp,
   };

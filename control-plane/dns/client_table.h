@@ -29,7 +29,7 @@ class ClientTable {
   static constexpr std::uint16_t kMostAnswers = 2048;
   struct Found {
     std::uint16_t answer = 0;
-    std::uint8_t scope = 0;  // its prefix
+    std::uint8_t scope = 0;  // prefix length of the network that gets this answer
     bool operator==(const Found&) const = default;
   };
 

@@ -19,7 +19,7 @@
 
 namespace meridian::name_server {
 
-// A whole meridian-dns. Its owner's thread runs the main loop, with the admin listener and the making of
+// A whole meridian-dns. The owner's thread runs the main loop, with the admin listener and the making of
 // zones; one more thread answers by TCP, and the workers by UDP.
 class Program {
  public:

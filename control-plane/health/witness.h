@@ -15,7 +15,7 @@ struct Witness {
   std::string region;
   // Whether the observer reaches more than this region and the node that it reports to; nothing: unknown.
   std::optional<bool> sees_outside;
-  bool is_late = false;  // its next report is overdue
+  bool is_late = false;  // the observer's next report is overdue
   std::vector<wire::Observation> saw;
   // Whether its reports show that its region lives. A control node or a name server may outlive the edges
   // there.

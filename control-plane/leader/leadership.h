@@ -15,9 +15,9 @@ namespace meridian::control {
 // carry its epoch, and the store refuses them once there is a later epoch. That keeps two leaders apart, and
 // no clock does. A leader that cannot renew its lease in time steps down by itself.
 //
-// The leader also compacts the log: a window of entries stays, and a base replaces the older ones. Its other
-// duties ask this class whether the node leads: RolloutController, AuthorityKeeper and Bootstrap. On the
-// log's loop; owns neither log nor store.
+// The leader also compacts the log: a window of entries stays, and a base replaces the older ones. The
+// leader's other duties ask this class whether the node leads: RolloutController, AuthorityKeeper and
+// Bootstrap. On the log's loop; owns neither log nor store.
 class Leadership final : private LogObserver {
  public:
   struct Aids {

@@ -16,8 +16,8 @@
 
 namespace meridian::control {
 
-// One certificate authority of the cluster. Its key is encrypted with the cluster key, which is not in the
-// log.
+// One certificate authority of the cluster. The authority's key is encrypted with the cluster key, which is
+// not in the log.
 struct Authority {
   std::uint64_t number = 0;
   std::string certificate;  // PEM, signed by itself

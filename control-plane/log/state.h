@@ -24,9 +24,9 @@ namespace meridian::control {
 enum class NotApplied : std::uint8_t {
   kDuplicate,    // the entry is in the state already; nothing changes, and nothing is wrong
   kGap,          // entries before it are missing
-  kOldEpoch,     // its writer was no longer the leader
+  kOldEpoch,     // the entry's writer was no longer the leader
   kUnknownKind,  // a later version of the program wrote it
-  kBroken,       // its payload is malformed, or contradicts the state
+  kBroken,       // the payload is malformed, or contradicts the state
 };
 std::string_view name_of(NotApplied reason);
 
@@ -42,7 +42,7 @@ struct KeptPurge {
 // entries has the same state. A value whose copies share the large parts. One copy is made for each batch of
 // entries, and then published as shared_ptr<const State> for any thread to read.
 //
-// Its limits are constants and not parameters: two nodes that forget differently would disagree.
+// The state's limits are constants and not parameters: two nodes that forget differently would disagree.
 class State {
  public:
   // How many purges are kept for edges that have not applied them, and their size. The oldest are dropped

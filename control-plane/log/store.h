@@ -44,7 +44,7 @@ struct Base {
   bool operator==(const Base&) const = default;
 };
 
-// The lease of the leader. Its epoch is larger than that of every earlier lease.
+// The lease of the leader. The epoch is larger than that of every earlier lease.
 struct Lease {
   std::uint64_t epoch = 0;
   std::uint64_t id = 0;  // the store's own

@@ -48,7 +48,7 @@ class ErrorRates {
   };
   struct Known {
     std::int64_t started_ms = 0;  // of the process whose counts these are
-    ErrorCounts seen;             // its last report
+    ErrorCounts seen;             // that process's last report
     ErrorCounts total;            // over all processes of the edge that have reported
     std::uint64_t version = 0;
     ErrorCounts at_version;  // the total when the edge first reported that version

@@ -16,7 +16,7 @@ class Console {
   // `client` is 0 for standard input, and a higher number for each connection.
   struct Orders {
     std::function<Result<std::string>(std::string_view line, int client)> run;
-    std::function<void(int client)> end_client;  // its connection has ended
+    std::function<void(int client)> end_client;  // the client's connection has ended
     std::function<void()> child_ended;
   };
   // Blocks the signals that run() waits for: those that end the lab, and SIGCHLD.
@@ -39,7 +39,7 @@ class Console {
   const Orders orders_;
   int signals_fd_;
   int socket_fd_ = -1;
-  std::map<int, std::string> inputs_;  // what has come of the next line, by descriptor
+  std::map<int, std::string> inputs_;  // the incomplete next line, by descriptor
 };
 
 }  // namespace meridian::lab

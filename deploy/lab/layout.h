@@ -36,7 +36,7 @@ enum class Job : std::uint8_t {
 struct Service {
   Job job;
   std::string name;   // unique: "eu-west-1", "berlin-subnet"
-  std::size_t place;  // its network, as an index of Layout::names
+  std::size_t place;  // the service's network, as an index of Layout::names
   unsigned host;      // the last number of its addresses
   std::string kind;   // of a resolver; of kErrors "v4" or "v6"
 

@@ -11,9 +11,9 @@
 
 namespace meridian::lab {
 
-// The programs that the lab runs. They have a PID namespace of their own. Its first process ends when the lab
-// does, however that happens, and the kernel then kills all others, also those that programs have started
-// themselves. Used by one thread, and created before the process has others.
+// The programs that the lab runs. They have a PID namespace of their own. The namespace's first process ends
+// when the lab does, however that happens, and the kernel then kills all others, also those that programs
+// have started themselves. Used by one thread, and created before the process has others.
 class Programs {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Programs>> create();

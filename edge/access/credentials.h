@@ -79,7 +79,7 @@ class Credentials {
   std::string name_;
   std::uint64_t version_ = 0;  // of the source, in that name
   std::string target_;         // without its signature
-  std::string user_;           // whose password is being checked
+  std::string user_;           // the user whose password is being checked
 };
 
 }  // namespace meridian::edge

@@ -13,9 +13,9 @@ namespace meridian::edge {
 
 // The state from the control plane that matters for announcements.
 struct FleetNews {
-  bool is_drained = false;                                 // this edge, by `meridian edge drain`
-  bool region_drains = false;                              // its whole region, by `meridian region drain`
-  std::set<std::string> dead;                              // regions
+  bool is_drained = false;     // this edge, by `meridian edge drain`
+  bool region_drains = false;  // this edge's whole region, by `meridian region drain`
+  std::set<std::string> dead;  // regions
   std::map<std::string, std::vector<std::string>> probed;  // by region: urls at which its edges are observed
   bool operator==(const FleetNews&) const = default;
 };

@@ -41,7 +41,7 @@ class EdgeIdentity {
     std::vector<std::string> servers;  // https://host:port, of the control plane's nodes
     std::string folder;
     std::string ca_file;     // trusted besides the cluster's authorities; may be empty
-    std::string token_file;  // its first line is the join token; may be empty once the edge has joined
+    std::string token_file;  // has the join token in line 1; may be empty once the edge has joined
   };
   struct Listener {
     // Called when the certificate for the nodes has changed: the edge has joined or renewed it, or a wrong

@@ -13,8 +13,9 @@ inline constexpr std::string_view kPermissionField = "Access-Control-Allow-Origi
 
 // Remembers for each kind of request whether its last response could be shared: what to expect where nothing
 // is stored. Requests are of one kind if they have the same path, whatever the query, or ask for files of one
-// folder with the same extension, and if their clients are of the same type. Its size is fixed: a kind may
-// take the place of another one, which is then unknown. Shared by all workers; thread-safe, without locks.
+// folder with the same extension, and if their clients are of the same type. The table's size is fixed: a
+// kind may take the place of another one, which is then unknown. Shared by all workers; thread-safe, without
+// locks.
 class AnswerKinds {
  public:
   enum class Last : std::uint8_t { kUnknown, kShared, kAlone };

@@ -15,7 +15,7 @@
 
 namespace meridian::edge {
 
-// The request that a fetch is made for, as far as a fetch may know it. Its views are valid until the request
+// The request that a fetch is made for, as far as a fetch may know it. The views are valid until the request
 // is over.
 struct ClientRequest {
   const http::RequestHead* head = nullptr;

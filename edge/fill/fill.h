@@ -27,7 +27,7 @@ struct FillHead {
   int status = 0;
   std::string phrase;        // the origin's own reason phrase; empty: the usual one. Not stored
   std::string block;         // field lines for clients, without framing, Age and Cache-Status
-  std::string stored_block;  // what is stored instead, when some fields may not be (no-cache="x"); else empty
+  std::string stored_block;  // replaces `block` in the cache if no-cache="x" excludes fields; else empty
   EdgeFields own;            // fields for the edge alone, stored beside those for clients
   ObjectMeta meta;           // freshness, also if the response is not stored
   std::optional<std::uint64_t> length;

@@ -26,8 +26,8 @@ struct PageHints {
   PurgeAge age;
 
   std::int64_t learnt_s = 0;            // when the last response came
-  std::uint64_t visitor = 0;            // who got that response
-  std::vector<std::string> last;        // its links
+  std::uint64_t visitor = 0;            // the visitor who got that response
+  std::vector<std::string> last;        // that response's links
   std::vector<std::string> for_anyone;  // those of them that are known not to be personal
 
   bool is_purged(const PurgeIndex& purges) const;

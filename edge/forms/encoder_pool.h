@@ -40,8 +40,8 @@ class EncoderPool {
     bool is_first = false;  // of its body
     bool is_last = false;
   };
-  // Compresses and flushes a piece, and calls `done` on the loop. Its argument is empty if memory is short.
-  // Both steps are left out once `owner` is gone.
+  // Compresses and flushes a piece, and calls `done` on the loop. The argument of `done` is empty if memory
+  // is short. Both steps are left out once `owner` is gone.
   void compress(Work work, const std::weak_ptr<void>& owner, std::function<void(std::optional<Slice>)> done);
 
  private:

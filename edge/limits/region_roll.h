@@ -22,7 +22,7 @@ class RegionRoll {
 
   struct Member {
     std::string name;
-    bool is_leaving = false;  // it drains, and has no share any more
+    bool is_leaving = false;  // the edge drains, and no longer has a share
   };
   // The other edges. New ones count as heard now.
   void use(const std::vector<Member>& members, std::int64_t now_ms) EXCLUDES(mutex_);

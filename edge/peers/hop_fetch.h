@@ -38,8 +38,8 @@ struct HopAsking {
 
 // A fetch that asks other edges before the origin. The edges of the route are asked one after the other: the
 // next one when one fails, or in addition when one is slow (a hedge). The first usable head wins, and other
-// attempts are dropped. Its handler sees a fetch like any other.
-// Owned by whoever started it; on one loop.
+// attempts are dropped. The handler sees a fetch like any other.
+// Owned by the caller that started the fetch; on one loop.
 class HopFetch final : public upstream::Fetch {
  public:
   // The handler must outlive the fetch, or drop it. The constructor does not call the handler. Without an

@@ -22,7 +22,7 @@ struct RegionRing {
   std::string name;
   wire::Ring ring;
   std::vector<std::uint16_t> edges;       // by place in the ring: the number of the edge; kSelf for this one
-  std::optional<wire::Ring::Index> self;  // its place, when it is one of them
+  std::optional<wire::Ring::Index> self;  // this edge's place, if it is in the ring
 };
 
 // The regions of a fleet, of which one stands in for a region that is lost: for each key another one, so that
@@ -34,7 +34,7 @@ struct StandIns {
 
 // The state of another edge, as far as this one knows it.
 struct EdgeState {
-  bool usable = true;         // its breaker lets requests through
+  bool usable = true;         // the edge's breaker lets requests through
   std::uint32_t running = 0;  // requests that this edge has sent there and that still run
 };
 

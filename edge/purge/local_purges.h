@@ -21,8 +21,8 @@ class LocalPurges {
     index_.note_applied(seq);
     return seq;
   }
-  // Whether another process of this edge may serve as well. Its purges are not known here, so every stored
-  // response is revalidated before use.
+  // Whether another process of this edge may serve as well. That process's purges are not known here, so
+  // every stored response is revalidated before use.
   void share(bool on) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     is_shared_ = on;

@@ -63,7 +63,7 @@ class BodyPlan {
   std::vector<Part> parts_;
   std::size_t at_ = 0;
   std::uint64_t position_ = 0;  // within the part at_
-  bool begun_ = false;          // its `before` is out
+  bool begun_ = false;          // that part's `before` has been sent
   bool done_ = false;
   std::string closing_;
 };

@@ -26,7 +26,7 @@ class OldCopy final : private RecallAsker {
   // Once. `target`: path and query. Returns true if the search is over; else `done` follows, later, and may
   // destroy this.
   bool search(std::string_view target, std::function<void()> done);
-  // Empty: there is none. Its whole body is in memory.
+  // The old copy, with its whole body in memory. Empty: there is none.
   const Ref<const Object>& found() const { return found_; }
 
  private:

@@ -69,7 +69,7 @@ struct RequestState {
     return (limiting_site != nullptr ? limiting_site : site)->limits;
   }
   std::string limit_lines;    // field lines that tell the client where it stands with its rate limits
-  bool is_in_region = false;  // it came to the name that the site has in a region
+  bool is_in_region = false;  // the request came to the name that the site has in a region
   bool may_leave = false;     // for region_url, if the body is large enough
   bool bypasses_cache = false;
   bool hit_for_miss =

@@ -79,7 +79,7 @@ class ResponseBody {
   std::size_t piece_ = 0;     // next piece of the object
   std::uint64_t offset_ = 0;  // of that piece, or of the chunk that is read
   SsdRead read_;              // a chunk of a detached body
-  Slice chunk_;               // what is left of a piece that goes out in small parts
+  Slice chunk_;               // the rest of a piece that goes out in small parts
   std::uint64_t chunk_at_ = 0;
   bool is_chunked_ = false;  // the response is, and its first source has been left
   bool is_reading_ = false;

@@ -76,7 +76,7 @@ class RestOfBody {
   BodyOutlet& outlet_;
   Phase phase_ = Phase::kNone;
   // Data of the response that the client has got:
-  std::string sent_;  // its fields
+  std::string sent_;  // the header fields
   int status_ = 0;    // 200 where it was a part
   std::string validator_;
   std::optional<std::uint64_t> length_;  // of the whole body

@@ -47,7 +47,7 @@ class StoredSearch final : public FillReader, public RecallAsker {
   LoopContext& context_;
   RequestState& state_;
   StepWalker& walker_;
-  std::string key_;  // what is to be recalled
+  std::string key_;  // the key to recall
   std::uint64_t hash_ = 0;
   unsigned tried_ = 0;        // a bit for each kind of key
   Recall* recall_ = nullptr;  // that this request has begun; of its loop's pool

@@ -31,7 +31,7 @@ class PathPatterns {
   enum class Form : std::uint8_t { kExact, kOpen, kOther };
   struct Filed {
     Pattern pattern;
-    std::uint32_t literal = 0;  // its length
+    std::uint32_t literal = 0;  // length of the pattern's literal text
     Form form = Form::kOther;
   };
 

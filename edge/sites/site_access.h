@@ -28,7 +28,7 @@ class SiteAccess {
 
   struct Entry {
     Requirement requirement;
-    const config::RuleConfig* rule = nullptr;  // whose conditions must hold; nullptr: there are none
+    const config::RuleConfig* rule = nullptr;  // the rule whose conditions must hold; nullptr: there are none
   };
   // Sets `to` to the numbers of the entries for this target, ascending. False: the path is ambiguous.
   bool find(std::string_view target, PathReadings& readings, std::vector<std::uint32_t>& to) const;

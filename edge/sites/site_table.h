@@ -64,7 +64,7 @@ class SiteTable {
   std::unique_ptr<RuleOutcomes> outcomes_;
   std::vector<std::shared_ptr<const Site>> sites_;
   Names exact_;
-  Names wildcard_;  // what follows "*."
+  Names wildcard_;  // by the suffix after "*."
   std::size_t any_ = kNone;
   config::RegionHosts region_hosts_;
 };

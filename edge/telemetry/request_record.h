@@ -25,7 +25,7 @@ struct RequestOutcome {
   std::string_view detail;
   std::string_view limit;  // the name of a rate limit that the request is beyond
   std::int64_t first_byte_ms = 0;
-  std::string error;  // what failed, in a sentence
+  std::string error;  // the failure, in a sentence
   // The side at fault, for an error page that this edge has made.
   std::optional<stats::Side> fault = {};
   std::optional<stats::GrpcCode> grpc = {};  // how a call of gRPC has ended
@@ -35,13 +35,13 @@ struct RequestOutcome {
   upstream::Phases phases = {};  // of the last attempt at the origin, or at another edge
 };
 
-// A finished request, for the access log and whoever else shows requests; see RecordWriter.
+// A finished request, for the access log and other consumers; see RecordWriter.
 struct RequestRecord {
   const http::Exchange& exchange;
   const RequestOutcome& outcome;
-  std::string client = {};     // its address, behind the proxies that are trusted
+  std::string client = {};     // the client's address, behind trusted proxies
   std::string_view peer = {};  // the edge that asked for it; empty: the client itself did
-  std::string_view site = {};  // its name; empty: no site serves this host
+  std::string_view site = {};  // the site's name; empty: no site serves this host
   std::string_view request_id = {};
   std::string_view trace_id = {};  // 32 hex digits; empty: the request belongs to no trace
   std::int64_t wall_ms = 0;

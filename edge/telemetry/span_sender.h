@@ -28,7 +28,7 @@ class SpanSender {
     http::ClientServer server;
     std::string target = {};
     std::string fields = {};  // a block, with Content-Type
-    std::string before = {};  // what the message has around its spans
+    std::string before = {};  // the message's text before and behind the spans
     std::string behind = {};
     std::int64_t timeout_ms = 5000;
     std::function<void(const std::string&)> say = {};

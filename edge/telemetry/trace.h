@@ -29,10 +29,10 @@ class Trace final : public upstream::AttemptWatcher {
   struct Origin {
     std::optional<http::TraceParent> parent =
         {};                  // in which the request came; nothing: the trace begins here
-    std::string state = {};  // its tracestate
+    std::string state = {};  // the request's tracestate
     bool is_sampled = false;
     std::int64_t began_us = 0;       // by the time of the loop
-    std::int64_t unix_epoch_us = 0;  // what to add to the time of the loop
+    std::int64_t unix_epoch_us = 0;  // offset to add to the time of the loop
   };
   Trace(Tracing& tracing, QuickRandom& ids, const http::RequestHead& request, Origin origin);
 

@@ -13,7 +13,7 @@ namespace meridian {
 // the lock of its writers.
 //
 //   if (admission.admit({hash, bytes, reused}, clock.mono_ms())) write(...);
-//   admission.charge(bytes_moved, clock.mono_ms());   // what the tier writes for itself: reinsertion, tables
+//   admission.charge(bytes_moved, clock.mono_ms());   // the tier's own writes: reinsertion, tables
 class Admission {
  public:
   struct Counts {

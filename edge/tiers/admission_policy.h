@@ -18,7 +18,7 @@ class AdmissionPolicy {
   struct Offer {
     std::uint64_t hash = 0;   // hash_of_key(key)
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead
-    bool reused = false;      // it was requested again while it was in RAM
+    bool reused = false;      // the object was requested again while it was in RAM
   };
 
   virtual ~AdmissionPolicy() = default;

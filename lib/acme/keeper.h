@@ -60,7 +60,7 @@ class Keeper {
 
  private:
   using Rank = std::tuple<std::uint64_t, bool, std::int64_t, bool>;
-  // Its last three members are its keys in the queues.
+  // The last three members are the host's keys in the queues.
   struct Host {
     Record record;
     std::int64_t look_ms = 0;  // when to ask the authority for its suggestion, by the steady clock

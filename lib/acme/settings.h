@@ -36,7 +36,7 @@ struct Settings {
   std::optional<OnDemand> on_demand;
   Names names;     // of the sites, if they get certificates
   Names excepted;  // get none, not even on demand
-  Names passed;    // whose HTTP-01 challenges are the app's; with "*" and "*.example.test"
+  Names passed;    // hosts whose HTTP-01 challenges go to the app; with "*" and "*.example.test"
 
   bool passes(std::string_view host) const {
     if (passed.contains(host) || passed.contains("*")) return true;

@@ -7,9 +7,9 @@ namespace meridian {
 
 // A circuit breaker: keeps requests away from a failing server. After `failures` failures in a row, the first
 // of them at least `span_ms` ago, the breaker opens for `open_ms`. Then one trial request may pass
-// (half-open). Its outcome closes the breaker or opens it again. The span keeps one bad moment from being
-// taken for an outage: requests that run at the same time fail at the same time, for example when a server
-// restarts one of its processes, or when one URL makes it close connections. Any thread; no locks.
+// (half-open). The trial's outcome closes the breaker or opens it again. The span keeps one bad moment from
+// being taken for an outage: requests that run at the same time fail at the same time, for example when a
+// server restarts one of its processes, or when one URL makes it close connections. Any thread; no locks.
 class Breaker {
  public:
   enum class State : std::uint8_t { kClosed, kOpen, kHalfOpen };

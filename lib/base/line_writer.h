@@ -45,7 +45,7 @@ class LineWriter {
   const std::string path_;
   const std::size_t buffer_bytes_;
   int file_;              // the thread's
-  bool is_torn_ = false;  // its last line ends in the middle; the thread's
+  bool is_torn_ = false;  // the file's last line is incomplete; the thread's
   // Guards the lines that wait for the disk. Held while a line is appended or the buffer is swapped; the
   // disk is written outside.
   Mutex mutex_;

@@ -11,7 +11,7 @@
 
 namespace meridian::dns {
 
-// A question as a client has sent it. Its views are into the message.
+// A question as a client has sent it. The views point into the message.
 struct Query {
   std::string_view message;
   std::string_view question;  // name, type and class, byte for byte; empty if there is no whole one

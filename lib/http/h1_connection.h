@@ -179,7 +179,7 @@ class H1Connection final : public ServerConnection,
   bool is_full_ = false;  // the stream took less than it was given
   Timer timer_;
   Soon soon_;
-  std::int64_t wake_ms_ = 0;  // what the timer is set to
+  std::int64_t wake_ms_ = 0;  // the timer's deadline
   std::int64_t read_deadline_ms_ = 0;
   std::int64_t write_deadline_ms_ = 0;
   std::int64_t left_deadline_ms_ = 0;

@@ -60,7 +60,7 @@ class CertificateStore {
   // Empty: this process uses random keys.
   void set_ticket_secret(std::string secret);
 
-  // Sets the files of the configuration in force. Its secret, unless it is empty, goes before that of
+  // Sets the files of the configuration in force. `ticket_secret`, unless empty, overrides the secret of
   // set_ticket_secret().
   void use_files(std::vector<std::shared_ptr<const CertificateIndex>> files, std::string ticket_secret);
 

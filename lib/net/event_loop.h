@@ -151,7 +151,7 @@ class EventLoop {
   std::int64_t now_ms_ = 0;
   std::int64_t now_us_ = 0;
   std::int64_t wall_ms_ = 0;
-  std::int64_t wake_ms_ = 0;  // what wake_fd_ is set to; 0: not set
+  std::int64_t wake_ms_ = 0;  // the deadline of wake_fd_; 0: not set
   std::unique_ptr<TimerWheel> wheel_;
   std::unique_ptr<SendBatch> send_batch_;
   std::size_t least_file_bytes_ = kLeastFileBytes;
@@ -223,7 +223,7 @@ class FdWatch {
   event* write_event_ = nullptr;
   bool want_read_ = false;
   bool want_write_ = false;
-  bool watching_read_ = false;  // what the kernel watches; may be more than is wanted
+  bool watching_read_ = false;  // the kernel watches this event, perhaps although it is not wanted
   bool watching_write_ = false;
 };
 

@@ -15,7 +15,7 @@
 
 namespace meridian {
 
-// One io_uring of one thread, either for reads of one file or for sends to sockets. Its descriptor is
+// One io_uring of one thread, either for reads of one file or for sends to sockets. The ring's descriptor is
 // readable while answers wait, so a loop watches it like a socket.
 class IoRing {
  public:

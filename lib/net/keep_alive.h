@@ -6,8 +6,8 @@
 
 namespace meridian {
 
-// Lets the kernel find out within three minutes that a silent connection's other machine has gone. Its own
-// defaults take two hours. Connections accepted by a listening socket inherit this.
+// Lets the kernel find out within three minutes that a silent connection's other machine has gone. The
+// kernel's defaults take two hours. Connections accepted by a listening socket inherit this.
 [[nodiscard]] inline bool keep_alive(int fd) {
   const int on = 1;
   const int idle_s = 120;

@@ -23,7 +23,7 @@ class BatchedSend : private SoonLink {
   };
   class Owner {
    public:
-    // The message, asked for when it is sent. Its bytes must stay in place until on_sent().
+    // The message, asked for when it is sent. The bytes must stay in place until on_sent().
     virtual Message to_send() = 0;
     // `result` is what Stream::write() would have returned. May destroy the owner.
     virtual void on_sent(const IoResult& result) = 0;

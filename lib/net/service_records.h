@@ -15,7 +15,7 @@ struct ServiceRecord {
   std::string host;
   std::uint16_t port = 0;
   std::uint16_t priority = 0;  // the lowest is asked first
-  std::uint16_t weight = 0;    // its share among servers of one priority
+  std::uint16_t weight = 0;    // the server's share among servers of one priority
   bool operator==(const ServiceRecord&) const = default;
 };
 

@@ -52,7 +52,7 @@ struct TlsInfo {
   // On a server: the client sent a valid certificate of the authorities in TlsServerOptions. The fields below
   // are from that certificate.
   bool client_verified = false;
-  std::string_view client_name;      // its common name; "" when that is not one UTF-8 text
+  std::string_view client_name;      // the common name; "" when that is not one UTF-8 text
   std::string_view client_serial;    // hex, small letters, without leading zeros
   std::int64_t client_until_ms = 0;  // expiry, since the Unix epoch
   // On a server of SniContext, in place of the fields above: the client's answer to the request for a

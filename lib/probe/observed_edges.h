@@ -8,7 +8,7 @@
 
 namespace meridian::probe {
 
-// An edge as somebody who observes its region needs it.
+// The facts about an edge that an observer of its region needs.
 struct ObservedEdge {
   std::string name;
   std::string region;

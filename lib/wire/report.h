@@ -68,7 +68,7 @@ struct OlderNode {
 };
 
 struct Report {
-  std::string edge;             // its name; must match the certificate that the edge sends
+  std::string edge;             // the edge's name; must match the certificate that the edge sends
   std::string region;           // may be empty
   std::string version;          // of the program
   std::int64_t started_ms = 0;  // start of the program by the edge's clock, since the Unix epoch

@@ -25,13 +25,13 @@ std::string_view name_of(RegionState state);
 struct Observation {
   std::string region;
   RegionState state = RegionState::kUp;
-  std::string why;  // its last failure; empty while the region is up
+  std::string why;  // the last failure; empty while the region is up
   bool operator==(const Observation&) const = default;
 };
 
 // An edge's report on the world outside its region.
 struct Sight {
-  std::uint64_t again_ms = 0;          // its next report comes within this time
+  std::uint64_t again_ms = 0;          // the edge's next report comes within this time
   std::uint64_t nodes = 0;             // of the control plane that have taken its last report
   std::optional<bool> reaches_origin;  // false until one answers again; nothing: none was asked lately
   std::vector<Observation> regions;

@@ -42,7 +42,7 @@ struct ListingEntry {
 // The folder tree that is served, with the rule for symbolic links: with `never` a path with a link in it
 // does not exist; with `inside` relative links that stay beneath the root are followed; with `all` every link
 // is, wherever it leads. Every open goes through the kernel's path rules (openat2), not through string
-// checks: no path leaves the root, whatever is renamed meanwhile. Its calls may wait for a disk: on I/O
+// checks: no path leaves the root, whatever is renamed meanwhile. Calls may wait for a disk: use I/O
 // threads only. Immutable after create(), so any thread may call.
 class FileRoot {
  public:

@@ -12,7 +12,7 @@
 
 namespace meridian::origin {
 
-// A whole meridian-origin: workers, I/O threads, admin listener, faults. Its owner's thread runs the main
+// A whole meridian-origin: workers, I/O threads, admin listener, faults. The owner's thread runs the main
 // loop.
 class Program {
  public:

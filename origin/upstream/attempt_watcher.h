@@ -12,7 +12,7 @@ namespace meridian::upstream {
 
 // How one attempt of a fetch has gone.
 struct Attempt {
-  std::string_view target;    // its url
+  std::string_view target;    // the target's url
   std::string_view tier;      // see Request
   unsigned repeats = 0;       // attempts of the same fetch before it
   std::int64_t began_us = 0;  // by the time of the loop

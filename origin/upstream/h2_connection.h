@@ -28,7 +28,7 @@ class H2Owner {
   virtual void on_ready(H2Connection& connection) = 0;
   // The last stream has left.
   virtual void on_idle(H2Connection& connection) = 0;
-  // The connection is of no more use. Its streams have left.
+  // The connection can no longer be used, and has no streams left.
   virtual void on_ended(H2Connection& connection, const Error& why) = 0;
 
  protected:

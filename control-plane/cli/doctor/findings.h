@@ -19,7 +19,7 @@ struct Finding {
   std::string where = {};  // a configuration file, or a part of the fleet
   std::string what = {};
   std::string means = {};  // the consequence
-  std::string next = {};   // what to do
+  std::string next = {};   // the remedy
 };
 
 // The results of the checks so far.

@@ -22,9 +22,9 @@ Limits limits_of(std::string_view process);
 bool is_same_file(const std::string& a, const std::string& b);
 
 struct Program {
-  std::string process = {};  // its number
+  std::string process = {};  // the process id
   std::string name = {};     // "meridian-edge"
-  std::string file = {};     // its configuration; "": it runs without one, or `why_no_file`
+  std::string file = {};     // the configuration file; "": there is none, or see `why_no_file`
   std::string why_no_file = {};
   // Only root can read these for another user's process.
   std::optional<std::uint64_t> mappings = {};  // areas of memory that are mapped

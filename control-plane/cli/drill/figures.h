@@ -26,7 +26,7 @@ struct Figures {
   std::uint64_t requests = 0;                      // from the fault on
   std::array<std::uint64_t, kEnds.size()> ends{};  // of these requests
   // The longest time without a good answer that one of the clients had from the fault on: from the first
-  // request that failed to the next one that did not. Its resolution is the interval of the requests.
+  // request that failed to the next one that did not. The resolution is the interval of the requests.
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // the client that had it
   std::array<Latency, kPhases> latency;
@@ -43,7 +43,7 @@ struct Move {
   std::size_t client = 0;
   std::uint16_t from = 0, to = 0;  // places in World::regions
   std::int64_t at_us = 0;          // the first answer of the other region
-  bool was_needed = false;         // its own region had the fault
+  bool was_needed = false;         // the client's own region had the fault
 };
 
 // How much load the caches kept away from the origins.

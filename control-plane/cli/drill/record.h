@@ -13,11 +13,11 @@ namespace meridian::drill {
 
 // The fault that the region suffers.
 enum class Fault : std::uint8_t {
-  kKill,       // its programs end at once
+  kKill,       // the region's programs end at once
   kPartition,  // no packet reaches it or leaves it
-  kBrownout,   // it answers slowly, and half of the time with errors
+  kBrownout,   // the region answers slowly, and half of the time with errors
   kDrain,      // the fleet sends its clients elsewhere
-  kFlap,       // it is cut off and comes back every few seconds
+  kFlap,       // the region is cut off and comes back every few seconds
 };
 inline constexpr std::array kFaults = {Fault::kKill, Fault::kPartition, Fault::kBrownout, Fault::kDrain,
                                        Fault::kFlap};

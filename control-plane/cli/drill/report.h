@@ -18,7 +18,7 @@ struct Event {
   std::int64_t at_us = 0;  // since the drill began
   std::string what;        // "fault", "health", "verdict", "map", "DNS", "users"
   std::string text;
-  std::int64_t resolution_us = 0;  // it may have happened so much earlier; 0: less than a tenth of a second
+  std::int64_t resolution_us = 0;  // the event may have been this much earlier; 0: less than 0.1 s
 };
 
 // The clients of one kind in one place.
@@ -53,7 +53,7 @@ struct Report {
   Warmth warmth;
   std::vector<RegionCourse> regions;  // by the reports of the edges; empty in labs
   std::vector<Finding> findings;      // of the budget
-  std::vector<std::string> notes;     // what the drill itself could not do
+  std::vector<std::string> notes;     // limitations and failures of the drill itself
 
   std::string region() const { return world->regions[record->region].name; }
   bool is_broken() const;

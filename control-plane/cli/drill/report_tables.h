@@ -22,10 +22,10 @@ struct Table {
   std::vector<std::vector<Cell>> rows;  // empty: there is nothing to show
 };
 
-Table move_table(const Report& report);    // which clients got another region
+Table move_table(const Report& report);    // clients that moved to another region
 Table error_table(const Report& report);   // why requests failed, by place and kind of client
-Table event_table(const Report& report);   // the time line
-Table region_table(const Report& report);  // what the edges of each region report
+Table event_table(const Report& report);   // the timeline
+Table region_table(const Report& report);  // each region's load, as its edges report
 Table budget_table(const Report& report);
 
 }  // namespace meridian::drill

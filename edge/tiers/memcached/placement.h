@@ -24,10 +24,10 @@ struct ServerAddress {
 // Determines which server has a key, with libmemcached's weighted ketama. So all edges, and all other clients
 // of that library, agree if they have the same list. Immutable: any thread.
 //
-// The library is used only for this. Its calls to servers block, for the whole timeout if a server is frozen,
-// and it never skips such a server. Its parser (1.1.4) also trusts the lengths that a server sends: "VALUE k
-// 0 18446744073709551614" crashes the process, and so does a long key. The edge has its own parser (reply.h),
-// for which a faulty server only causes a miss.
+// The library is used only for this. The library's calls to servers block, for the whole timeout if a server
+// is frozen, and it never skips such a server. The library's parser (1.1.4) also trusts the lengths that a
+// server sends: "VALUE k 0 18446744073709551614" crashes the process, and so does a long key. The edge has
+// its own parser (reply.h), for which a faulty server only causes a miss.
 class Placement {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Placement>> create(std::span<const ServerAddress> servers);

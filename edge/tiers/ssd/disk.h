@@ -43,7 +43,7 @@ class Disk {
     bool direct = false;  // bypasses the page cache if the file system supports that
     bool empty = false;   // drops the previous content
     bool alone = false;   // fails while another process has the file open with this option
-    // The file has no name, and ends with the process. Its space is taken as it is written.
+    // The file has no name, and ends with the process. Disk space is allocated as the file is written.
     bool temporary = false;
   };
   virtual ~Disk() = default;

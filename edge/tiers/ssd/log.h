@@ -88,9 +88,9 @@ class Log {
   Put put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
   // Appends a record again, if the index still refers to it at `from`, and replaces the old one.
   Put reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
-  // Removes a record. Its hash finds nothing from now on. After a restart the same is true once a later
-  // flush() has returned true, or without a flush after `write_after_ms` and the time that the disk needs to
-  // write the waiting data.
+  // Removes a record. The record's hash finds nothing from now on. After a restart the same is true once a
+  // later flush() has returned true, or without a flush after `write_after_ms` and the time that the disk
+  // needs to write the waiting data.
   void remove(std::uint64_t hash) EXCLUDES(mutex_);
   // The same for a record that turned out to be useless, if the hash still refers to `offset`.
   void remove_at(std::uint64_t hash, std::uint64_t offset) EXCLUDES(mutex_);

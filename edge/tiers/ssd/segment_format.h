@@ -32,7 +32,7 @@ struct Geometry {
 void write_geometry(const Geometry& geometry, char* page);
 std::optional<Geometry> read_geometry(std::string_view page);
 
-// The first page of a segment. Its first record follows.
+// The first page of a segment. The segment's first record follows.
 struct SegmentHead {
   std::uint64_t generation = 0;  // segments are numbered in the order of their writing
   std::uint32_t segment = 0;

@@ -90,7 +90,7 @@ class SsdReader final : public Tier, ssd::ReadQueue::Owner {
   struct Read {
     std::uint64_t serial = 0;  // changes when the slot is used again
     bool busy = false;         // the disk has it
-    bool in_line = false;      // it waits for room
+    bool in_line = false;      // the read waits for room
     WhenBusy when_busy = WhenBusy::kMiss;
     unsigned moves = 0;  // how often the record had moved meanwhile
     std::string key;

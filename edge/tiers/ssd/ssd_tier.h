@@ -84,7 +84,7 @@ class SsdTier {
   using StillValid = ssd::Log::StillValid;
   struct Offer {
     StillValid still_valid = {};  // called as in RamTier::put_if()
-    bool reused = false;          // it was requested again while it was in RAM
+    bool reused = false;          // the object was requested again while it was in RAM
   };
   // Stores an object; returns whether it was stored. When an object is refused, an older one of the same key
   // is removed. If `still_valid` returns false, the new object cannot be found.

@@ -76,7 +76,7 @@ class Connection final : public ServerConnection,
   Timer timer_;
   Soon soon_;
   Lifeline lifeline_;
-  std::int64_t wake_ms_ = 0;  // what the timer is set to
+  std::int64_t wake_ms_ = 0;  // the timer's deadline
   std::int64_t idle_since_ms_;
   std::int64_t farewell_ms_ = 0;  // when the next GOAWAY goes at the latest
   std::uint64_t requests_ = 0;
