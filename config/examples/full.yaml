@@ -35,8 +35,8 @@ listen:
     h2c: false
     # Networks of the proxies in front of this listener. Only from these does the edge accept client
     # addresses (X-Forwarded-For, Forwarded, X-Real-IP), the scheme (X-Forwarded-Proto) and request
-    # ids. It removes these headers from all other requests. The access log shows the last address
-    # in X-Forwarded-For that is not in one of these networks.
+    # ids. The edge removes these headers from all other requests. The access log shows the last
+    # address in X-Forwarded-For that is not in one of these networks.
     # trusted_proxies: [10.0.0.0/8, "2001:db8::/32"]
     # Networks of load balancers that begin each connection with a header of the PROXY protocol
     # (version 1 or 2), which names the client. Their connections without one are closed. All other
@@ -323,7 +323,7 @@ access:
 #   # Number of edges that are tried for a key before the origin is asked.
 #   choices: 2
 #   # How long an edge that joins its region, or is back from a drain, takes to get all of its keys.
-#   # 0: it gets them at once. Only for edges that follow a control plane.
+#   # 0: the edge gets them at once. Only for edges that follow a control plane.
 #   ramp: 5m
 #   # How long an edge may keep its own copy of a response that belongs to another edge. 0: no copy.
 #   hot_copy: 5s
@@ -402,7 +402,7 @@ geo:
 #   #   as: 64512
 #   #   # The routers to which BIRD announces the addresses.
 #   #   routers:
-#   #       # Addresses of the router. Its IPv4 address gets the IPv4 networks, its IPv6 address the
+#   #       # Addresses of the router. The IPv4 address gets the IPv4 networks, the IPv6 address the
 #   #       # others.
 #   #     - addresses: [10.0.0.1]
 #   #       # Number of the router's autonomous system.
@@ -637,7 +637,7 @@ sites:
       eject: 10s
       # How long an origin that was not used, because it was down or failed, takes to get back its
       # full share of the requests. The origin begins with a tenth. The rest go to the other
-      # origins, or to backups. 0: it gets everything at once.
+      # origins, or to backups. 0: the origin gets its full share at once.
       slow_start: 0
       # Whether the edge speaks HTTP/2 to the origins. An https origin chooses between HTTP/2 and
       # HTTP/1.1 (ALPN); an http origin must speak HTTP/2 (h2c). WebSockets always use HTTP/1.1. See

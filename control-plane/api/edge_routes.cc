@@ -121,7 +121,7 @@ void EdgeRoutes::change_edge(const ApiRequest& request, std::function<Change(con
           return {
               {},
               {},
-              problem(412, "version", "The edge has changed. Its version is now " + edge_tag(*edge) + ".")};
+              problem(412, "version", "The edge has changed, and now has version " + edge_tag(*edge) + ".")};
         }
         return make(*edge);
       },

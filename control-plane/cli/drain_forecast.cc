@@ -29,7 +29,7 @@ Result<void> check(const FleetMap& fleet, const std::vector<drill::RegionSight>&
     return wrong(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
   const auto drained = std::find_if(sight.begin(), sight.end(), has_name);
   if (drained != sight.end() && drained->drain_seq != 0)
-    return wrong(region + " drains already, by order of " + drained->drained_by);
+    return wrong(region + " is already being drained by " + drained->drained_by);
   for (const auto& each : fleet.now.regions) {
     if (each.draining) return wrong("all edges of " + each.name + " drain (see `meridian edge list`)");
   }

@@ -208,9 +208,10 @@ void add_geo(CLI::App& app, Options& options) {
 }
 
 void add_map(CLI::App& app, Options& options) {
-  CLI::App* const map = app.add_subcommand("map", "show which region serves whom");
+  CLI::App* const map = app.add_subcommand("map", "show which region serves which clients");
   map->require_subcommand(1);
-  CLI::App* const show = map->add_subcommand("show", "show whom each region serves, and how full it is");
+  CLI::App* const show =
+      map->add_subcommand("show", "show which clients each region serves, and the region's utilization");
   show->add_option(
       "file", options.file,
       "file with the fleet's document; - for standard input; default: the control plane's current map");
@@ -222,7 +223,7 @@ void add_map(CLI::App& app, Options& options) {
                    "show the map with this region drained; refused if others have no room; repeatable")
       ->type_name("REGION")
       ->allow_extra_args(false);
-  show->add_flag("--areas", options.areas, "list all areas of the world, and who serves each");
+  show->add_flag("--areas", options.areas, "list all areas of the world, and the regions that serve each");
   show->callback([&] { options.command = Command::kMapShow; });
   CLI::App* const diff = map->add_subcommand("diff", "show which clients another document would move");
   diff->add_option("old", options.from,

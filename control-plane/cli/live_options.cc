@@ -34,8 +34,8 @@ CLI::Option* add_for(CLI::App& command, Options& options, const std::string& abo
 }  // namespace
 
 void add_live(CLI::App& app, Options& options) {
-  CLI::App* const logs =
-      app.add_subcommand("logs", "show requests as the edges answer them; of many, a fair sample");
+  CLI::App* const logs = app.add_subcommand(
+      "logs", "show requests as the edges answer them, or a fair sample if there are many");
   add_filters(*logs, options);
   CLI::Option* const follow =
       logs->add_flag("--follow", options.follow, "show requests until the command is interrupted");
@@ -44,7 +44,7 @@ void add_live(CLI::App& app, Options& options) {
   CLI::App* const top = app.add_subcommand(
       "top", "show the most frequent URLs, errors or clients, or the URLs that cost the most bytes");
   top->add_option("--by", options.live["by"],
-                  "what to count: url, missed-url, error, client or bytes; default: url")
+                  "group requests by: url, missed-url, error, client or bytes; default: url")
       ->check(CLI::IsMember({"url", "missed-url", "error", "client", "bytes"}));
   top->add_option("--limit", options.live["limit"], "the number of lines; default: 20")
       ->check(CLI::Range(1, 512));

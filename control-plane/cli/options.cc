@@ -30,8 +30,8 @@ constexpr std::string_view kFooter =
     "  3  the outcome is unknown: run the command again\n"
     "  4  the change is in the log, but not every edge has applied it in time\n"
     "  5  the purge is in the log, but not every edge has proven that it serves nothing older\n"
-    "  6  the drill is over, and users felt more than its budget allows\n"
-    "  7  the drill would be possible, and was not made: it needs --i-mean-it\n";
+    "  6  the drill has finished, and the impact on users exceeded its budget\n"
+    "  7  the drill is possible, but did not run: add --i-mean-it\n";
 
 using Command = Options::Command;
 
@@ -39,10 +39,9 @@ void add_login(CLI::App& app, Options& options) {
   CLI::App* const login =
       app.add_subcommand("login", "save the addresses of the control plane and a token for it");
   login
-      ->add_option(
-          "--server", options.servers,
-          "address of a node of the control plane: http(s)://host[:port]; repeatable: when a node is away, "
-          "the next one is asked")
+      ->add_option("--server", options.servers,
+                   "address of a node of the control plane: http(s)://host[:port]; repeatable: when a node "
+                   "is unreachable, the next one is tried")
       ->required()
       ->allow_extra_args(false);
   login
@@ -190,7 +189,7 @@ void add_completion(CLI::App& app, Options& options) {
   completion->callback([&] { options.command = Command::kCompletion; });
   CLI::App* const names =
       app.add_subcommand("names", "print the names of all edges, regions, sites or tokens, one a line");
-  names->add_option("kind", options.kind, "whose names: edge, region, site or token")
+  names->add_option("kind", options.kind, "kind of names: edge, region, site or token")
       ->required()
       ->check(CLI::IsMember({"edge", "region", "site", "token"}));
   names->callback([&] { options.command = Command::kNames; });

@@ -199,7 +199,7 @@ Result<void> show_why(Session& session, const Options& options) {
     text +=
         "The region is drained " + drain + (drain.find(" until ") == std::string::npos ? ".\n" : " UTC.\n");
   if (state != "unknown") text += common_fate(*regions);
-  if (origin_text(*region) == "lost") text += "Its edges get no answer from any origin.\n";
+  if (origin_text(*region) == "lost") text += "The region's edges get no answer from any origin.\n";
   if (state == "unknown")
     text += "No observer probes the region: see `meridian region list`, and `meridian edge set --address`.\n";
   text += "\n" + votes_table(*region, "votes");

@@ -19,18 +19,18 @@ void add_file(CLI::App& command, const std::string& name, std::string& file, con
 
 void add_drill(CLI::App& app, Options& options) {
   drill::Plan& plan = options.drill;
-  CLI::App* const drill = app.add_subcommand("drill", "rehearse a loss, and see what users would feel");
+  CLI::App* const drill = app.add_subcommand("drill", "rehearse an outage, and measure the impact on users");
   drill->require_subcommand(1);
   CLI::App* const region = drill->add_subcommand(
       "region",
-      "put a fault into a region of a lab, or drain one of your fleet, while clients send requests");
+      "inject a fault into a region of a lab, or drain one of your fleet, while clients send requests");
   region->add_option("region", plan.region, "name of the region")->required()->type_name("REGION");
   region
       ->add_option(
           "--kind", plan.kind,
           "the fault. drain: the fleet sends the clients elsewhere. Only in labs: kill: the programs end. "
-          "partition: no packet reaches the region. brownout: it answers slowly and with errors. flap: it is "
-          "cut off and comes back every 5 seconds")
+          "partition: no packet reaches the region. brownout: the region answers slowly and with errors. "
+          "flap: the region is cut off and comes back every 5 seconds")
       ->required()
       ->check(CLI::IsMember({"kill", "partition", "brownout", "drain", "flap"}));
   CLI::Option* const lab =
@@ -47,8 +47,9 @@ void add_drill(CLI::App& app, Options& options) {
           ->type_name("FILE")
           ->excludes(lab);
   region
-      ->add_flag("--i-mean-it", plan.is_meant,
-                 "drain the region of your fleet; without this the command only says who would move")
+      ->add_flag(
+          "--i-mean-it", plan.is_meant,
+          "drain the region of your fleet; without this the command only forecasts which clients would move")
       ->excludes(lab)
       ->excludes(world);
   region
@@ -66,22 +67,22 @@ void add_drill(CLI::App& app, Options& options) {
       ->allow_extra_args(false)
       ->excludes(lab)
       ->excludes(world);
-  add_time(*region, "--for", plan.for_ms, "how long the fault lasts; default: 60s; of your fleet: 10m");
+  add_time(*region, "--for", plan.for_ms,
+           "how long the fault lasts; default: 60s in a lab, 10m in your fleet");
   add_time(*region, "--before", plan.before_ms,
-           "how long to measure before it; default: 15s; of your fleet: 30s");
+           "how long to measure before the fault; default: 15s in a lab, 30s in your fleet");
   add_time(*region, "--after", plan.after_ms,
-           "how long to measure after it; default: 30s; of your fleet: 1m");
+           "how long to measure after the fault; default: 30s in a lab, 1m in your fleet");
   region
       ->add_option("--rate", plan.rate,
                    "requests per second of each client: each place has one for every kind and DNS server; "
-                   "default: 10; of your fleet: 5, and at most 20")
+                   "default: 10 in a lab, 5 in your fleet, where 20 is the maximum")
       ->check(CLI::Range(1, 200));
-  add_time(*region, "--timeout", plan.timeout_ms, "when a client gives up a request; default: 3s");
+  add_time(*region, "--timeout", plan.timeout_ms, "timeout of each request; default: 3s");
   region
-      ->add_option(
-          "--path", plan.paths,
-          "a path that clients ask for, such as /index.html; repeatable; default: objects that the origins "
-          "of a lab make; of your fleet: /")
+      ->add_option("--path", plan.paths,
+                   "a path that clients ask for, such as /index.html; repeatable; default: generated objects "
+                   "in a lab, / in your fleet")
       ->allow_extra_args(false);
   add_file(*region, "--budget", plan.budget_file,
            "file with limits for the impact on users; the command fails if one is exceeded");

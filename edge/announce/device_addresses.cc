@@ -130,9 +130,10 @@ Result<void> add_address(unsigned device, const DeviceAddress& added) {
   const bool is_v6_off = added.address.family() == AF_INET6 && (error == EACCES || error == EOPNOTSUPP);
   if (is_v6_off)
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "cannot hold " + added.address.ip() +
+                "cannot add the address " + added.address.ip() +
                     ": IPv6 is off on this machine; set the sysctl net.ipv6.conf.default.disable_ipv6 to 0");
-  return io_failure("cannot hold " + added.address.ip(), error, ErrorCode::kIo, ErrorSource::kOperator);
+  return io_failure("cannot add the address " + added.address.ip(), error, ErrorCode::kIo,
+                    ErrorSource::kOperator);
 }
 
 Result<void> remove_address(unsigned device, const DeviceAddress& removed) {

@@ -38,7 +38,7 @@ std::string refusal(const config::EdgeConfig& config, const FleetNews& news, con
   const auto probed = news.probed.find(region);
   if (probed != news.probed.end() && std::any_of(probed->second.begin(), probed->second.end(),
                                                  [&](const std::string& url) { return is_at(url, address); }))
-    return "its edges are observed at " + ip +
+    return "the region's edges are probed at " + ip +
            "; give them addresses of their own by `meridian edge set EDGE --address URL`";
   return {};
 }

@@ -138,7 +138,7 @@ void RegionPrefetch::finish() {
       std::to_string(answers) + " of its " + std::to_string(lists_.size()) + " edges have listed their";
   say_((from_.edge.empty()
             ? "region " + from_.region + " drains: " + edges
-            : "edge " + from_.edge + " drains: it has " + (answers == 0 ? "not " : "") + "listed its") +
+            : "edge " + from_.edge + " drains and has " + (answers == 0 ? "not " : "") + "listed its") +
        " most requested responses; " + number(Outcome::kStored) + " fetched (" +
        std::to_string(fetched_bytes_ / 1024) + " KiB), " + number(Outcome::kPresent) + " present, " +
        number(Outcome::kGone) + " gone");

@@ -98,9 +98,10 @@ Result<FileRoot> FileRoot::create(const std::string& directory, config::Symlinks
                 "cannot serve '" + directory + "': " + std::strerror(errno));
   }
   if (!open_beneath(root.get(), "", O_PATH, policy).valid() && (errno == ENOSYS || errno == EPERM)) {
-    return fail(ErrorCode::kIo, ErrorSource::kOperator,
-                "the kernel does not offer openat2, which is needed to open paths safely. It requires Linux "
-                "5.6 or later, and a sandbox must not block it.");
+    return fail(
+        ErrorCode::kIo, ErrorSource::kOperator,
+        "the kernel does not offer openat2, which is needed to open paths safely. openat2 requires Linux "
+        "5.6 or later, and a sandbox must not block it.");
   }
   return FileRoot(std::move(root), policy);
 }

@@ -66,7 +66,7 @@ TEST_F(WishesTest, ItSaysWhyItCannotStandIn) {
   EXPECT_THAT(refusal([this] { config.listen[0].address = *SocketAddress::parse("192.0.2.10:443"); }),
               testing::HasSubstr("no listener for 198.51.100.1"));
   EXPECT_THAT(refusal([this] { news.probed["us"].emplace_back("http://198.51.100.1:80/"); }),
-              testing::HasSubstr("its edges are observed at 198.51.100.1"));
+              testing::HasSubstr("the region's edges are probed at 198.51.100.1"));
 }
 
 }  // namespace

@@ -131,7 +131,7 @@ def test_nobody_is_believed_in_the_place_of_an_edge(signed_in, tmp_path):
 
 def test_certificates_of_the_cluster_that_end(signed_in):
     """They are renewed after two thirds of a life that is shorter than anybody should have it."""
-    expect(signed_in("certificate_life: 1d\n").examine(), "certificates", "warning", "ends in 23 h")
+    expect(signed_in("certificate_life: 1d\n").examine(), "certificates", "warning", "expires in 23 h")
 
 
 def test_a_clock_in_the_fleet(joining, tmp_path, monkeypatch):  # noqa: F811

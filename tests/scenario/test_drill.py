@@ -72,7 +72,7 @@ def test_ctrl_c_before_the_fault_is_no_drill(small_lab):
         assert any(line.startswith("Without a fault") for line in drill.stderr)
         drill.send_signal(signal.SIGINT)
         said, errors = drill.communicate(timeout=PATIENCE_S)
-    assert drill.returncode == 3 and said == "" and "no fault was made" in errors
+    assert drill.returncode == 3 and said == "" and "no fault was injected" in errors
     assert small_lab.commands == []
 
 
@@ -103,7 +103,7 @@ def test_a_fleet_that_is_ill_already_gets_no_fault(meridian, small_lab):  # noqa
     small_lab.regions["ap"].stop()
     done = meridian("drill", "region", "eu", "--kind", "kill", "--lab", small_lab.folder, *QUICK)
     assert done.returncode == 1
-    assert "the fleet is not ready for a drill: nobody in tokyo gets a good answer: no connection" in done.stderr
+    assert "the fleet is not ready for a drill: no client in tokyo gets a good answer: no connection" in done.stderr
     assert small_lab.commands == []
 
 

@@ -138,7 +138,7 @@ def test_nothing_happens_before_it_is_meant(fleet, meridian):  # noqa: F811
     assert "are too many" in refused("eu", "--kind", "drain")
     assert fleet.drains() == []
     assert meridian("region", "drain", "us", "--for", "10m").returncode == 0
-    assert "us drains too, by order of " in refused("eu", "--kind", "drain")
+    assert "us is also being drained by " in refused("eu", "--kind", "drain")
     assert [draining for draining, _ in fleet.drains()] == [True]
 
 
@@ -183,5 +183,5 @@ def test_another_drain_ends_the_drill(fleet, begun, meridian):  # noqa: F811
     until(lambda: len(fleet.drains()) == 1)
     assert meridian("region", "drain", "us", "--force").returncode == 0
     said, errors = command.communicate(timeout=PATIENCE_S)
-    assert command.returncode == 0 and "The drill was stopped early: us drains too" in said, errors
+    assert command.returncode == 0 and "The drill was stopped early: us is also being drained" in said, errors
     assert [region["region"] for region in fleet.at.ask("GET", "/v1/regions")[1]["regions"] if "drain" in region] == ["us"]

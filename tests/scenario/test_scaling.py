@@ -41,7 +41,7 @@ def drain(fleet, name, takers):
     said = {taker: len(fleet[taker].process.stderr) for taker in takers}
     assert fleet.at.ask("PATCH", f"/v1/edges/{name}", {"draining": True})[0] == 200
     for taker in takers:
-        fleet[taker].process.wait_for_error(f"edge {name} drains: it has listed", said[taker])
+        fleet[taker].process.wait_for_error(f"edge {name} drains and has listed", said[taker])
 
 
 def handed_on(fleet, *names):

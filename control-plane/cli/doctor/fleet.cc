@@ -59,7 +59,7 @@ void take_answer(Answer answer, FleetEdge& to) {
   if (status && status->find("config") != nullptr)
     to.status = *std::move(status);
   else
-    to.why_no_status = "its admin listener gives no status";
+    to.why_no_status = "the edge's admin listener returns no status";
 }
 
 // `authorities`: whom to trust. What anybody else says in the place of an edge is no finding.

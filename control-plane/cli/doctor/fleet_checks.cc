@@ -111,7 +111,7 @@ void check_regions(const Fleet& fleet, Findings& to) {
     if (health != "dead" && health != "ill") continue;
     to.wrong(std::string("the region ").append(name).append(" is ").append(health),
              health == "dead"
-                 ? "Other regions get no answer from this region. Its clients are sent elsewhere."
+                 ? "Other regions get no answer from this region. The region's clients are sent elsewhere."
                  : "Other regions find this region slow, or get errors from it.",
              "Run `meridian why " + name + "`.");
   }
@@ -164,7 +164,7 @@ void check_certificates(const Fleet& fleet, Findings& to) {
   for (const auto& [name, left] : left_s) {
     const std::string what =
         "the certificate " + name +
-        (left <= 0 ? " has expired" : " ends in " + std::to_string(static_cast<int>(left / 3600)) + " h");
+        (left <= 0 ? " has expired" : " expires in " + std::to_string(static_cast<int>(left / 3600)) + " h");
     const std::string next = "See docs/runbooks/fleet.md#meridianclustercertificateends.";
     if (left <= 0)
       to.wrong(what, "Connections that need it fail.", next);

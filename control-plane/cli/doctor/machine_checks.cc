@@ -52,7 +52,7 @@ void check_mappings(const Subject& subject, Findings& to) {
   const std::uint64_t used = subject.program ? subject.program->mappings.value_or(0) : 0;
   const std::uint64_t needed = std::max(used, bodies / kMappedBytes + kOtherMappings);
   if (needed <= most) return;
-  to.wrong("a process may have " + std::to_string(most) + " areas of memory (vm.max_map_count), and " +
+  to.wrong("a process may have " + std::to_string(most) + " memory mappings (vm.max_map_count), and " +
                std::string(edge_of(subject)) + " needs about " + std::to_string(needed),
            "At that limit the edge cannot allocate memory, and exits.",
            "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");

@@ -20,7 +20,7 @@ std::string trouble_of(const NamedServer& server) {
   if (!server.answer.trouble.empty()) return server.answer.trouble;
   if (server.question.target.empty() || server.answer.status == 200) return {};
   std::string said = server.answer.body.substr(0, std::min<std::size_t>(server.answer.body.find('\n'), 200));
-  return "it answers " + std::to_string(server.answer.status) + (said.empty() ? "" : ": " + said);
+  return "the server answers " + std::to_string(server.answer.status) + (said.empty() ? "" : ": " + said);
 }
 
 // Of a kind of servers, tells those that cannot be used. Those of different sites do not stand in for each

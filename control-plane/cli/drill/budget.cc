@@ -98,8 +98,8 @@ Finding judge_p99(const Accounts& accounts, const Group& group) {
   Finding finding{group.prefix + "p99", ""};
   finding.is_broken = worst && *worst > allowed;
   finding.is_unproven = !worst;
-  finding.found = worst ? "the slowest hundredth took " + factor_text(worst) +
-                              " as long as before, allowed: " + factor_text(allowed)
+  finding.found = worst ? "the 99th percentile was " + factor_text(worst) +
+                              " as high as before, allowed: " + factor_text(allowed)
                         : "too few answers for a 99th percentile, allowed: " + factor_text(allowed);
   return finding;
 }
@@ -108,7 +108,7 @@ Finding judge_moves(const Accounts& accounts, const Group& group) {
   const Figures figures = figures_of(accounts, group);
   const std::uint64_t allowed = *group.limits->moved_without_need;
   return {group.prefix + "moved_without_need",
-          plural(figures.moved_without_need, "client") + " moved without need, allowed: " + counted(allowed),
+          plural(figures.moved_without_need, "client") + " moved needlessly, allowed: " + counted(allowed),
           figures.moved_without_need > allowed};
 }
 

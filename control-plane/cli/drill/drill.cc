@@ -113,7 +113,7 @@ std::string Drill::illness() const {
   const std::string why = example == nullptr ? "" : ": " + std::string(name_of(example->end));
   for (std::size_t place = 0; place < good.size(); ++place) {
     if (good[place] == 0)
-      return "nobody in " + parts_.load.world->places[place].name + " gets a good answer" + why;
+      return "no client in " + parts_.load.world->places[place].name + " gets a good answer" + why;
   }
   if (failed * kOneOf > record_.samples.size())
     return share_text(failed, record_.samples.size()) + " of the requests fail" + why;
@@ -152,7 +152,7 @@ void Drill::stop(const std::string& why) {
   if (record_.fault_us == INT64_MAX) {
     if (!is_finishing_)
       result_ = fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                     "the fleet is not ready for a drill: " + why + "; no fault was made");
+                     "the fleet is not ready for a drill: " + why + "; no fault was injected");
     return finish();
   }
   if (record_.heal_us != INT64_MAX) return;
@@ -190,7 +190,7 @@ void Drill::end_fault() {
       // The clients of a drained region return later.
       if (parts_.fault != Fault::kDrain) add_event("heal", region_ + " is as before");
     } else {
-      notes_.push_back("The end of the fault: " + ended.error().context);
+      notes_.push_back("Ending the fault failed: " + ended.error().context);
     }
     conclude();
   });
@@ -216,7 +216,7 @@ void Drill::conclude() {
       events_.insert(events_.end(), found->begin(), found->end());
     } else {
       notes_.push_back(
-          "The control plane's log could not be read, so the time line has no verdicts and no maps: " +
+          "The control plane's log could not be read, so the timeline has no verdicts and no maps: " +
           found.error().context);
     }
     loop_.stop();
@@ -257,7 +257,7 @@ void Drill::on_signal() {
   if (record_.fault_us == INT64_MAX) {
     if (!is_finishing_)
       result_ = fail(ErrorCode::kClosed, ErrorSource::kOperator,
-                     "the drill was interrupted before its fault began; no fault was made");
+                     "the drill was interrupted before its fault began; no fault was injected");
     return finish();
   }
   notes_.push_back("The drill was interrupted.");

@@ -92,7 +92,7 @@ std::string danger_in(const std::vector<RegionSight>& sight, std::string_view re
     if (each.state == "ill" || each.state == "dead") return each.name + " is " + each.state;
     if (!each.unreachable_from.empty()) return each.name + " cannot be reached from " + each.unreachable_from;
     if (each.drain_seq != 0 && each.name != region)
-      return each.name + " drains too, by order of " + each.drained_by;
+      return each.name + " is also being drained by " + each.drained_by;
   }
   return {};
 }

@@ -181,9 +181,8 @@ Report make_report(const World& world, const Record& record, Telling telling) {
   const bool answers = record.fault == Fault::kDrain || record.fault == Fault::kBrownout;
   if (answers && report.affected > 0 && report.all.moved == 0 && record.fault_us != INT64_MAX) {
     report.notes.emplace_back(
-        "Nobody moved yet: from a region that answers, steering moves at most a quarter of an area within "
-        "one "
-        "`ttl`. A longer --for shows more.");
+        "No client has moved yet: from a region that answers, steering moves at most a quarter of an area "
+        "within one `ttl`. A longer --for shows more.");
   }
   if (telling.budget) report.findings = judge(*telling.budget, accounts);
   // What has ended the drill stays broken, however well the rest went.

@@ -115,8 +115,8 @@ std::string tiles(const Report& report) {
                "longest time without a good answer", look);
   html +=
       tile(share_text(all.failed(), all.requests), "of " + plural(all.requests, "request") + " failed", look);
-  html += tile(counted(all.moved) + " of " + counted(all.clients), "clients got another region", "");
-  html += tile(counted(all.moved_without_need), "of them without need",
+  html += tile(counted(all.moved) + " of " + counted(all.clients), "clients moved to another region", "");
+  html += tile(counted(all.moved_without_need), "of them needlessly",
                all.moved_without_need > 0 ? "bad" : "good");
   if (report.warmth.origin_factor)
     html += tile(factor_text(report.warmth.origin_factor), "requests to the origins, at most", "");
@@ -152,7 +152,7 @@ std::string strip(const Report& report, const std::vector<Stretch>& stretches) {
 
 std::string chart(const Report& report) {
   const Record& record = *report.record;
-  std::string html = "<section><h2>Who served whom</h2>\n<div class=\"legend\">";
+  std::string html = "<section><h2>Serving region over time</h2>\n<div class=\"legend\">";
   for (std::size_t i = 0; i < report.world->regions.size(); ++i) {
     html += "<span><i style=\"background:" + colour_of(static_cast<std::uint16_t>(i)) + "\"></i>" +
             escaped(report.world->regions[i].name) + "</span>";
@@ -229,7 +229,7 @@ std::string latency_cells(const Figures& figures, std::optional<std::int64_t> La
 
 std::string rows_table(const Report& report) {
   std::string html =
-      "<section><h2>What users felt</h2>\n<table><tr><th></th><th></th><th></th><th></th>"
+      "<section><h2>Impact on users</h2>\n<table><tr><th></th><th></th><th></th><th></th>"
       "<th colspan=\"3\">median before, during, after</th>"
       "<th colspan=\"3\">99th percentile before, during, after</th><th></th></tr>\n"
       "<tr><th>place</th><th>clients with</th><th class=\"right\">blackout</th><th "
@@ -290,7 +290,7 @@ std::string to_html(const Report& report) {
             section(event_table(report)) + section(error_table(report)) + section(move_table(report)) +
             section(region_table(report)) + list("Caches and origins", warmth_sentences(report));
   }
-  html += list("Notes", report.notes) + list("What this drill cannot tell", limits_of(report));
+  html += list("Notes", report.notes) + list("Not measured by this drill", limits_of(report));
   return html + "</main></body></html>\n";
 }
 

@@ -26,17 +26,17 @@ std::string blackouts_of(const Report& report) {
   return text;
 }
 
-// "4 of 7 clients of eu-west got another region. Nobody else moved."
+// "4 of 7 clients of eu-west moved to another region. No other client moved."
 std::string moves_of(const Report& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
   std::string text;
   if (report.affected > 0) {
     text = (needed == 0 ? "None" : counted(needed)) + " of " + plural(report.affected, "client") + " of " +
-           report.region() + " got another region. ";
+           report.region() + " moved to another region. ";
   }
-  if (without_need == 0) return text + (text.empty() ? "Nobody moved." : "Nobody else moved.");
-  return text + plural(without_need, text.empty() ? "client" : "other client") + " moved, without need.";
+  if (without_need == 0) return text + (text.empty() ? "No client moved." : "No other client moved.");
+  return text + plural(without_need, text.empty() ? "client" : "other client") + " moved needlessly.";
 }
 
 // "The fleet found after 1.4 s that eu-west is dead. The first DNS answer without eu-west came after 18 s."
@@ -96,7 +96,7 @@ std::vector<std::string> warmth_sentences(const Report& report) {
     sentences.push_back("Answers from caches: " +
                         course(warmth.hit_share, [](double share) { return rounded(share * 100) + " %"; }) +
                         ". " +
-                        (!warmth.warm_after_us ? "They had not recovered when the drill ended."
+                        (!warmth.warm_after_us ? "The hit ratio had not recovered when the drill ended."
                          : *warmth.warm_after_us > 0
                              ? "Back at the previous level after " + duration_text(*warmth.warm_after_us) +
                                    (report.is_lab ? " (± 1 s)." : " (± 10 s).")
@@ -122,14 +122,14 @@ std::vector<std::string> limits_of(const Report& report) {
         limits.end(),
         {"How fast routes converge on the Internet: the lab has none of its routers.",
          "How long resolvers on the Internet keep answers: the lab has one of each kind.",
-         "What browsers do after an error: these clients repeat a request only when a kept connection ends.",
+         "Browser behaviour after an error: these clients repeat a request only when a kept connection ends.",
          "How much load the other regions can carry: all regions share one machine."});
   } else {
     limits.insert(
         limits.end(),
-        {"What single clients elsewhere felt: all requests came from this machine. Edges report the sum of "
-         "the others, as means of 10 s.",
-         "What an unplanned loss would be like: a drained region still answers.",
+        {"The impact on single clients elsewhere: all requests came from this machine. Edges report the sum "
+         "of the others, as means of 10 s.",
+         "The effects of an unplanned outage: a drained region still answers.",
          "How the clients return: that takes longer than the drill. `meridian map show` shows how far they "
          "are."});
   }

@@ -21,7 +21,7 @@ std::string error_mark(std::int64_t resolution_us) {
 }  // namespace
 
 Table move_table(const Report& report) {
-  Table table{"Which clients got another region",
+  Table table{"Clients that moved to another region",
               {"place", "client with", "from", "to", "after", ""},
               {false, false, false, false, true, false},
               {}};
@@ -32,7 +32,7 @@ Table move_table(const Report& report) {
                           {report.world->regions[move.from].name},
                           {report.world->regions[move.to].name},
                           {tenths_text(move.at_us - report.record->fault_us)},
-                          {move.was_needed ? "" : "without need", Look::kBad}});
+                          {move.was_needed ? "" : "needlessly", Look::kBad}});
   }
   return table;
 }
@@ -62,7 +62,7 @@ Table error_table(const Report& report) {
 }
 
 Table event_table(const Report& report) {
-  Table table{"Time line, from the fault on", {}, {true, false, false, false}, {}};
+  Table table{"Timeline since the fault began", {}, {true, false, false, false}, {}};
   for (const Event& event : report.events) {
     table.rows.push_back({{tenths_text(event.at_us - report.record->fault_us), Look::kStrong},
                           {error_mark(event.resolution_us), Look::kFaint},
@@ -73,7 +73,7 @@ Table event_table(const Report& report) {
 }
 
 Table region_table(const Report& report) {
-  Table table{"What each region got, before → during → after the drain, as its edges report",
+  Table table{"Load of each region, before → during → after the drain, as its edges report",
               {"region", "requests/s", "expected", "capacity", "5xx"},
               {false, true, true, true, true},
               {}};

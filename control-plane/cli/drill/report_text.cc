@@ -123,7 +123,7 @@ void print_rows(const Report& report, Printer& to) {
       ++quiet;
     }
   }
-  to.heading("What users felt, before → during → after the fault");
+  to.heading("Impact on users, before → during → after the fault");
   if (rows.size() > 1) to.cells(rows, {false, false, true, true, true, true, true});
   if (quiet == 0) return;
   to.add("  ").add((rows.size() > 1 ? plural(quiet, "other row") : "All " + plural(quiet, "row")) +
@@ -153,7 +153,7 @@ std::string to_text(const Report& report, bool has_colours) {
     to.table(budget_table(report));
   }
   print_list("Notes", report.notes, to);
-  print_list("What this drill cannot tell", limits_of(report), to);
+  print_list("Not measured by this drill", limits_of(report), to);
   return to.finish();
 }
 

@@ -34,13 +34,13 @@ TEST(DrillBudget, EachLimitIsCompared) {
                    "blackout: 1s\nerrors: 0.1%\np99: 1.5x\nmoved_without_need: 0\norigin_requests: 1.5x\n")),
       (Lines{"!blackout: 2 s without a good answer, allowed: 1 s",
              "!errors: 5 % of 400 requests failed, allowed: 0.1 %",
-             "!p99: the slowest hundredth took 2.5x as long as before, allowed: 1.5x",
-             "moved_without_need: 0 clients moved without need, allowed: 0",
+             "!p99: the 99th percentile was 2.5x as high as before, allowed: 1.5x",
+             "moved_without_need: 0 clients moved needlessly, allowed: 0",
              "?origin_requests: the requests to the origins could not be counted, allowed: 1.5x"}));
   EXPECT_EQ(lines(judged(drill.record, "blackout: 2s\nerrors: 5%\np99: 2.5x\n")),
             (Lines{"blackout: 2 s without a good answer, allowed: 2 s",
                    "errors: 5 % of 400 requests failed, allowed: 5 %",
-                   "p99: the slowest hundredth took 2.5x as long as before, allowed: 2.5x"}));
+                   "p99: the 99th percentile was 2.5x as high as before, allowed: 2.5x"}));
 }
 
 // One failure at once is a large share of what there is, and a small one of a minute.

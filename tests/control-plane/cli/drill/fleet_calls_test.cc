@@ -67,7 +67,7 @@ TEST_F(FleetCalls, ADrillNeedsAFleetThatIsWell) {
   EXPECT_EQ(danger(region("ill"), "us"), "eu is ill");
   EXPECT_EQ(danger(region("dead"), "eu"), "eu is dead");
   const std::string drains = region("up", R"(,"drain":{"since_ms":1,"by":"ops","seq":7})");
-  EXPECT_EQ(danger(drains, "us"), "eu drains too, by order of ops");
+  EXPECT_EQ(danger(drains, "us"), "eu is also being drained by ops");
   EXPECT_EQ(danger(drains, "eu"), "");
   EXPECT_EQ(danger(R"({"region":"eu","state":"up","unreachable_from":["ap"]})", "us"),
             "eu cannot be reached from ap");

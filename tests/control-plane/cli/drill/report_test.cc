@@ -34,9 +34,9 @@ TEST_F(DrillReport, ForATerminal) {
 5 % of 400 requests failed from then on.
 The longest time without a good answer was 2 s with new connections (berlin).
 The fleet found after 1.5 s that eu-west is dead. The first DNS answer without eu-west came after 2.0 s.
-1 of 1 client of eu-west got another region. Nobody else moved.
+1 of 1 client of eu-west moved to another region. No other client moved.
 
-What users felt, before → during → after the fault
+Impact on users, before → during → after the fault
   PLACE   CLIENTS WITH     BLACKOUT  FAILED           MEDIAN  99TH PERCENTILE   MOVED
   berlin  new connections       2 s    10 %  20 → 48 → 20 ms   20 → - → 20 ms  1 of 1
   1 other row: no error, no move, and hardly slower than before.
@@ -45,11 +45,11 @@ Why requests failed
   PLACE   CLIENTS WITH     NO CONNECTION
   berlin  new connections             20
 
-Which clients got another region
+Clients that moved to another region
   PLACE   CLIENT WITH      FROM     TO  AFTER
   berlin  new connections  eu-west  ap  2.0 s
 
-Time line, from the fault on
+Timeline since the fault began
   0.0 s            fault    eu-west was killed
   0.0 s  ± 100 ms  users    first failed request with new connections (berlin: no connection)
   1.5 s            verdict  eu-west is dead
@@ -64,11 +64,11 @@ Budget
   kept    blackout  2 s without a good answer, allowed: 5 s
   broken  errors    5 % of 400 requests failed, allowed: 0.1 %
 
-What this drill cannot tell
+Not measured by this drill
   - Each client sends a request every 100 ms, so no time here is more exact than that.
   - How fast routes converge on the Internet: the lab has none of its routers.
   - How long resolvers on the Internet keep answers: the lab has one of each kind.
-  - What browsers do after an error: these clients repeat a request only when a kept connection ends.
+  - Browser behaviour after an error: these clients repeat a request only when a kept connection ends.
   - How much load the other regions can carry: all regions share one machine.
 )");
 }
@@ -77,7 +77,7 @@ TEST_F(DrillReport, NothingFeltIsSaidInOneLine) {
   const SmallDrill quiet;
   const std::string text = to_text(make_report(world_, quiet.record, {}), false);
   EXPECT_NE(text.find("None of 400 requests failed from then on: < 0.75 % with 95 % certainty.\n"
-                      "None of 1 client of eu-west got another region. Nobody else moved.\n"),
+                      "None of 1 client of eu-west moved to another region. No other client moved.\n"),
             std::string::npos)
       << text;
   EXPECT_NE(text.find("  All 2 rows: no error"), std::string::npos) << text;
@@ -110,7 +110,7 @@ TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
 TEST_F(DrillReport, SaysWhoMovedWithoutNeed) {
   drill_.change(1, 12'000'000, 20'000'000, [](Sample& sample) { sample.served_by = sample.sent_to = 0; });
   const std::string text = to_text(report(), false);
-  EXPECT_NE(text.find("got another region. 1 other client moved, without need.\n"), std::string::npos)
+  EXPECT_NE(text.find("moved to another region. 1 other client moved needlessly.\n"), std::string::npos)
       << text;
 }
 
