@@ -1,6 +1,6 @@
 meridian_module(meridian_base UNIT lib_hot DIR base
   COLD private_file systemd
-  LINK tl::expected PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
+  LINK PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
   set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")

@@ -157,10 +157,10 @@ Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConf
   return {};
 }
 
-tl::expected<CheckedConfig, ApiAnswer> check_config(std::string_view body, const AddressRules* origins,
-                                                    const Membership::Edges& edges) {
+Expected<CheckedConfig, ApiAnswer> check_config(std::string_view body, const AddressRules* origins,
+                                                const Membership::Edges& edges) {
   const auto refuse = [](int status, std::string_view code, const Error& error) {
-    return tl::unexpected<ApiAnswer>(problem(status, code, error.context));
+    return Unexpected<ApiAnswer>(problem(status, code, error.context));
   };
   Result<ConfigRequest> request = parse_config_request(body);
   if (!request)

@@ -58,9 +58,9 @@ struct CheckedConfig {
 };
 // Checks a request; a long document takes a second. `origins`: the addresses that origins may have; nullptr:
 // any. The error is the answer to the client.
-[[nodiscard]] tl::expected<CheckedConfig, ApiAnswer> check_config(std::string_view body,
-                                                                  const AddressRules* origins,
-                                                                  const Membership::Edges& edges);
+[[nodiscard]] Expected<CheckedConfig, ApiAnswer> check_config(std::string_view body,
+                                                              const AddressRules* origins,
+                                                              const Membership::Edges& edges);
 
 // The changes that a document would make, and on which edges in which order, as JSON: {"version", "changes":
 // [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.

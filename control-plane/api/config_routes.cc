@@ -78,11 +78,10 @@ void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
 auto document_check(const ConfigRoutes::Parts& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
-    tl::expected<CheckedConfig, ApiAnswer> wanted =
-        check_config(*body, origins.get(), state->members().edges());
+    Expected<CheckedConfig, ApiAnswer> wanted = check_config(*body, origins.get(), state->members().edges());
     if (!wanted || !oldest) return wanted;
     if (const auto refusal = refusal_for_older_node(wanted->document, state->config(), *oldest))
-      wanted = tl::unexpected<ApiAnswer>(*refusal);
+      wanted = Unexpected<ApiAnswer>(*refusal);
     return wanted;
   };
 }
@@ -171,7 +170,7 @@ void ConfigRoutes::plan(const ApiRequest& request) {
 
 void ConfigRoutes::apply(const ApiRequest& request) {
   compute(checks_, parts_.thread, request, document_check(parts_, request),
-          [this, request](tl::expected<CheckedConfig, ApiAnswer> wanted) {
+          [this, request](Expected<CheckedConfig, ApiAnswer> wanted) {
             if (!wanted) return request.answer(wanted.error());
             apply_checked(request, *std::move(wanted));
           });

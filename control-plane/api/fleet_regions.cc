@@ -35,7 +35,7 @@ void FleetRegions::judge(const ApiRequest& request, const std::string& region,
   for (const auto& [name, edge] : log_.state()->members().edges()) known.insert(edge.region);
   if (names_.empty() || known.contains(region)) return go_on();
   const std::string sentence =
-      unknown_name("'" + region + "' is not a region of the fleet", known).value().context;
+      unknown_name("'" + region + "' is not a region of the fleet", known).error().context;
   request.answer(problem(422, "unknown-region",
                          sentence +
                              ". Add the region to the fleet's configuration first, or say that it is a "

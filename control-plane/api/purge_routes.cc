@@ -47,14 +47,14 @@ struct PurgeBatch {
 // Larger bodies are read beside the loop: reading the largest takes some 100 ms, even when it is refused.
 constexpr std::size_t kSmallPurgeBytes = std::size_t{16} * 1024;
 
-tl::expected<PurgePayloads, ApiAnswer> read_purge(std::string_view body, const Token& token) {
+Expected<PurgePayloads, ApiAnswer> read_purge(std::string_view body, const Token& token) {
   Result<wire::Purge> purge = parse_purge_request(body);
   if (!purge) {
     const int status = purge.error().code == ErrorCode::kTooLarge ? 413 : 400;
-    return tl::unexpected(problem(status, "invalid-purge", purge.error().context));
+    return Unexpected(problem(status, "invalid-purge", purge.error().context));
   }
   if (const std::string refusal = refusal_for(token, *purge); !refusal.empty())
-    return tl::unexpected(problem(403, "site", refusal));
+    return Unexpected(problem(403, "site", refusal));
   PurgePayloads payloads{purge->mode, purge->targets.size(), {}};
   for (const wire::Purge& part : split_purge(*std::move(purge))) payloads.entries.push_back(serialize(part));
   return payloads;
@@ -89,7 +89,7 @@ void PurgeRoutes::handle(RouteId, const ApiRequest& request) {
   const auto read = [body = request.call->shared_body(), token = request.token] {
     return read_purge(*body, token);
   };
-  const auto go_on = [this, request](tl::expected<PurgePayloads, ApiAnswer> purge) {
+  const auto go_on = [this, request](Expected<PurgePayloads, ApiAnswer> purge) {
     if (!purge) return request.answer(purge.error());
     append(request, *std::move(purge));
   };

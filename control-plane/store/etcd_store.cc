@@ -271,7 +271,7 @@ class EtcdStore::Acquisition {
         return self->give_up({ErrorCode::kUnavailable, ErrorSource::kOperator, true,
                               "the log changes too quickly to take the lease"});
       }
-      self->give_up(held_by(answer->found[0][0].value).value());
+      self->give_up(held_by(answer->found[0][0].value).error());
     });
   }
   // With the lease's number, so that an attempt whose answer was lost is known again.

@@ -281,7 +281,7 @@ Appended SqliteFile::append(const Head& after, const std::vector<Entry>& entries
   for (const Entry& entry : entries) {
     const std::string line = serialize(entry);
     insert.bind(1, entry.seq).bind(2, line).bind(3, static_cast<std::uint64_t>(sum_of(line)));
-    if (insert.step() != SQLITE_DONE) return unavailable(failed("appending").value());
+    if (insert.step() != SQLITE_DONE) return unavailable(failed("appending").error());
     insert.reset();
   }
   const Head grown{head_.seq + entries.size(), head_.epoch, head_.first};

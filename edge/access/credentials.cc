@@ -14,8 +14,8 @@
 namespace meridian::edge {
 namespace {
 
-using Verification = tl::expected<Verified, AccessRefusal>;
-using Denial = tl::unexpected<AccessRefusal>;
+using Verification = Expected<Verified, AccessRefusal>;
+using Denial = Unexpected<AccessRefusal>;
 
 // A signature in either format, as the query or the cookies have it.
 struct SentSignature {
@@ -126,10 +126,10 @@ const Verified& Credentials::remember(Verified verified, const Applicant& applic
 
 // If the keys change between begin_name() and here, the result is kept under a version that nobody asks for.
 template <class Verify>
-tl::expected<const Verified*, AccessRefusal> Credentials::recall(const KeySource& source,
-                                                                 stats::Credential credential,
-                                                                 const Applicant& applicant,
-                                                                 const Verify& verify) {
+Expected<const Verified*, AccessRefusal> Credentials::recall(const KeySource& source,
+                                                             stats::Credential credential,
+                                                             const Applicant& applicant,
+                                                             const Verify& verify) {
   if (version_ == 0) return Denial(AccessRefusal::kKeysUnavailable);
   if (const Verified* const known = memory_.find(name_, applicant.remember_bytes)) {
     sheet_.add(stats::kAccessChecks, credential, stats::CredentialCheck::kRemembered);

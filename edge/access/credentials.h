@@ -66,8 +66,8 @@ class Credentials {
   void begin_name(const KeySource& source, char format);
   // The result that is cached under that name, else the result of `verify` on the source's content.
   template <class Verify>
-  tl::expected<const Verified*, AccessRefusal> recall(const KeySource& source, stats::Credential credential,
-                                                      const Applicant& applicant, const Verify& verify);
+  Expected<const Verified*, AccessRefusal> recall(const KeySource& source, stats::Credential credential,
+                                                  const Applicant& applicant, const Verify& verify);
   const Verified& remember(Verified verified, const Applicant& applicant);
   std::string_view take_token(const config::RequireJwtConfig& jwt, const http::RequestHead& head);
   void admit_user(const Requirement& requirement, const Verified& verified);

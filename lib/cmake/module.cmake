@@ -15,6 +15,12 @@ if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
   endif()
 endif()
 
+# With memory to spare, g++ need not look for garbage, of which a unit leaves little.
+math(EXPR ample_mib "${processors} * 3000")
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND (memory_mib GREATER ample_mib OR memory_mib GREATER 20000))
+  target_compile_options(meridian_flags INTERFACE --param=ggc-min-heapsize=2000000)
+endif()
+
 if(CMAKE_UNITY_BUILD)
   set_property(GLOBAL APPEND PROPERTY JOB_POOLS processors=${processors})
   set(CMAKE_JOB_POOL_COMPILE processors)
@@ -38,9 +44,11 @@ meridian_unit(name_server ${large_options})
 meridian_unit(replay ${large_options})
 meridian_unit(lab ${cold_options})
 meridian_unit(docs ${cold_options} -O0)
-# The command lines of all programs, which are the files *options.cc. They share a unit because CLI11 is slow to compile.
-meridian_unit(command_lines ${cold_options} -O0)
-target_link_libraries(unit_command_lines PUBLIC meridian_config PRIVATE CLI11::CLI11)
+# The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
+# are slow to compile.
+meridian_unit(readers ${cold_options} -O0)
+set_target_properties(unit_readers PROPERTIES MERIDIAN_EXCEPTIONS ON)
+target_link_libraries(unit_readers PUBLIC meridian_config PRIVATE CLI11::CLI11)
 meridian_unit(steering ${cold_options})
 meridian_unit(origin ${cold_options})
 # The two halves of a room call each other.
@@ -49,14 +57,18 @@ foreach(name lib edge)
   target_link_libraries(unit_${name}_cold PUBLIC unit_${name}_hot)
 endforeach()
 
-# meridian_module(name UNIT unit DIR folder [COLD names...] LINK libraries...): a room, with the sources of a folder (not below it) except
-# main.cc. In a room of lib_hot or edge_hot, COLD names the sources that no request runs through: they go to lib_cold or edge_cold.
+# meridian_module(name UNIT unit DIR folder [COLD names...] [READERS names...] LINK libraries...): a room, with the sources of a folder (not
+# below it) except main.cc. In a room of lib_hot or edge_hot, COLD names the sources that no request runs through: they go to lib_cold or
+# edge_cold. READERS names more sources for the unit `readers`.
 function(meridian_module name)
-  cmake_parse_arguments(ARG "" "UNIT;DIR" "COLD;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "" "UNIT;DIR" "COLD;READERS;LINK" ${ARGN})
   cmake_path(ABSOLUTE_PATH ARG_DIR NORMALIZE)
   file(GLOB sources CONFIGURE_DEPENDS ${ARG_DIR}/*.cc)
-  file(GLOB command_lines ${ARG_DIR}/*options.cc ${ARG_DIR}/command_line.cc)
-  list(FILTER sources EXCLUDE REGEX "(/main|options|/command_line)[.]cc$")
+  file(GLOB readers ${ARG_DIR}/*options.cc)
+  foreach(reader ${ARG_READERS})
+    list(APPEND readers ${ARG_DIR}/${reader}.cc)
+  endforeach()
+  list(REMOVE_ITEM sources ${ARG_DIR}/main.cc ${readers})
   string(REPLACE _hot _cold cold_unit ${ARG_UNIT})
   foreach(cold ${ARG_COLD})
     list(REMOVE_ITEM sources ${ARG_DIR}/${cold}.cc)
@@ -70,8 +82,8 @@ function(meridian_module name)
   if(ARG_UNIT MATCHES "_hot$|^tiers$" AND NOT MERIDIAN_SANITIZE)
     target_link_libraries(${name} INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:unit_${ARG_UNIT}>>)
   endif()
-  if(command_lines)
-    target_sources(unit_command_lines PRIVATE ${command_lines})
-    target_link_libraries(unit_${ARG_UNIT} PUBLIC unit_command_lines)
+  if(readers)
+    target_sources(unit_readers PRIVATE ${readers})
+    target_link_libraries(unit_${ARG_UNIT} PUBLIC unit_readers)
   endif()
 endfunction()

@@ -77,11 +77,11 @@ bool has_acl(std::string_view token) {
   return token.find(kHmacField) != std::string_view::npos && token.find("~acl=") != std::string_view::npos;
 }
 
-tl::expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::string_view target,
-                                                  const Keys& keys) {
+Expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::string_view target,
+                                              const Keys& keys) {
   const std::string text =
       token.find(kHmacField) == std::string_view::npos ? percent_decoded(token) : std::string(token);
-  const tl::unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
+  const Unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
   const std::size_t mark = text.rfind(kHmacField);
   if (mark == std::string::npos) return malformed;
   const std::string fields = text.substr(0, mark);
@@ -97,7 +97,7 @@ tl::expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::s
   const bool holds = grant->urls.empty() ? is_signed(fields + "~url=" + std::string(target)) ||
                                                is_signed(fields + "~url=" + escaped_early(target))
                                          : is_signed(fields);
-  if (!holds) return tl::unexpected<SignatureFault>(SignatureFault::kWrong);
+  if (!holds) return Unexpected<SignatureFault>(SignatureFault::kWrong);
   return *std::move(grant);
 }
 

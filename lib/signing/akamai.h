@@ -13,8 +13,8 @@ namespace meridian::signing {
 
 // `token`: as it was sent, perhaps percent-encoded as a whole. `target` counts only for a token without
 // `acl`.
-[[nodiscard]] tl::expected<Grant, SignatureFault> verify_akamai(std::string_view token,
-                                                                std::string_view target, const Keys& keys);
+[[nodiscard]] Expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::string_view target,
+                                                            const Keys& keys);
 // True only if verify_akamai() gives the same for every target.
 bool has_acl(std::string_view token);
 

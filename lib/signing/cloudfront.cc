@@ -96,9 +96,9 @@ std::optional<Grant> read_cloudfront_policy(std::string_view text) {
   return grant;
 }
 
-tl::expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, const Url& url,
-                                                      const Keys& keys) {
-  const tl::unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
+Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, const Url& url,
+                                                  const Keys& keys) {
+  const Unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
   // Some clients encode "~".
   const std::optional<std::string> signature = from_cloudfront_base64(percent_decoded(parts[kSignature]));
   const std::string_view hash = parts[kHashAlgorithm];
@@ -125,7 +125,7 @@ tl::expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& par
            is_signed(policy_text(origin_of(url) + written, expires_s.value_or(0), {}));
   };
   if (!is_signed(*policy) && !(is_canned && is_signed_as_written()))
-    return tl::unexpected<SignatureFault>(SignatureFault::kWrong);
+    return Unexpected<SignatureFault>(SignatureFault::kWrong);
   if (is_canned) return Grant{.expires_s = expires_s.value_or(0)};
   std::optional<Grant> grant = read_cloudfront_policy(*policy);
   if (!grant) return malformed;

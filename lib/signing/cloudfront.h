@@ -27,8 +27,8 @@ std::optional<Grant> read_cloudfront_policy(std::string_view text);
 
 // Any of the keys may have signed: keys in PEM have no names for Key-Pair-Id to choose by. `url` counts only
 // for a canned policy.
-[[nodiscard]] tl::expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts,
-                                                                    const Url& url, const Keys& keys);
+[[nodiscard]] Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, const Url& url,
+                                                                const Keys& keys);
 
 // The values of the parameters; those that are not needed are empty.
 [[nodiscard]] Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(

@@ -108,8 +108,8 @@ bool fits_header(const wire::Json& value) {
 
 }  // namespace
 
-tl::expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& keys) {
-  const tl::unexpected<TokenFault> malformed(TokenFault::kMalformed);
+Expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& keys) {
+  const Unexpected<TokenFault> malformed(TokenFault::kMalformed);
   if (std::count(token.begin(), token.end(), '.') != 2) return malformed;
   const std::size_t first = token.find('.');
   const std::size_t last = token.rfind('.');
@@ -117,7 +117,7 @@ tl::expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys
   const std::optional<std::string> signature = from_base64url(token.substr(last + 1));
   if (!header || !signature) return malformed;
   if (const auto fault = check_signature(*header, token.substr(0, last), *signature, keys))
-    return tl::unexpected<TokenFault>(*fault);
+    return Unexpected<TokenFault>(*fault);
   std::optional<wire::Json> claims = read_object(token.substr(first + 1, last - first - 1));
   if (!claims) return malformed;
   const std::optional<std::int64_t> expires_s = read_time(claims->find("exp"));

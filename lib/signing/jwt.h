@@ -21,7 +21,7 @@ struct WebToken {
 
 // Checks the signature, and that there is an `exp`. Each key has one algorithm, which the token must name;
 // keys that a token brings along (`jwk`, `jku`, `x5c`) do not count.
-[[nodiscard]] tl::expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& keys);
+[[nodiscard]] Expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& keys);
 
 // `name`: of a claim, or the names of claims within each other with dots between. nullptr: there is none.
 const wire::Json* find_claim(const wire::Json& claims, std::string_view name);

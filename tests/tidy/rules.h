@@ -162,7 +162,6 @@ struct ThirdParty {
   std::vector<std::string_view> homes;
 };
 inline const std::vector<ThirdParty> kThirdParty = {
-    {"tl/expected.hpp", {"lib/base/"}},
     {"prometheus/", {"lib/stats/"}},
     {"event2/", {"lib/net/", "bench/"}},
     {"ares.h", {"lib/net/dns_channel."}},

@@ -111,7 +111,7 @@ void Line::open() {
   const ServerAddress& address = server_.address;
   auto running =
       resolver_.resolve(address.host, address.port, [this](Result<std::vector<SocketAddress>> found) {
-        connect_to(found ? *found : std::vector<SocketAddress>());
+        connect_to(std::move(found).value_or({}));
       });
   // When it was answered inside the call, the connecting has taken its place already.
   if (running) opening_ = std::move(running);

@@ -1,0 +1,133 @@
+#pragma once
+
+#include <new>
+#include <type_traits>
+#include <utility>
+
+#include "lib/base/check.h"
+
+// The part of C++23's std::expected that Meridian uses. Debian's tl::expected 1.0 does not fit a build
+// without exceptions: there it copies in a move assignment, and value() of a failure is undefined.
+namespace meridian {
+
+// Marks a value as the failure of an Expected.
+template <class E>
+class Unexpected {
+ public:
+  explicit Unexpected(E error) : error_(std::move(error)) {}
+
+  const E& error() const& { return error_; }
+  E&& error() && { return std::move(error_); }
+
+ private:
+  E error_;
+};
+
+template <class T, class E>
+class Expected;
+
+// An outcome never becomes the value of another one: Expected<bool, E> would take a failure for `false`.
+template <class T>
+inline constexpr bool kIsOutcome = false;
+template <class E>
+inline constexpr bool kIsOutcome<Unexpected<E>> = true;
+template <class T, class E>
+inline constexpr bool kIsOutcome<Expected<T, E>> = true;
+
+template <class U, class T>
+concept ValueFor = !kIsOutcome<std::remove_cvref_t<U>> && std::is_convertible_v<U, T>;
+
+// Holds a value or a failure. `*` and `->` need a value and error() needs a failure; only value() checks.
+template <class T, class E>
+class Expected {
+ public:
+  Expected() : value_(), has_value_(true) {}
+  template <ValueFor<T> U = T>
+  Expected(U&& value)  // NOLINT(bugprone-forwarding-reference-overload): ValueFor excludes copies
+      : value_(std::forward<U>(value)), has_value_(true) {}
+  Expected(const Unexpected<E>& failure) : error_(failure.error()), has_value_(false) {}
+  Expected(Unexpected<E>&& failure) : error_(std::move(failure).error()), has_value_(false) {}
+
+  Expected(const Expected& other) : has_value_(other.has_value_) {
+    if (has_value_) {
+      new (&value_) T(other.value_);
+    } else {
+      new (&error_) E(other.error_);
+    }
+  }
+  Expected(Expected&& other) noexcept : has_value_(other.has_value_) {
+    if (has_value_) {
+      new (&value_) T(std::move(other.value_));
+    } else {
+      new (&error_) E(std::move(other.error_));
+    }
+  }
+  // By value, because `other` may be a part of this one.
+  Expected& operator=(Expected other) noexcept {
+    this->~Expected();
+    new (this) Expected(std::move(other));
+    return *this;
+  }
+  ~Expected() {
+    if (has_value_) {
+      value_.~T();
+    } else {
+      error_.~E();
+    }
+  }
+
+  bool has_value() const { return has_value_; }
+  explicit operator bool() const { return has_value_; }
+  bool operator==(const T& value) const { return has_value_ && value_ == value; }
+
+  T& operator*() & { return value_; }
+  const T& operator*() const& { return value_; }
+  T&& operator*() && { return std::move(value_); }
+  T* operator->() { return &value_; }
+  const T* operator->() const { return &value_; }
+
+  // Ends the process after a failure.
+  T& value() & {
+    CHECK(has_value_);
+    return value_;
+  }
+  const T& value() const& {
+    CHECK(has_value_);
+    return value_;
+  }
+  T&& value() && { return std::move(value()); }
+  T value_or(T otherwise) const& { return has_value_ ? value_ : std::move(otherwise); }
+  T value_or(T otherwise) && { return has_value_ ? std::move(value_) : std::move(otherwise); }
+
+  E& error() & { return error_; }
+  const E& error() const& { return error_; }
+  E&& error() && { return std::move(error_); }
+
+ private:
+  union {
+    T value_;
+    E error_;
+  };
+  bool has_value_;
+};
+
+// Holds a success or a failure.
+template <class E>
+class Expected<void, E> {
+ public:
+  Expected() = default;
+  Expected(Unexpected<E> failure) : outcome_(std::move(failure)) {}
+
+  bool has_value() const { return outcome_.has_value(); }
+  explicit operator bool() const { return outcome_.has_value(); }
+
+  E& error() & { return outcome_.error(); }
+  const E& error() const& { return outcome_.error(); }
+  E&& error() && { return std::move(outcome_).error(); }
+
+ private:
+  struct Success {};
+  Expected<Success, E> outcome_;
+};
+
+}  // namespace meridian
