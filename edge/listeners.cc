@@ -26,16 +26,19 @@ Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> crede
       store_(std::move(store)),
       say_(std::move(say)) {}
 
-const Listening* Listeners::current_at(const SocketAddress& wanted) const {
-  const auto found = std::find_if(current_->begin(), current_->end(),
-                                  [&](const Listening& have) { return have.wanted == wanted; });
-  return found == current_->end() ? nullptr : &*found;
+// Several listeners can want port 0 of one address. They follow each other in their order.
+const Listening* Listeners::predecessor_of(const Listening& entry, const std::vector<Listening>& next) const {
+  const auto is_alike = [&](const Listening& other) { return other.wanted == entry.wanted; };
+  auto earlier = std::count_if(next.data(), &entry, is_alike);
+  for (const Listening& have : *current_) {
+    if (is_alike(have) && earlier-- == 0) return &have;
+  }
+  return nullptr;
 }
 
-Result<void> Listeners::open_for_clients(Listening& entry,
+Result<void> Listeners::open_for_clients(Listening& entry, const Listening* old,
                                          const std::shared_ptr<const SiteTable>& sites) const {
   if (!entry.config.tls) return {};
-  const Listening* const old = current_at(entry.wanted);
   auto offer = sni_offer(*entry.config.tls, sites, old == nullptr ? nullptr : old->offer.get());
   if (!offer) return Failure(offer.error());
   entry.offer = *std::move(offer);
@@ -94,10 +97,11 @@ Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>
     entry.wanted = wanted.address;
     entry.config = wanted;
     const bool is_for_edges = made->size() > config.listen.size();
+    const Listening* const old = predecessor_of(entry, *made);
     const Result<void> opened =
-        is_for_edges ? open_for_edges(entry, *config.peers) : open_for_clients(entry, sites);
+        is_for_edges ? open_for_edges(entry, *config.peers) : open_for_clients(entry, old, sites);
     if (!opened) return Failure(opened.error());
-    if (current_at(wanted.address) != nullptr) continue;
+    if (old != nullptr) continue;
     std::vector<ListenSocket> sockets = inherited.take_all(wanted.address);
     std::optional<Error> why_not;
     // All sockets of one address share its port, also when the kernel chose it for the first.
@@ -133,7 +137,7 @@ Listeners::Set Listeners::use(Opened next) {
       entry.sni->use(entry.offer);
       files.push_back(entry.offer->files);
     }
-    const Listening* const old = current_at(entry.wanted);
+    const Listening* const old = predecessor_of(entry, *next.set);
     if (old == nullptr) continue;
     entry.sockets = old->sockets;
     // The old context goes on, so that its sessions can still be resumed. Its files were found good a moment

@@ -68,9 +68,9 @@ class Listeners {
   std::vector<SocketAddress> addresses() const;
 
  private:
-  // Returns nullptr if nothing listens there now.
-  const Listening* current_at(const SocketAddress& wanted) const;
-  [[nodiscard]] Result<void> open_for_clients(Listening& entry,
+  // The current listener whose sockets go to `entry`, an element of `next`; nullptr if there is none.
+  const Listening* predecessor_of(const Listening& entry, const std::vector<Listening>& next) const;
+  [[nodiscard]] Result<void> open_for_clients(Listening& entry, const Listening* old,
                                               const std::shared_ptr<const SiteTable>& sites) const;
   [[nodiscard]] Result<void> open_for_edges(Listening& entry, const config::PeersConfig& peers) const;
 
