@@ -1,14 +1,17 @@
 """Edges that joined a control plane know each other by the certificates that it gave them: nobody makes a file by hand."""
 
+import contextlib
+import glob
 import json
 import re
 import signal
 import ssl
+import time
 
 import pytest
 
 import oracle
-from conftest import WORKER
+from conftest import WORKER, in_time, is_sanitized
 from control import control, free_ports  # noqa: F401  (fixture)
 from edge_client import Askers, Client
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
@@ -190,10 +193,36 @@ def test_an_edge_that_drains_hands_its_keys_to_the_others(joined, app):
     assert goes_round(fleet, app)
 
 
+class WallClock:
+    """The time of day of all programs that start from now on. It moves only when the test moves it, so no certificate expires
+    because the machine is slow. Programs with AddressSanitizer cannot be given such a clock, and keep the machine's."""
+
+    def __init__(self, folder, monkeypatch):
+        library = None if is_sanitized("meridian-edge") else next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), None)
+        self.is_held = library is not None
+        # Certificates are valid from an hour before they are made, so the test accepts them by its own clock too.
+        self._file, self._began_s = folder / "clock", int(time.time()) + 1800
+        self.move_to(0)
+        if self.is_held:
+            for name, value in {"LD_PRELOAD": library, "FAKETIME_TIMESTAMP_FILE": str(self._file), "FAKETIME_FMT": "%s", "FAKETIME_NO_CACHE": "1",
+                                "FAKETIME_DONT_FAKE_MONOTONIC": "1", "DONT_FAKE_MONOTONIC": "1"}.items():
+                monkeypatch.setenv(name, value)
+
+    def move_to(self, second):
+        fresh = self._file.with_suffix(".new")
+        fresh.write_text(f"{self._began_s + second}\n")
+        fresh.replace(self._file)
+
+    def expect(self, holds, what):
+        """By the machine's clock, a pause of a sixth of a certificate's life is enough to break it."""
+        in_time(holds or self.is_held, what)
+        assert holds, what
+
+
 @pytest.mark.long
-def test_renewal_and_rotation_refuse_nobody(joined, app):
-    # A new certificate is shown for the last sixth of that at the latest: the machine may stand still for so long.
-    fleet = joined("r1-e1", "r1-e2", "r2-e1", more="certificate_life: 30s\n")
+def test_renewal_and_rotation_refuse_nobody(joined, app, tmp_path, monkeypatch):
+    clock = WallClock(tmp_path, monkeypatch)
+    fleet = joined("r1-e1", "r1-e2", "r2-e1", more=f"certificate_life: {12 if clock.is_held else 30}s\n")
     until(lambda: goes_round(fleet, app))
     app.say("/each", Say(200, [("Cache-Control", "no-store")], "each time"))
     before_them = fleet.troubles()
@@ -204,12 +233,36 @@ def test_renewal_and_rotation_refuse_nobody(joined, app):
         got = fleet[names[number % len(names)]].get("/each")
         return None if got.status == 200 else got.status
 
-    with Askers(ask, 2, pause_s=0.02):
+    def authorities():
+        return [each["number"] for each in fleet.at.ask("GET", "/v1/authority")[1]["authorities"] if each["announced"]]
+
+    def reports(name):
+        return fleet[name].metric("meridian_edge_control_reports_total", result="taken")
+
+    @contextlib.contextmanager
+    def asked_at(second):
+        """Clients ask while the clock moves, and until all edges have dealt with what the context has waited for."""
+        with Askers(ask, 2, pause_s=0.02):
+            clock.move_to(second)
+            yield
+            reported = {name: reports(name) for name in names}
+            until(lambda: all(reports(name) > reported[name] and fleet.at.edge(name)["lag"] == 0 for name in names))
+            done = fleet.total(REQUESTS, outcome="answered")
+            until(lambda: fleet.total(REQUESTS, outcome="answered") > done + 50)
+        clock.expect(fleet.troubles() == before_them, f"at second {second}: {fleet.troubles()}, before: {before_them}")
+
+    with asked_at(0):
         assert fleet.at.ask("POST", "/v1/authority/rotate")[0] == 202
+        until(lambda: authorities() == [1, 2])
+    # They renew after two thirds of the life, and go on showing the old certificate for half of the rest.
+    with asked_at(9):
+        until(lambda: all(len(fleet.at.edge(name)["serials"]) == 2 and not (fleet.folder / name / "joining.key").exists() for name in names))
+    clock.expect(all(fleet.certificate(name) == before[name] for name in names), "a new certificate was shown at once")
+    with asked_at(11):
         until(lambda: all(fleet.certificate(name) != before[name] for name in names))
-        done = fleet.total(REQUESTS, outcome="answered")
-        until(lambda: fleet.total(REQUESTS, outcome="answered") > done + 100)
-    assert fleet.troubles() == before_them
+    # The old certificates have expired, and a quarter of a life later their authority is dropped.
+    with asked_at(16):
+        until(lambda: authorities() == [2])
 
 
 def test_without_a_control_plane_they_know_each_other(joined, app):
