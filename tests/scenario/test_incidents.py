@@ -9,7 +9,7 @@ import signal
 import pytest
 from busy_clients import BusyClients
 from certificates import Authority
-from conftest import PATIENCE_S, SOAK, in_time, until
+from conftest import PATIENCE_S, SOAK, in_time, tries, until
 from control import control  # noqa: F401  (fixture)
 from edge_fixtures import Edge
 from edge_link import kill
@@ -47,7 +47,7 @@ class Fleet:
         file = self.folder / f"{name}.yaml"
         tls = ssd = ""
         if name == "eu-2":
-            tls = f', {{ address: "127.0.0.1:0", tls: {{ certificate: {self.certificate}, key: {self.key} }} }}'
+            tls = f', {{ address: "127.0.0.2:0", tls: {{ certificate: {self.certificate}, key: {self.key} }} }}'
             ssd = f", ssd: {{ path: {data}, size: 64MiB, admission: all }}"
         sites = ", ".join(f'{{ name: {site}, hosts: [{site}.test], origins: [ {{ url: "{origin.url}" }} ] }}'
                           for site, origin in self.origins.items())
@@ -110,12 +110,14 @@ def full(fleet, name, most):
 
 
 def lost_disk(fleet):
+    """The edge notices it only when it stores something. So this comes before the incidents that take all its connections."""
     full(fleet, "eu-2", 65536)
+    until(lambda: fleet.edges["eu-2"].metric("meridian_edge_ssd_state", state="read-only") == 1)
     return "MeridianSsdUnused", {"instance": fleet.instance("eu-2")}
 
 
 def reached_limit(fleet):
-    fleet.clients.keep_asking([fleet.edges["eu-2"].address], "well.test", "/_bytes/10?delay=2000&n={}", clients=50)
+    fleet.clients.keep_asking([fleet.edges["eu-2"].address], "well.test", "/_bytes/10?delay=2000&n={}", clients=50, pause_s=0.5)
     return "MeridianLimitReached", {"instance": fleet.instance("eu-2"), "limit": "connections"}
 
 
@@ -139,7 +141,7 @@ def slow_purge(fleet):
     return "MeridianPurgesLate", {"region": "us"}
 
 
-INCIDENTS = [slow_origin, lost_origin, killed_edge, edge_cut_off, lost_disk, reached_limit, bad_configuration, ending_certificate, slow_purge]
+INCIDENTS = [lost_disk, slow_origin, lost_origin, killed_edge, edge_cut_off, reached_limit, bad_configuration, ending_certificate, slow_purge]
 
 
 @pytest.fixture
@@ -187,11 +189,13 @@ def test_each_incident_sets_off_its_own_alert(fleet, prometheus, incidents):
     planted = dict(incident(fleet) for incident in incidents)
     seen = {}
 
-    def all_fire():
-        seen.update({(name, json.dumps(labels)): (name, labels, annotations) for name, labels, annotations in prometheus.firing()})
-        return planted.keys() <= {name for name, _, _ in seen.values()}
+    def missing():
+        return planted.keys() - {name for name, _, _ in seen.values()}
 
-    until(all_fire)
+    for _ in tries(lambda: f"{missing()} did not fire"):
+        seen.update({(name, json.dumps(labels)): (name, labels, annotations) for name, labels, annotations in prometheus.firing()})
+        if not missing():
+            break
     # A scrape has one second. An edge that a busy machine has held up for longer counts as lost, with good reason.
     held_up = [labels["edge"] for labels, _ in prometheus.query('min_over_time(up{region="eu"}[5m]) == 0')]
     is_eu_lost = any(name == "MeridianRegionLosesEdges" and labels["region"] == "eu" for name, labels, _ in seen.values())
