@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import json
+import re
 import signal
 import subprocess
 
@@ -10,7 +11,7 @@ import pytest
 
 import scripted_control
 from bird import PATH, Bird, Routes, lan, router_config  # noqa: F401  (lan is a fixture)
-from conftest import PATIENCE_S, binary, until
+from conftest import PATIENCE_S, binary, tries, until
 from edge_client import Askers, Client
 from edge_fixtures import Edge
 from scripted_control import ScriptedControl
@@ -78,6 +79,13 @@ sites: [ {{ hosts: ["*"], origins: [ {{ url: "{app.url}" }} ] }} ]
     def ask(self, address=SERVICE):
         with self.client(address) as client:
             return client.ask("/")
+
+    def until_routed_by(self, *machines):
+        """Waits until the router sends clients to just these machines."""
+        for _ in tries(lambda: f"the route is {route!r}; BIRD said {[bird.process.stderr for bird in (self.routing, *self.birds.values())]}"):
+            route = self.router.ip("route", "show", NETWORK)
+            if set(re.findall(r"via (\S+)", route)) == {machine.address for machine in machines}:
+                return
 
     def preferences(self, machine):
         with machine.inside(), Client((machine.address, 9180)) as client:
@@ -164,9 +172,9 @@ def test_edges_of_a_region_stand_in_for_each_other(region):
     at.begin(first)
     at.routes.wait_for_new(NETWORK)
     at.begin(second)
-    until(lambda: at.router.ip("route", "show", NETWORK).count("via 10.0.0.") == 2)
+    at.until_routed_by(first, second)
     at.edges[first].process.signal(signal.SIGKILL)
-    until(lambda: f"via {first.address} " not in at.router.ip("route", "show", NETWORK))
+    at.until_routed_by(second)
     assert at.ask().body == b"from 3"
 
 
