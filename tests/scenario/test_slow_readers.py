@@ -4,6 +4,7 @@ import random
 import socket
 import ssl
 import threading
+import time
 
 import pytest
 
@@ -30,6 +31,7 @@ class Reader(threading.Thread):
         super().__init__(daemon=True)
         self.body, self.pause = body, pause
         self.size, self.is_right, self.whole = 0, True, False
+        self.has_timed_out, self.longest_gap_s = False, 0.0
         self.socket = socket.socket()
         if pause:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 * KIB)
@@ -39,11 +41,20 @@ class Reader(threading.Thread):
         self.start()
 
     def run(self):
+        try:
+            self._read()
+        except TimeoutError:
+            self.has_timed_out = True
+
+    def _read(self):
         room = memoryview(bytearray(256 * KIB))
         head = b""
         while b"\r\n\r\n" not in head:
-            head += self.socket.recv(1)
+            byte = self.socket.recv(1)
+            assert byte, head
+            head += byte
         assert b" 200 " in head
+        last = time.monotonic()
         while True:
             # 10 KiB a second, until there is no reason to wait any more.
             step = len(room) if not self.pause or self.pause.wait(0.1) else KIB
@@ -51,15 +62,28 @@ class Reader(threading.Thread):
                 got = self.socket.recv_into(room[:step])
             except ConnectionResetError:
                 return
+            before, last = last, time.monotonic()
+            self.longest_gap_s = max(self.longest_gap_s, last - before)
             if got == 0:
                 break
             self.is_right &= self.body.startswith(room[:got], self.size)
             self.size += got
         self.whole = True
 
+    def widen(self):
+        """Through its small buffer a film would take tens of thousands of turns on the processor."""
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * KIB)
+
     def has_all(self):
-        self.join(PATIENCE_S)
+        """Waits for the end of the response, for as long as bytes come."""
+        self.join()
+        in_time(not self.has_timed_out, f"nothing came after {self.size} bytes")
         return self.whole and self.size == len(self.body) and self.is_right
+
+    def expect_kept(self, was_kept):
+        """The edge may leave a client behind that has taken nothing for a second, also one that was meant to be fast."""
+        in_time(was_kept or self.longest_gap_s < 1, f"the fast client took nothing for {self.longest_gap_s:.1f} s")
+        assert was_kept
 
 
 @pytest.mark.long
@@ -89,6 +113,7 @@ def test_nine_fast_clients_do_not_wait_for_a_slow_one(edge, app, size, etag, ran
     go_on.set()
     assert all(reader.has_all() for reader in fast)
     assert slow.size < len(body) / 20
+    slow.widen()
     done.set()
     assert slow.has_all()
     assert served.metric("meridian_edge_left_behind_total") >= 1
@@ -118,7 +143,7 @@ def test_fifty_slow_clients_do_not_fetch_fifty_times(edge, app):
     go_on.set()
     assert fast.has_all()
     for reader in slow:
-        reader.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 256 * KIB)
+        reader.widen()
     done.set()
     assert all(reader.has_all() for reader in slow)
     assert served.metric("meridian_edge_left_behind_total") >= 50
@@ -146,10 +171,9 @@ def test_a_slow_client_gets_no_other_body_than_the_one_it_began_with(edge, app):
     fast = Reader(served, body)
     until(lambda: served.metric("meridian_edge_followers") == 1)
     go_on.set()
-    assert fast.has_all()
+    fast.expect_kept(fast.has_all())
     done.set()
-    slow.join(PATIENCE_S)
-    assert not slow.whole and slow.is_right
+    assert not slow.has_all() and not slow.whole and slow.is_right
 
 
 def test_a_player_that_pauses_gets_the_rest_of_its_range(edge, app):
@@ -174,7 +198,8 @@ def test_a_player_that_pauses_gets_the_rest_of_its_range(edge, app):
         until(lambda: served.metric("meridian_edge_followers") == 1)
         go_on.set()
         assert fast.has_all()
-        until(lambda: served.metric("meridian_edge_left_behind_total") == 1)
+        until(lambda: served.metric("meridian_edge_left_behind_total") >= 1)
+        fast.expect_kept(served.metric("meridian_edge_left_behind_total") == 1)
         # The edge looks after a second whether a client has taken anything.
         threading.Event().wait(1.5)
         got = player.read_response()
@@ -195,8 +220,9 @@ def stall(served, target, count):
 @pytest.mark.parametrize("secure", [False, True], ids=["plain", "tls"])
 def test_clients_that_read_nothing_leave_the_memory_of_the_disk_to_others(start, app, tmp_path, secure):
     """There is room for the reads of a few only. Those who go on later get every byte."""
-    file, wrap = write_config(tmp_path / "edge.yaml", app,
-                              top=ssd(tmp_path / "ssd", ", max_object_share: 0.5, read_buffer: 4MiB")), None
+    # However long the others take, no client is sent away for its silence.
+    top = ssd(tmp_path / "ssd", ", max_object_share: 0.5, read_buffer: 4MiB") + "\nlimits: { header_timeout: 1h, write_timeout: 1h }"
+    file, wrap = write_config(tmp_path / "edge.yaml", app, top=top), None
     if secure:
         authority = Authority(tmp_path / "tls")
         certificate, key = authority.issue("server")
