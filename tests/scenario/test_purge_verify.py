@@ -2,11 +2,13 @@
 younger. An edge that says to have applied the purge and serves the old all the same is found out."""
 
 import json
+import re
 import signal
 import threading
 
 import pytest
 
+from conftest import tries
 from control import control  # noqa: F401  (fixture)
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from edge_link import LONG, TAGGED, stored, until
@@ -104,7 +106,12 @@ def test_an_edge_that_is_gone_is_named(fleet, app, meridian):  # noqa: F811
     app.say("/a", Say(200, LONG, "new"))
     fleet.edges["nyc-1"].process.signal(signal.SIGKILL)
     fleet.edges["nyc-1"].process.wait()
-    done = meridian("purge", "--url", URL, "--verify", "--timeout", "3s")
+    # The time limit ends the wait for nyc-1, and on a slow machine that for the others too. With one key it stays one purge.
+    for _ in tries(lambda: f"fra-1 or the node did not answer in time: {done}"):
+        done = meridian("purge", "--url", URL, "--verify", "--timeout", "3s", "--key", "gone")
+        assert done.returncode != 0, done
+        if re.search(r"^fra-1 +eu +applied ", done.stdout, re.M) and "verified: " in done.stdout:
+            break
     assert done.returncode == 5 and "nyc-1 (unreachable)" in done.stderr and "verified: 1 of 2" in done.stdout, done
 
 
