@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 from certificates import Authority
-from conftest import PATIENCE_S, WORKER, binary, until
+from conftest import PATIENCE_S, WORKER, binary, tries, until
 from control import control, free_ports  # noqa: F401  (fixture)
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from edge_fixtures import Edge
@@ -49,6 +49,8 @@ class Fleet:
         self.dns = Node(start, folder / "ns", "rate_limit: 0\n", source=f'control: {{ servers: ["{server}"], data: data, '
                         f'token: {token_file(viewer)}, ca: {at.node.data / "ca.pem"}, retry: 50ms }}')
         until(lambda: self.dns.is_ready() and self.serving() == "eu")
+        # An edge listens before it has joined and knows the site.
+        until(lambda: all(at.edge(f"{region}-1").get("report", {}).get("config", {}).get("version") == 1 for region in self.ips))
 
     def configure(self, version, capacity=20000):
         """`capacity`: of the region "us"."""
@@ -81,7 +83,7 @@ class Fleet:
     def arguments(self, *more):
         """Of a drill that asks this fleet's name server."""
         return ["drill", "region", "eu", "--kind", "drain", "--url", f"https://{HOST}:{self.port}", "--dns", "%s:%d" % self.dns.address,
-                "--before", "1s", "--after", "300ms", "--rate", "20", *map(str, more)]
+                "--before", "1s", "--after", "300ms", "--rate", "20", "--timeout", f"{PATIENCE_S // 2}s", *map(str, more)]
 
 
 @pytest.fixture
@@ -99,15 +101,17 @@ def begun(meridian):  # noqa: F811
     started = []
 
     def begin(*arguments):
-        command = subprocess.Popen([binary("meridian"), *arguments], env={**os.environ, **meridian.environment}, text=True,
-                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        started.append(command)
-        lines = []
-        for line in command.stderr:
-            lines.append(line)
-            if line.startswith("With the fault"):
-                return command
-        pytest.fail("".join(lines))
+        for _ in tries(lambda: said):
+            command = subprocess.Popen([binary("meridian"), *arguments], env={**os.environ, **meridian.environment}, text=True,
+                                       stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            started.append(command)
+            said = ""
+            for line in command.stderr:
+                said += line
+                if line.startswith("With the fault"):
+                    return command
+            # No request has failed, but none has ended within `--before` either.
+            assert "gets a good answer; no fault was made" in said, said
 
     yield begin
     for command in started:

@@ -6,7 +6,7 @@ import re
 import shutil
 
 import pytest
-from conftest import PATIENCE_S, ROOT
+from conftest import PATIENCE_S, ROOT, in_time
 from control import free_ports
 from edge_fixtures import *  # noqa: F401,F403  (fixtures)
 from reader import Reader, section
@@ -87,6 +87,8 @@ def test_a_region_is_lost(reader):
     reader.follow("start-drill.md", "Set an error budget")
     command = re.search(r"^sudo (meridian drill .*)$", section("start-drill.md", "Kill a region"), re.M)[1]
     done = reader.run(command, 3 * PATIENCE_S)
+    # On a busy machine clients give up requests before there is a fault, and then the drill rightly makes none.
+    in_time("the fleet is not ready for a drill" not in done.stderr, done.stderr)
     # A busy machine may break the budget.
     assert done.returncode == 0 or (done.returncode == 6 and "over budget" in done.stderr), done.stderr
     assert "<title>Drill: eu, kill</title>" in (reader.folder / "report.html").read_text()
