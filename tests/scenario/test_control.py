@@ -173,9 +173,9 @@ def test_a_slow_edge_gets_a_snapshot_and_holds_up_nobody(control):
     admin = node.admin()
     slow, fast = node.lines("/v1/stream", admin), node.lines("/v1/stream", admin)
     position = {"slow": slow.next()["seq"], "fast": fast.next()["seq"]}
-    # More than the sockets between them hold.
+    # More than the sockets between them hold. Few long URLs cost less processor time than many short ones.
     for i in range(20):
-        targets = [{"url": f"http://example.test/{i}/{j}/" + "x" * 100} for j in range(10_000)]
+        targets = [{"url": f"http://example.test/{i}/{j}/" + "x" * 1000} for j in range(700)]
         receipt = node.ask("POST", "/v1/purges", {"targets": targets}, admin)[1]
         while position["fast"] < receipt["seq"]:
             line = fast.next()
