@@ -111,7 +111,7 @@ def begun(meridian):  # noqa: F811
                 if line.startswith("With the fault"):
                     return command
             # No request has failed, but none has ended within `--before` either.
-            assert "gets a good answer; no fault was made" in said, said
+            assert "gets a good answer; no fault was injected" in said, said
 
     yield begin
     for command in started:
