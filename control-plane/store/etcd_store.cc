@@ -299,7 +299,7 @@ void EtcdStore::keep(const Lease& lease, Done<void> done) {
     if (!json) return done(Failure(json.error()));
     const wire::Json* const result = json->find("result");
     const Result<std::uint64_t> ttl =
-        result == nullptr ? Result<std::uint64_t>(0) : etcd::parse_number(*result, "TTL");
+        result == nullptr ? Result<std::uint64_t>(0U) : etcd::parse_number(*result, "TTL");
     if (ttl && *ttl > 0) return done({});
     done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease has expired"));
   });

@@ -170,7 +170,7 @@ def test_few_open_files(machine):
 
 def test_few_mappings(machine, tmp_path):
     (tmp_path / "few").write_text("500\n")
-    expect(machine.examine(mounted(f"mount --bind {tmp_path}/few /proc/sys/vm/max_map_count")), "mappings", "wrong", "500 areas")
+    expect(machine.examine(mounted(f"mount --bind {tmp_path}/few /proc/sys/vm/max_map_count")), "mappings", "wrong", "500 memory mappings")
 
 
 def test_little_locked_memory(machine, tmp_path):
