@@ -16,12 +16,14 @@ set(MERIDIAN_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'threa
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
-  # Without this it keeps nothing that was compiled with precompiled headers.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  # Without the first setting ccache keeps nothing that was compiled with precompiled headers. Without the second one it has each new
+  # source read twice.
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
 endif()
 
 include(lib/cmake/dependencies.cmake)
 include(lib/cmake/flags.cmake)
+include(lib/cmake/precompiled.cmake)
 include(lib/cmake/module.cmake)
 
 add_subdirectory(lib)

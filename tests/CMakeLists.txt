@@ -17,31 +17,27 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebIn
   list(APPEND test_options -g0)
   set(test_link_options -fuse-ld=gold)
 endif()
-# g++ reads the headers that all tests share precompiled. clang reads them from the sources, and so finds a missing #include.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_UNITY_BUILD)
-  file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc CONTENT "")
-  add_library(precompiled OBJECT ${CMAKE_CURRENT_BINARY_DIR}/precompiled.cc)
-  target_link_libraries(precompiled PRIVATE meridian_flags GTest::gmock)
-  target_compile_options(precompiled PRIVATE ${test_options})
-  target_precompile_headers(precompiled PRIVATE <algorithm> <array> <atomic> <charconv> <chrono> <deque> <fstream> <functional> <map>
-    <memory> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <utility> <vector> <gmock/gmock.h> <gtest/gtest.h>)
-endif()
+meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)
 
 add_library(source_dir STATIC base/source_dir.cc)
 target_link_libraries(source_dir PRIVATE meridian_flags)
 target_compile_definitions(source_dir PRIVATE MERIDIAN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-# meridian_tests(name DIRS folders... SOURCES helpers... LINK libraries...)
+# meridian_tests(name [OPTIMIZED] DIRS folders... SOURCES helpers... LINK libraries...)
+# OPTIMIZED is for simulated disks and fleets and for whole traces, where the tests themselves do the work.
 function(meridian_tests name)
-  cmake_parse_arguments(ARG "" "" "DIRS;SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMIZED" "" "DIRS;SOURCES;LINK" ${ARGN})
   list(TRANSFORM ARG_DIRS APPEND /*_test.cc)
   file(GLOB sources CONFIGURE_DEPENDS ${ARG_DIRS} ${ARG_SOURCES})
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARG_LINK} source_dir GTest::gmock GTest::gtest_main)
-  target_compile_options(${name} PRIVATE ${test_options})
   target_link_options(${name} PRIVATE ${test_link_options})
-  if(TARGET precompiled)
-    target_precompile_headers(${name} REUSE_FROM precompiled)
+  if(ARG_OPTIMIZED AND NOT MERIDIAN_SANITIZE)
+    target_compile_options(${name} PRIVATE ${cold_options})
+    meridian_use_precompiled(${name} cold_headers)
+  else()
+    target_compile_options(${name} PRIVATE ${test_options})
+    meridian_use_precompiled(${name} test_headers)
   endif()
   add_dependencies(unit_tests ${name})
   add_test(NAME ${name} COMMAND ${name})
@@ -59,17 +55,10 @@ meridian_tests(config_test DIRS config docs origin LINK meridian_docs_pages meri
 meridian_tests(steering_test DIRS steering control-plane/dns LINK meridian_name_server)
 meridian_tests(cli_test DIRS control-plane/cli control-plane/cli/doctor control-plane/cli/drill lab SOURCES lab/packets.cc
   LINK meridian_cli meridian_lab)
-meridian_tests(ssd_test DIRS ssd replay LINK meridian_replay)
-meridian_tests(health_test DIRS health
+meridian_tests(ssd_test OPTIMIZED DIRS ssd replay LINK meridian_replay)
+meridian_tests(health_test OPTIMIZED DIRS health
   SOURCES health/node_world.cc health/world.cc health/failover/*.cc sim/etcd.cc sim/world.cc
   LINK meridian_leader meridian_name_server)
-# Simulated disks, fleets and whole traces: here the tests themselves do the work.
-if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
-  foreach(name ssd_test health_test)
-    target_compile_options(${name} PRIVATE ${cold_options})
-    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
-  endforeach()
-endif()
 # These tests read the sources and run none of them, so a sanitizer has nothing to find.
 if(NOT MERIDIAN_SANITIZE)
   meridian_tests(tidy_test DIRS tidy LINK meridian_flags)
@@ -79,6 +68,7 @@ file(GLOB sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sim/*.cc)
 add_executable(sim_test ${sim_sources})
 target_link_libraries(sim_test PRIVATE meridian_control meridian_edge source_dir GTest::gtest)
 target_compile_options(sim_test PRIVATE ${cold_options})
+meridian_use_precompiled(sim_test cold_headers)
 add_test(NAME sim_test COMMAND sim_test)
 
 add_subdirectory(fuzz)

@@ -12,8 +12,11 @@ inline constexpr bool kIsSanitized = false;
 #endif
 
 // How many seeds a property test tries. The release build tries all of them and finds the rare states. A
-// sanitizer looks at memory, for which a fifth is enough.
-constexpr std::uint64_t rounds(std::uint64_t all) { return kIsSanitized ? (all + 4) / 5 : all; }
+// fifth is enough for a sanitizer, which looks at memory, and for `tests/run` without options, which sets
+// MERIDIAN_QUICK=1.
+inline std::uint64_t rounds(std::uint64_t all) {
+  return kIsSanitized || std::getenv("MERIDIAN_QUICK") != nullptr ? (all + 4) / 5 : all;
+}
 
 // The same for a test that tries more seeds under `tests/run --soak`, which sets MERIDIAN_SOAK=1.
 inline std::uint64_t rounds(std::uint64_t usual, std::uint64_t in_soak) {

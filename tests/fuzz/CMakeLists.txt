@@ -8,6 +8,7 @@ foreach(source ${targets})
   string(REGEX REPLACE "_fuzz$" "" corpus ${name})
   add_executable(${name} ${source})
   target_compile_options(${name} PRIVATE ${cold_options})
+  meridian_use_precompiled(${name} cold_headers)
   add_dependencies(fuzz_targets ${name})
   target_link_libraries(${name} PRIVATE meridian_ssd meridian_memcached meridian_wire meridian_dns meridian_http meridian_config
     meridian_upstream meridian_origin_server meridian_replay meridian_control

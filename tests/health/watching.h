@@ -11,7 +11,7 @@
 namespace meridian::health {
 
 // Runs of each test.
-inline constexpr std::uint64_t kSeeds = meridian::test::rounds(15);
+inline const std::uint64_t kSeeds = meridian::test::rounds(15);
 // By which simulated time passes.
 inline constexpr std::int64_t kStepMs = 10;
 

@@ -38,7 +38,8 @@ def files_of(compiled: pathlib.Path) -> list[pathlib.Path]:
 
 
 def options_of(command: str) -> list[str]:
-    return shlex.split(command.partition(" -o ")[0])[1:]
+    """Returns the options of a compile command, except those for precompiled headers."""
+    return shlex.split(re.sub(r" -Xclang \S+", "", command.partition(" -o ")[0]))[1:]
 
 
 def passes(source: pathlib.Path, files: list[pathlib.Path], options: list[str]) -> bool:

@@ -1,0 +1,30 @@
+# Precompiled headers. In a unity build the cold units share one set, and the tests another. The preset `debug` and clang-tidy read
+# every header from its source.
+set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <cstring> <deque> <filesystem> <fstream> <functional> <map>
+  <memory> <optional> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <utility> <vector>)
+foreach(header config/edge_config config/fleet_config lib/base/digest lib/base/hash lib/http/client lib/http/server lib/net/event_loop
+    lib/stats/metrics lib/stats/registry lib/wire/event lib/wire/json_fields lib/wire/purge lib/wire/report)
+  list(APPEND common_headers ${PROJECT_SOURCE_DIR}/${header}.h)
+endforeach()
+
+# meridian_precompile(name OPTIONS options... [HEADERS more...] [LINK libraries...]): a set for the targets with these options.
+function(meridian_precompile name)
+  if(NOT CMAKE_UNITY_BUILD)
+    return()
+  endif()
+  cmake_parse_arguments(ARG "" "" "OPTIONS;HEADERS;LINK" ${ARGN})
+  file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc CONTENT "")
+  add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  target_link_libraries(${name} PRIVATE meridian_flags ${ARG_LINK})
+  # With the times of the headers in it, a set would be a new one for ccache in each clone.
+  target_compile_options(${name} PRIVATE ${ARG_OPTIONS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+  target_precompile_headers(${name} PRIVATE ${common_headers} ${ARG_HEADERS})
+endfunction()
+
+function(meridian_use_precompiled target name)
+  if(CMAKE_UNITY_BUILD)
+    target_precompile_headers(${target} REUSE_FROM ${name})
+  endif()
+endfunction()
+
+meridian_precompile(cold_headers OPTIONS ${cold_options})
