@@ -168,7 +168,7 @@ end_behind() {
 readonly unit_test_limit_s=900
 
 # Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios or fill a table to its limit, with
-# code that smaller tests run too. Those of the second one do all their work on one thread.
+# code that smaller tests run too, so a quick run leaves them out as well. Those of the second list do all their work on one thread.
 only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*:State.HasRoomFor*:State.OldPurgesGo*'
 only_counting+=':KeyMemory.RemembersTheNewest:SiteNames.AsManyAs*:TopKeys.FindsTheTop*:Ring.OneEdgeOfTen*'
 one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'

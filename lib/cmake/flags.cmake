@@ -29,8 +29,8 @@ if(MERIDIAN_SANITIZE)
     add_compile_options(-fno-sanitize=null,object-size,vptr)
   endif()
   add_compile_definitions(MERIDIAN_SANITIZED)
-  # lld links these large programs in a fraction of the time.
-  add_link_options(-fsanitize=${MERIDIAN_SANITIZE} -fuse-ld=lld)
+  # lld links these large programs in a fraction of the time. At a fixed address they start sooner.
+  add_link_options(-fsanitize=${MERIDIAN_SANITIZE} -fuse-ld=lld -no-pie)
 endif()
 if(MERIDIAN_FUZZ)
   # libFuzzer reads the counters of all linked code after each input, so the linker drops the code that a target never calls.

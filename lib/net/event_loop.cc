@@ -95,20 +95,30 @@ void EventLoop::run() {
 
 void EventLoop::run_once() { turn(false); }
 
+void EventLoop::run_once_simulated() {
+  if (has_posted()) run_posted();
+  run_own_work();
+}
+
 bool EventLoop::has_own_work() const {
   return soon_.next != &soon_ || !end_of_turn_.empty() || (send_batch_ && !send_batch_->empty());
 }
 
-bool EventLoop::has_work() const {
-  if (has_own_work()) return true;
+bool EventLoop::has_posted() const {
   MutexLock lock(posted_mutex_);
   return !posted_.empty();
 }
+
+bool EventLoop::has_work() const { return has_own_work() || has_posted(); }
 
 void EventLoop::turn(bool may_wait) {
   may_wait = may_wait && !has_own_work();
   if (may_wait) set_wake_timer();
   event_base_loop(base_, may_wait ? EVLOOP_ONCE : EVLOOP_ONCE | EVLOOP_NONBLOCK);
+  run_own_work();
+}
+
+void EventLoop::run_own_work() {
   enter_turn();
   wheel_->advance(now_ms_);
   run_soon();

@@ -82,6 +82,8 @@ class EventLoop {
   void run();
   // Handles what is ready now and returns; for tests that step by hand. Timers follow the injected clock.
   void run_once();
+  // The same for a loop on a simulated network: the turn asks the kernel for no descriptors.
+  void run_once_simulated() EXCLUDES(posted_mutex_);
   // Whether another turn would have work before the next timer is due, as far as the loop itself knows.
   bool has_work() const EXCLUDES(posted_mutex_);
   // From any thread.
@@ -130,7 +132,9 @@ class EventLoop {
   EventLoop(const Clock& clock, Network& network, Random& random);
   Result<void> open();
   void turn(bool may_wait);
+  void run_own_work();
   bool has_own_work() const;  // besides what other threads have posted
+  bool has_posted() const EXCLUDES(posted_mutex_);
   void read_time();
   void run_end_of_turn();
   void run_posted();

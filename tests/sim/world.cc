@@ -47,7 +47,7 @@ void World::step_due() {
     const Stepped stepped = loops_[i];
     if (stepped.machine->is_frozen()) continue;
     const std::int64_t due_ms = stepped.loop->wheel().next_ms();
-    if (due_ms != 0 && due_ms * 1000 <= now_us_) stepped.loop->run_once();
+    if (due_ms != 0 && due_ms * 1000 <= now_us_) stepped.loop->run_once_simulated();
   }
 }
 
@@ -58,7 +58,7 @@ void World::settle() {
     for (std::size_t i = 0; i < loops_.size(); ++i) {
       const Stepped stepped = loops_[i];
       if (stepped.machine->is_frozen() || !stepped.loop->has_work()) continue;
-      stepped.loop->run_once();
+      stepped.loop->run_once_simulated();
       worked = true;
       CHECK(++turns < kMostTurns);
     }
