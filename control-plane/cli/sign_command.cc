@@ -4,12 +4,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <utility>
 
 #include "control-plane/cli/login.h"
 #include "control-plane/cli/output.h"
 #include "lib/base/clock.h"
+#include "lib/base/rest_of.h"
 #include "lib/http/target_uri.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
@@ -29,11 +29,10 @@ std::string signing_key_file(const Options& options) {
 
 // The first key of the file that can sign.
 Result<signing::Key> read_signing_key(const std::string& path) {
-  std::error_code failed;
   std::ifstream file(path, std::ios::binary);
-  if (!file || std::filesystem::is_directory(path, failed))
+  const std::string text = rest_of(file);
+  if (!file.is_open() || file.bad())
     return wrong("cannot read the key " + path + "; name its file with --key");
-  const std::string text{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   const Result<signing::Keys> keys = signing::read_keys(text);
   if (!keys) return wrong(path + ": " + keys.error().context);
   const auto found =

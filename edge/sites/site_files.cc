@@ -3,16 +3,12 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 
 #include "lib/base/hash.h"
+#include "lib/base/rest_of.h"
 
 namespace meridian::edge {
 namespace {
-
-std::string rest_of(std::ifstream& file) {
-  return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-}
 
 Result<SiteFiles::Pages> read_pages(const std::string& folder) {
   SiteFiles::Pages pages;

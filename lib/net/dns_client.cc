@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iterator>
 #include <utility>
+
+#include "lib/base/rest_of.h"
 
 namespace meridian {
 
@@ -13,7 +14,7 @@ DnsClient::DnsClient(EventLoop& loop, Options options)
 void DnsClient::read_configuration() {
   if (options_.nameserver.empty()) {
     std::ifstream file(watch_.path());
-    conf_ = ResolvConf::parse(std::string(std::istreambuf_iterator<char>(file), {}));
+    conf_ = ResolvConf::parse(rest_of(file));
   } else {
     conf_.servers = {SocketAddress::parse(options_.nameserver).value()};
   }

@@ -121,6 +121,7 @@ TEST(SsdKeyring, RefusesWhatIsNoFileOfKeys) {
     EXPECT_FALSE(Keyring::parse(text, "keys")) << text;
   }
   EXPECT_FALSE(Keyring::load("/nowhere/keys"));
+  EXPECT_FALSE(Keyring::load("/"));
 }
 
 class SsdSegmentEnd : public ::testing::TestWithParam<bool> {

@@ -32,7 +32,9 @@ std::string lab_program() {
 
 Result<std::unique_ptr<OwnLab>> OwnLab::start(const std::string& world) {
   std::unique_ptr<OwnLab> lab(new OwnLab());
-  std::string folder = (std::filesystem::temp_directory_path() / "meridian-drill-XXXXXX").string();
+  std::error_code failed;
+  std::string folder = (std::filesystem::temp_directory_path(failed) / "meridian-drill-XXXXXX").string();
+  if (failed) return no_lab("the folder for temporary files (TMPDIR): " + failed.message());
   if (::mkdtemp(folder.data()) == nullptr) return no_lab(folder + ": " + std::strerror(errno));
   lab->folder_ = folder;
   int input[2];

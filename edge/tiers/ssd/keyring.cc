@@ -4,10 +4,10 @@
 #include <charconv>
 #include <cstring>
 #include <fstream>
-#include <iterator>
 #include <optional>
 
 #include "lib/base/check.h"
+#include "lib/base/rest_of.h"
 
 namespace meridian::ssd {
 namespace {
@@ -41,7 +41,7 @@ Failure bad(const std::string& name, std::size_t line, const std::string& what) 
 
 Result<Keyring> Keyring::load(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  std::string text(std::istreambuf_iterator<char>(file), {});
+  const std::string text = rest_of(file);
   if (!file.good() && !file.eof()) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read " + path + ": " + std::strerror(errno));
   }
