@@ -86,13 +86,13 @@ class Expected {
   T* operator->() { return &value_; }
   const T* operator->() const { return &value_; }
 
-  // Ends the process after a failure.
+  // After a failure these end the process, and print the failure's context if it has one.
   T& value() & {
-    CHECK(has_value_);
+    expect_value();
     return value_;
   }
   const T& value() const& {
-    CHECK(has_value_);
+    expect_value();
     return value_;
   }
   T&& value() && { return std::move(value()); }
@@ -104,6 +104,13 @@ class Expected {
   E&& error() && { return std::move(error_); }
 
  private:
+  void expect_value() const {
+    if constexpr (requires { error_.context; }) {
+      if (!has_value_) check_failed(error_.context.c_str(), __FILE__, __LINE__);
+    }
+    CHECK(has_value_);
+  }
+
   union {
     T value_;
     E error_;

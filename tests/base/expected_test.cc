@@ -6,6 +6,8 @@
 #include <optional>
 #include <string>
 
+#include "lib/base/result.h"
+
 namespace meridian {
 namespace {
 
@@ -69,6 +71,8 @@ TEST(ExpectedDeathTest, ValueOfAFailureEndsTheProcess) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const Expected<int, int> failure = Unexpected(1);
   EXPECT_DEATH(failure.value(), "has_value_");
+  const Result<int> result = fail(ErrorCode::kIo, ErrorSource::kEdge, "the disk is full");
+  EXPECT_DEATH(result.value(), "the disk is full");
 }
 
 }  // namespace
