@@ -45,12 +45,8 @@ Result<void> Listeners::open_for_clients(Listening& entry, const Listening* old,
   for (const std::string& warning :
        certificate_warnings(entry.wanted, *entry.offer->files, system_clock().wall_ms()))
     say_(warning);
-  // Several listeners can want port 0, and each has its own certificates.
-  const bool is_shared = std::count_if(current_->begin(), current_->end(), [&](const Listening& have) {
-                           return have.wanted == entry.wanted;
-                         }) > 1;
   const SniContext::Options options = sni_options(*entry.config.tls);
-  if (old != nullptr && old->sni && old->sni->options() == options && !is_shared) {
+  if (old != nullptr && old->sni && old->sni->options() == options) {
     entry.sni = old->sni;
     return {};
   }
