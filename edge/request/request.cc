@@ -1,6 +1,7 @@
 #include "edge/request/request.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -164,6 +165,7 @@ void Request::begin(http::Exchange& exchange) {
 }
 
 void Request::walk(Step step) {
+  static_assert(std::size(kSteps) == static_cast<std::size_t>(Step::kWait));
   while (step != Step::kWait) step = kSteps[static_cast<std::size_t>(step)](*this);
 }
 

@@ -52,7 +52,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
  private:
   // Each step with its precondition.
   using StepFunction = Step (*)(Request&);
-  static const StepFunction kSteps[static_cast<std::size_t>(Step::kWait)];
+  static const StepFunction kSteps[];
   template <auto kHolds, auto kTake>
   static Step take(Request& request);
   template <auto kHolds, auto kPart, auto kTake>

@@ -109,10 +109,9 @@ void Line::judge(Question& question, bool is_well) {
 void Line::open() {
   state_ = State::kConnecting;
   const ServerAddress& address = server_.address;
-  auto running =
-      resolver_.resolve(address.host, address.port, [this](Result<std::vector<SocketAddress>> found) {
-        connect_to(std::move(found).value_or({}));
-      });
+  auto running = resolver_.resolve(
+      address.host, address.port,
+      [this](Result<std::vector<SocketAddress>> found) { connect_to(std::move(found).value_or({})); });
   // When it was answered inside the call, the connecting has taken its place already.
   if (running) opening_ = std::move(running);
 }
