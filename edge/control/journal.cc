@@ -1,5 +1,6 @@
 #include "edge/control/journal.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
@@ -19,7 +20,8 @@ struct Header {
 };
 static_assert(sizeof(Header) == 24);
 
-constexpr std::size_t kReadBytes = 1024 * 1024;
+constexpr std::size_t kFirstReadBytes = 16 * 1024;
+constexpr std::size_t kLargestReadBytes = 1024 * 1024;
 
 std::uint64_t checksum_of(const Header& header, std::string_view text) {
   return hash_bytes({reinterpret_cast<const char*>(&header), offsetof(Header, checksum)}, hash_bytes(text));
@@ -68,11 +70,12 @@ Result<std::string> Journal::read_all() const {
   std::string bytes;
   for (;;) {
     const std::size_t size = bytes.size();
-    bytes.resize(size + kReadBytes);
-    const ssd::ReadResult got = file_->read(size, bytes.data() + size, kReadBytes);
+    const std::size_t wanted = std::clamp(size, kFirstReadBytes, kLargestReadBytes);
+    bytes.resize(size + wanted);
+    const ssd::ReadResult got = file_->read(size, bytes.data() + size, wanted);
     if (got.error != 0) return failure("cannot read " + path_, got.error);
     bytes.resize(size + got.bytes);
-    if (got.bytes < kReadBytes) return bytes;
+    if (got.bytes < wanted) return bytes;
   }
 }
 

@@ -52,13 +52,11 @@ class FillTable {
   // Counts the invalidations of the key. A fetch notes the number before it asks the origin, and stores the
   // response only if the number is still the same.
   std::uint32_t generation(std::uint64_t hash) const {
-    return generations_[hash % kGenerations].load(std::memory_order_acquire);
+    return generation_at(hash).load(std::memory_order_acquire);
   }
   // The key was invalidated: fills that run are neither stored nor joined any more. Keys share counters, so
   // now and then the fill of another key is not stored either, which costs one fetch.
-  void invalidate(std::uint64_t hash) {
-    generations_[hash % kGenerations].fetch_add(1, std::memory_order_acq_rel);
-  }
+  void invalidate(std::uint64_t hash) { generation_at(hash).fetch_add(1, std::memory_order_acq_rel); }
 
   // The kinds of answer to expect from fills that have no head yet.
   AnswerKinds& kinds() { return kinds_; }
@@ -77,12 +75,15 @@ class FillTable {
     std::unordered_map<std::string, Entry> fills GUARDED_BY(mutex);
   };
   Shard& shard_of(std::uint64_t hash) { return shards_[(hash >> 56U) % kShards]; }
+  std::atomic_ref<std::uint32_t> generation_at(std::uint64_t hash) const {
+    return std::atomic_ref(generations_[hash % kGenerations]);
+  }
 
   std::array<Shard, kShards> shards_;
   AnswerKinds kinds_;
   HintTable hints_;
-  std::vector<std::atomic<std::uint32_t>> generations_ =
-      std::vector<std::atomic<std::uint32_t>>(kGenerations);
+  // Plain numbers are zeroed at once; atomics would be constructed one by one.
+  mutable std::vector<std::uint32_t> generations_ = std::vector<std::uint32_t>(kGenerations);
 };
 
 }  // namespace meridian::edge

@@ -65,7 +65,7 @@ Result<void> EventLoop::open() {
   if (posted_fd_ < 0) return io_failure("cannot create an eventfd", errno);
   wake_fd_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
   if (wake_fd_ < 0) return io_failure("cannot create a timerfd", errno);
-  auto on_posted = [](int, short, void* self) { static_cast<EventLoop*>(self)->run_posted(); };
+  auto on_posted = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_posted(); };
   auto on_wake = [](int, short, void* self) { static_cast<EventLoop*>(self)->end_wake_timer(); };
   posted_event_ = event_new(base_, posted_fd_, EV_READ | EV_PERSIST, on_posted, this);
   wake_event_ = event_new(base_, wake_fd_, EV_READ | EV_PERSIST, on_wake, this);
@@ -180,10 +180,14 @@ void EventLoop::at_end_of_turn(std::function<void()> work) { end_of_turn_.push_b
 
 void EventLoop::batch_sends() { send_batch_ = std::make_unique<SendBatch>(); }
 
-void EventLoop::run_posted() {
-  enter_turn();
+void EventLoop::on_posted() {
   std::uint64_t count = 0;
   CHECK(::read(posted_fd_, &count, sizeof count) == sizeof count || errno == EAGAIN);
+  run_posted();
+}
+
+void EventLoop::run_posted() {
+  enter_turn();
   {
     MutexLock lock(posted_mutex_);
     posted_running_.swap(posted_);

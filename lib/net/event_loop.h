@@ -137,6 +137,7 @@ class EventLoop {
   bool has_posted() const EXCLUDES(posted_mutex_);
   void read_time();
   void run_end_of_turn();
+  void on_posted() EXCLUDES(posted_mutex_);
   void run_posted();
   void set_wake_timer();
   void end_wake_timer();
