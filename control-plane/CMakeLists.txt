@@ -40,6 +40,8 @@ target_link_libraries(meridian-control PRIVATE meridian_control)
 meridian_module(meridian_name_server UNIT name_server DIR dns
   LINK meridian_dns meridian_observer meridian_steering_fleet meridian_geo meridian_config meridian_stats meridian_http)
 add_executable(meridian-dns dns/main.cc)
+target_compile_options(meridian-dns PRIVATE ${cold_options})
+meridian_use_precompiled(meridian-dns cold_headers)
 target_link_libraries(meridian-dns PRIVATE meridian_name_server)
 
 # The command line tool.

@@ -6,7 +6,7 @@ add_custom_target(unit_tests)
 if(MERIDIAN_SANITIZE)
   set(test_options ${cold_options})
 elseif(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
-  set(test_options -O0)
+  set(test_options ${unoptimized_options})
 endif()
 # The fuzzer needs to see no branches of tests.
 if(MERIDIAN_FUZZ)
@@ -14,7 +14,7 @@ if(MERIDIAN_FUZZ)
 endif()
 # Other builds are for debugging. gold links in half the time.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
-  list(APPEND test_options -g0)
+  list(APPEND test_options -g0 -fno-asynchronous-unwind-tables)
   set(test_link_options -fuse-ld=gold)
 endif()
 meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)
@@ -43,21 +43,17 @@ function(meridian_tests name)
   add_test(NAME ${name} COMMAND ${name})
 endfunction()
 
-meridian_tests(edge_test DIRS edge edge/access edge/control edge/health edge/limits LINK meridian_edge)
-meridian_tests(control_plane_test DIRS control-plane SOURCES control-plane/etcd_servers.cc control-plane/failing_vfs.cc
+meridian_tests(edge_test DIRS edge edge/access edge/control edge/health edge/limits purge tiers tiers/memcached LINK meridian_edge)
+meridian_tests(control_plane_test DIRS control-plane health SOURCES control-plane/etcd_servers.cc control-plane/failing_vfs.cc
   LINK meridian_control)
-meridian_tests(http_test DIRS http http/h2 LINK meridian_http2)
-meridian_tests(lib_test DIRS acme coding dns geo live probe wire LINK meridian_acme meridian_probe)
-meridian_tests(net_test DIRS base net stats LINK meridian_net)
-meridian_tests(tiers_test DIRS purge tiers tiers/memcached LINK meridian_memcached)
-meridian_tests(upstream_test DIRS upstream LINK meridian_upstream)
-meridian_tests(config_test DIRS config docs origin LINK meridian_docs_pages meridian_origin_server)
-meridian_tests(steering_test DIRS steering control-plane/dns LINK meridian_name_server)
-meridian_tests(cli_test DIRS control-plane/cli control-plane/cli/doctor control-plane/cli/drill lab SOURCES lab/packets.cc
-  LINK meridian_cli meridian_lab)
+meridian_tests(lib_test DIRS acme coding config dns docs geo http http/h2 live origin probe wire
+  LINK meridian_acme meridian_probe meridian_http2 meridian_docs_pages meridian_origin_server)
+meridian_tests(net_test DIRS base net stats upstream LINK meridian_upstream)
+meridian_tests(cli_test DIRS steering control-plane/dns control-plane/cli control-plane/cli/doctor control-plane/cli/drill lab
+  SOURCES lab/packets.cc LINK meridian_name_server meridian_cli meridian_lab)
 meridian_tests(ssd_test OPTIMIZED DIRS ssd replay LINK meridian_replay)
-meridian_tests(health_test OPTIMIZED DIRS health
-  SOURCES health/node_world.cc health/world.cc health/failover/*.cc sim/etcd.cc sim/world.cc
+meridian_tests(health_test OPTIMIZED DIRS health/simulated
+  SOURCES health/simulated/*world.cc health/simulated/failover/*.cc sim/etcd.cc sim/world.cc
   LINK meridian_leader meridian_name_server)
 # These tests read the sources and run none of them, so a sanitizer has nothing to find.
 if(NOT MERIDIAN_SANITIZE)

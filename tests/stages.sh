@@ -103,24 +103,33 @@ install_for_tests() {
   tests/apps/get || true
 }
 
-# The targets whose code runs on several threads at once.
-concurrent_tests=(edge_test control_plane_test net_test tiers_test upstream_test)
+# The binaries of unit tests that this run takes from a configured build. The folder bin/ may hold older ones too.
+unit_test_names() {
+  local name
+  if [[ $1 == tsan ]]; then
+    printf '%s\n' edge_test control_plane_test net_test # their code runs on several threads at once
+    return
+  fi
+  for name in $(ninja -C "build/$1" -t query tests/unit_tests | sed -n 's|^ *bin/||p'); do
+    # Its fleets are simulations, which a quick run leaves out.
+    if [[ $name != health_test || -z ${MERIDIAN_QUICK:-} ]]; then echo "$name"; fi
+  done
+}
 
 # build_preset PRESET [TARGET...]
 build_preset() {
   local preset=$1 targets=("${@:2}") options=()
+  if [[ $preset == asan-ubsan ]]; then options=("-DMERIDIAN_FUZZ_COMPARISONS=$soak"); fi
+  cmake --preset "$preset" "${options[@]}" || return
   if [[ ${#targets[@]} -eq 0 ]]; then
+    mapfile -t targets < <(unit_test_names "$preset")
     case $preset in
-      release)
-        targets=(unit_tests)
-        if $everything; then targets+=(sim_test); fi
-        ;;
-      asan-ubsan) targets=(programs unit_tests fuzz_targets) options=("-DMERIDIAN_FUZZ_COMPARISONS=$soak") ;;
-      tsan) targets=("${concurrent_tests[@]}") ;;
-      *) targets=(all) ;;
+      release) if $everything; then targets+=(sim_test); fi ;;
+      asan-ubsan) targets+=(programs fuzz_targets) ;;
+      debug) targets=(all) ;;
     esac
   fi
-  cmake --preset "$preset" "${options[@]}" && cmake --build --preset "$preset" -j "$jobs" --target "${targets[@]}"
+  cmake --build --preset "$preset" -j "$jobs" --target "${targets[@]}"
 }
 
 # --- work behind the tests
@@ -168,14 +177,17 @@ end_behind() {
 readonly unit_test_limit_s=900
 
 # Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios or fill a table to its limit, with
-# code that smaller tests run too, so a quick run leaves them out as well. Those of the second list do all their work on one thread.
+# code that smaller tests run too, so a quick run leaves them out as well. Those of the second list repeat over many simulated minutes
+# what other tests do once. Those of the third list do all their work on one thread.
 only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*:State.HasRoomFor*:State.OldPurgesGo*'
 only_counting+=':KeyMemory.RemembersTheNewest:SiteNames.AsManyAs*:TopKeys.FindsTheTop*:Ring.OneEdgeOfTen*'
+only_counting+=':MissRatioCurve.IsExactWhen*:Experiment.NobodyPasses*:Generators.HaveTheirShares:ResolverTest.ManyNames*'
+repeating='Failover.ComingAndGoing*:Fleet.ComingAndGoing*:Fleet.IsWellWhenAll*:Failover.AllClientsReturn*'
 one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'
 one_thread+=':*/RamTierModel.*:PurgeIndex.EqualsWhat*:PurgeExpression.*:StalledSources.ManySlowReadersOfABodyThatIsNotStored'
 one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission.*:HotObjects.TheHotOnes*:MapControllerTest.*:RamTier.*:Ram/TierContract/*'
 one_thread+=':StoredObjectTest.*'
-declare -A left_out=([asan-ubsan]=$only_counting [tsan]=$one_thread)
+declare -A left_out=([asan-ubsan]=$only_counting:$repeating [tsan]=$one_thread)
 
 # What a log says of a failure: a sanitizer's first words, or the end.
 show_cause() { grep -m 1 -A 24 'Sanitizer: ' "$1" || tail -n 25 "$1"; }
@@ -202,11 +214,15 @@ unit_test() {
 
 # Many cases wait for timers or for other processes, so more of them run at once than there are processors.
 unit_tests() {
-  local preset=$1 repeat=$2 binary part work=()
-  for binary in build/"$preset"/bin/*_test; do
-    if [[ $preset == tsan && " ${concurrent_tests[*]} " != *" ${binary##*/} "* ]]; then continue; fi
-    if [[ ${binary##*/} == sim_test ]]; then continue; fi
-    for part in 0 1 2 3; do work+=("$binary $part 4"); done
+  local preset=$1 repeat=$2 names name part work=()
+  mapfile -t names < <(unit_test_names "$preset")
+  if [[ ${#names[@]} -eq 0 ]]; then
+    failed "$preset: unit tests" 1 "the build names no binary of unit tests"
+    return 1
+  fi
+  # Parts of different binaries run side by side: all parts of one binary tend to wait at the same time.
+  for part in 0 1 2 3; do
+    for name in "${names[@]}"; do work+=("build/$preset/bin/$name $part 4"); done
   done
   in_parallel $((2 * jobs)) unit_test "${work[@]}"
 }

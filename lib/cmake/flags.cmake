@@ -37,8 +37,14 @@ if(MERIDIAN_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link -ffunction-sections -fdata-sections)
   add_link_options(-Wl,--gc-sections)
   if(NOT MERIDIAN_FUZZ_COMPARISONS)
-    add_compile_options(-fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth)
+    add_compile_options(-fno-sanitize-coverage=trace-cmp,indirect-calls,stack-depth,pc-table)
   endif()
+endif()
+
+# Without the second option g++ compiles a function for each type that std::move or std::forward gets.
+set(unoptimized_options -O0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  list(APPEND unoptimized_options -ffold-simple-inlines)
 endif()
 
 # Cold code runs at the start, or for a person. With less optimization it compiles in half the time.

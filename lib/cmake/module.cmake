@@ -43,10 +43,10 @@ meridian_unit(tiers)
 meridian_unit(name_server ${large_options})
 meridian_unit(replay ${large_options})
 meridian_unit(lab ${cold_options})
-meridian_unit(docs ${cold_options} -O0)
+meridian_unit(docs ${cold_options} ${unoptimized_options})
 # The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
 # are slow to compile.
-meridian_unit(readers ${cold_options} -O0)
+meridian_unit(readers ${cold_options} ${unoptimized_options})
 set_target_properties(unit_readers PROPERTIES MERIDIAN_EXCEPTIONS ON)
 target_link_libraries(unit_readers PUBLIC meridian_config PRIVATE CLI11::CLI11)
 meridian_unit(steering ${cold_options})

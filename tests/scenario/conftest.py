@@ -74,7 +74,7 @@ def is_late(error: BaseException) -> bool:
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "long: takes more than ten seconds, and so begins first")
-    config.addinivalue_line("markers", "bulk: repeats many times what smaller tests do, and so runs neither under sanitizers nor in a quick run")
+    config.addinivalue_line("markers", "bulk: repeats or combines what smaller tests do, and so runs neither under sanitizers nor in a quick run")
 
 
 def pytest_generate_tests(metafunc):

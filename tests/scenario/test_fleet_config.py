@@ -160,6 +160,7 @@ def test_an_edge_keeps_what_it_has_when_it_refuses(deployment, app, tmp_path):
     assert "refused" not in ready(edge)[1]["fleet"] and asks(edge, "two.example.test") == 200
 
 
+@pytest.mark.bulk
 def test_killed_at_any_moment_of_applying(deployment, app):
     """Whenever it is killed, it comes back with one whole version, and then takes the newest."""
     app.say("/", Say(200, [("Cache-Control", "no-store")], "here"))

@@ -171,6 +171,7 @@ def turn_a_clock(cluster, clients, dice):  # noqa: F811
 
 
 @pytest.mark.long
+@pytest.mark.bulk
 @pytest.mark.timeout(0 if SOAK else 300)
 def test_appends_are_linearizable_whatever_happens(cluster):  # noqa: F811
     dice = random.Random(int(os.environ.get("MERIDIAN_SEED", "1")))

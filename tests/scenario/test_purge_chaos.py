@@ -235,7 +235,7 @@ class Chaos:
 
 @pytest.mark.long
 @pytest.mark.timeout(0 if PURGES > 10_000 else 240)
-@pytest.mark.parametrize("home", ["sqlite", "etcd"])
+@pytest.mark.parametrize("home", ["sqlite", pytest.param("etcd", marks=pytest.mark.bulk)])
 def test_no_purged_answer_is_served_while_everything_is_killed(home, start, etcd, memcached, scripted, tmp_path):  # noqa: F811
     seed = int(os.environ.get("MERIDIAN_SEED", "1"))
     shop = NumberedShop(seed)

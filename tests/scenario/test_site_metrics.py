@@ -3,6 +3,8 @@
 import re
 import signal
 
+import pytest
+
 from conftest import until
 from control import control  # noqa: F401  (fixture)
 from edge_client import Client
@@ -81,6 +83,7 @@ def test_sites_count_for_themselves_over_reloads(app, start, tmp_path):
     assert served.metric(REQUESTS) == 16
 
 
+@pytest.mark.bulk
 def test_a_thousand_sites_have_a_bounded_number_of_series(scripted, start, tmp_path):
     one, two = scripted(), scripted()
     for origin in (one, two):

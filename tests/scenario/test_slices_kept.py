@@ -89,7 +89,7 @@ def test_a_slow_client_holds_up_nothing_but_itself(edge, app):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("with_disk", [False, True], ids=["memory", "disk"])
+@pytest.mark.parametrize("with_disk", [pytest.param(False, marks=pytest.mark.bulk), True], ids=["memory", "disk"])
 def test_a_thousand_random_ranges_without_a_wrong_byte(edge, origin, tmp_path, with_disk):
     size, path = 24 * MIB + 777, f"/_bytes/{24 * MIB + 777}?cache-control=max-age%3D3600"
     made = origin()

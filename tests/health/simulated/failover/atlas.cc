@@ -1,4 +1,4 @@
-#include "tests/health/failover/atlas.h"
+#include "tests/health/simulated/failover/atlas.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "tests/health/failover/promises.h"
+#include "tests/health/simulated/failover/promises.h"
 
 #include <algorithm>
 #include <span>

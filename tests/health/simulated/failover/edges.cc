@@ -1,4 +1,4 @@
-#include "tests/health/failover/edges.h"
+#include "tests/health/simulated/failover/edges.h"
 
 namespace meridian::failover {
 

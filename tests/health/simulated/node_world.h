@@ -10,7 +10,7 @@
 
 #include "control-plane/health/own_verdicts.h"
 #include "lib/health/observers.h"
-#include "tests/health/watching.h"
+#include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
 namespace meridian::health {

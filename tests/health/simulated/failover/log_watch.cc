@@ -1,4 +1,4 @@
-#include "tests/health/failover/log_watch.h"
+#include "tests/health/simulated/failover/log_watch.h"
 
 #include "lib/wire/json.h"
 #include "lib/wire/verdict.h"

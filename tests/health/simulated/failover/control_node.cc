@@ -1,4 +1,4 @@
-#include "tests/health/failover/control_node.h"
+#include "tests/health/simulated/failover/control_node.h"
 
 #include "control-plane/leader/drain_keeper.h"
 #include "control-plane/leader/health_controller.h"

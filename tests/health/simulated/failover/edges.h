@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "lib/wire/report.h"
-#include "tests/health/failover/observer.h"
+#include "tests/health/simulated/failover/observer.h"
 
 namespace meridian::failover {
 

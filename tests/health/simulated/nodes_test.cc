@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "tests/health/node_world.h"
+#include "tests/health/simulated/node_world.h"
 
 namespace meridian::health {
 namespace {

@@ -12,7 +12,7 @@
 #include "control-plane/health/poll.h"
 #include "lib/health/mind.h"
 #include "lib/health/observers.h"
-#include "tests/health/watching.h"
+#include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
 namespace meridian::health {

@@ -8,7 +8,7 @@
 
 #include "control-plane/dns/zone.h"
 #include "lib/steering/map.h"
-#include "tests/health/failover/atlas.h"
+#include "tests/health/simulated/failover/atlas.h"
 
 namespace meridian::failover {
 

@@ -10,8 +10,8 @@
 #include "control-plane/dns/zone_keeper.h"
 #include "control-plane/health/own_verdicts.h"
 #include "control-plane/log/state.h"
-#include "tests/health/failover/atlas.h"
-#include "tests/health/failover/observer.h"
+#include "tests/health/simulated/failover/atlas.h"
+#include "tests/health/simulated/failover/observer.h"
 #include "tests/sim/world.h"
 
 namespace meridian::failover {

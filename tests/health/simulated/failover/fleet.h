@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "tests/health/failover/control_node.h"
-#include "tests/health/failover/edges.h"
-#include "tests/health/failover/log_watch.h"
-#include "tests/health/failover/name_server.h"
-#include "tests/health/failover/promises.h"
-#include "tests/health/failover/story.h"
+#include "tests/health/simulated/failover/control_node.h"
+#include "tests/health/simulated/failover/edges.h"
+#include "tests/health/simulated/failover/log_watch.h"
+#include "tests/health/simulated/failover/name_server.h"
+#include "tests/health/simulated/failover/promises.h"
+#include "tests/health/simulated/failover/story.h"
 #include "tests/sim/etcd.h"
 #include "tests/sim/world.h"
 

@@ -1,4 +1,4 @@
-#include "tests/health/failover/name_server.h"
+#include "tests/health/simulated/failover/name_server.h"
 
 #include <algorithm>
 #include <utility>

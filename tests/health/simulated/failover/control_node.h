@@ -5,7 +5,7 @@
 
 #include "control-plane/log/state.h"
 #include "lib/wire/report.h"
-#include "tests/health/failover/atlas.h"
+#include "tests/health/simulated/failover/atlas.h"
 #include "tests/sim/etcd.h"
 
 namespace meridian::failover {

@@ -6,7 +6,7 @@
 
 #include "control-plane/leader/map_controller.h"
 #include "tests/base/rounds.h"
-#include "tests/health/failover/fleet.h"
+#include "tests/health/simulated/failover/fleet.h"
 
 namespace meridian::failover {
 namespace {

@@ -1,4 +1,4 @@
-#include "tests/health/node_world.h"
+#include "tests/health/simulated/node_world.h"
 
 #include <algorithm>
 #include <utility>

@@ -7,8 +7,8 @@
 
 #include "lib/health/observers.h"
 #include "lib/wire/verdict.h"
-#include "tests/health/failover/troubles.h"
-#include "tests/health/watching.h"
+#include "tests/health/simulated/failover/troubles.h"
+#include "tests/health/simulated/watching.h"
 #include "tests/sim/dice.h"
 
 namespace meridian::failover {

@@ -1,4 +1,4 @@
-#include "tests/health/failover/fleet.h"
+#include "tests/health/simulated/failover/fleet.h"
 
 #include <algorithm>
 #include <utility>

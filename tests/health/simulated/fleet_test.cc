@@ -4,7 +4,7 @@
 #include <set>
 
 #include "lib/wire/json.h"
-#include "tests/health/world.h"
+#include "tests/health/simulated/world.h"
 
 namespace meridian::health {
 namespace {

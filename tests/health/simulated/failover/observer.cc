@@ -1,4 +1,4 @@
-#include "tests/health/failover/observer.h"
+#include "tests/health/simulated/failover/observer.h"
 
 namespace meridian::failover {
 

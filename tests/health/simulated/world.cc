@@ -1,4 +1,4 @@
-#include "tests/health/world.h"
+#include "tests/health/simulated/world.h"
 
 #include <algorithm>
 

@@ -7,8 +7,8 @@
 
 #include "lib/steering/map.h"
 #include "lib/wire/logged_map.h"
-#include "tests/health/failover/promises.h"
-#include "tests/health/failover/story.h"
+#include "tests/health/simulated/failover/promises.h"
+#include "tests/health/simulated/failover/story.h"
 #include "tests/sim/etcd.h"
 
 namespace meridian::failover {
