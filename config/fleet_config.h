@@ -51,7 +51,7 @@ struct FleetMember {
   SocketAddress address;  // where other edges reach it
   unsigned weight = 1;
   bool has_joined = false;  // has a valid certificate of the cluster
-  // See wire::RingMember. One that drains has `until_ms`.
+  // See wire::RingMember. `until_ms` is set for a draining edge.
   std::int64_t since_ms = 0;
   std::int64_t until_ms = 0;
   bool operator==(const FleetMember&) const = default;

@@ -26,7 +26,7 @@ class RegionHosts {
     std::string_view region;
     std::string_view host;  // of the site
   };
-  // `name`: in lower case, without port. Nothing: it is no such name.
+  // `name`: in lower case, without port. Returns nullopt if `name` is not a site's name in a region.
   std::optional<Meaning> find(std::string_view name) const;
   // The name that find() takes for this region and host; "": there is none.
   std::string name_of(std::string_view region, std::string_view host) const;

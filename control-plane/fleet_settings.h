@@ -22,8 +22,8 @@ struct FleetSettings {
   std::shared_ptr<const acme::Settings> acme;  // nullptr: the document has no such block
 };
 
-// Reads the fleet's document whenever another version has come into force on all edges. One that cannot be
-// read changes nothing. On the log's loop; a large document is read on the thread.
+// Reads the fleet's document whenever another version has come into force on all edges. A version that cannot
+// be read leaves the settings unchanged. Runs on the log's loop, but reads a large document on `thread`.
 class FleetSettingsReader final : private LogObserver {
  public:
   using Changed = std::function<void(const FleetSettings&)>;

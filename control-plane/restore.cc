@@ -9,8 +9,8 @@ std::string log_file(const config::ControlConfig& config) { return config.data_f
 Result<std::string> restore(const config::ControlConfig& config, const std::string& backup) {
   if (config.etcd) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                "the log is in etcd, which restores it itself: stop all nodes and etcd servers, and run for "
-                "each server: etcdctl snapshot restore " +
+                "the log is in etcd, so restore it with the tools of etcd: stop all nodes and etcd servers, "
+                "and run for each server: etcdctl snapshot restore " +
                     backup + " --data-dir FOLDER (from etcd 3.6 on: etcdutl snapshot restore)");
   }
   const Result<RestoredLog> restored = restore_backup(backup, log_file(config));

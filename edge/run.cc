@@ -108,7 +108,7 @@ class Orders {
   void drain() {
     if (server_.draining()) return loop_.stop();
     tell_systemd("STOPPING=1");
-    if (upgrade_.running()) say("upgrade ended: this process was told to stop");
+    if (upgrade_.running()) say("upgrade cancelled: this process was asked to shut down");
     upgrade_.abandon();
     finish();
   }

@@ -63,8 +63,9 @@ const KeptVerdict* verdict_on(const std::string& region, const RegionSum& sum, c
 // Worst first, and without `since_ms`.
 std::vector<Finding> findings_of(const FleetSight& sight);
 
-// When each finding began. One that returns within a minute counts as the same, so that a number near its
-// limit does not make a new finding each time. A finding that is present at the first check began before it.
+// Records when each finding began. A finding that recurs within a minute keeps its start time, so that a
+// number near its limit does not make a new finding each time. A finding that is present at the first check
+// is marked as having begun earlier.
 class FindingTimes {
  public:
   static constexpr std::int64_t kGapMs = 60'000;

@@ -37,9 +37,8 @@ void FleetRegions::judge(const ApiRequest& request, const std::string& region,
   const std::string sentence =
       unknown_name("'" + region + "' is not a region of the fleet", known).error().context;
   request.answer(problem(422, "unknown-region",
-                         sentence +
-                             ". Add the region to the fleet's configuration first, or say that it is a "
-                             "new one: --new-region, in the API ?new_region=true."));
+                         sentence + ". Add the region to the fleet's configuration first, or accept it as a "
+                                    "new region with --new-region (in the API: ?new_region=true)."));
 }
 
 }  // namespace meridian::control

@@ -19,12 +19,13 @@ struct ReportedNode {
   std::string edge;  // the edge that reports it
 };
 
-// The oldest node that an edge reports. Silent edges do not count. Nothing: no edge knows an older node.
+// The oldest node that an edge reports. Silent edges do not count. Returns nullopt if no edge knows an older
+// node.
 std::optional<ReportedNode> oldest_reported_node(const EdgeReports& reports, const Membership::Edges& edges,
                                                  std::int64_t now_ms);
 
-// The refusal of a document that turns on a block whose entries `oldest` cannot read. Nothing: the document
-// may be applied. May read the newest document of `history`, which takes up to a second.
+// The refusal of a document that turns on a block whose entries `oldest` cannot read. Returns nullopt if the
+// document may be applied. May read the newest document of `history`, which takes up to a second.
 std::optional<ApiAnswer> refusal_for_older_node(const config::FleetConfig& document,
                                                 const ConfigHistory& history, const ReportedNode& oldest);
 

@@ -7,8 +7,8 @@
 
 namespace meridian::control {
 
-// Says which regions are well: the verdict in force with its evidence, and how this node counts the votes at
-// this moment.
+// Serves the routes about the health of regions: the verdict in force with its evidence, and this node's
+// current count of the votes.
 class RegionRoutes final : public RouteHandler {
  public:
   RegionRoutes(const EventLoop& loop, const ClusterLog& log, const HealthController& health,

@@ -17,7 +17,8 @@ struct MetricsTarget {
   bool operator==(const MetricsTarget&) const = default;
 };
 // An edge's metrics address, as others can reach it: an edge that listens on every address is where its
-// reports come from. Nothing: the edge reports none, or listens on a loopback address of another machine.
+// reports come from. Returns nullopt if the edge reports none, or listens on a loopback address of another
+// machine.
 std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from);
 
 // Lists the edges for Prometheus (https://prometheus.io/docs/prometheus/latest/http_sd/). On the log's loop.

@@ -19,8 +19,8 @@ struct FleetMap {
   control::steering::Snapshot now;
   steering::Map map;
   control::steering::ClientLoad load = {};  // that edges have counted; empty: it is estimated
-  // The log entry with the control plane's current map, and its time. Nothing: the map follows from the
-  // document alone.
+  // The log entry with the control plane's current map, and its time. `seq` is unset if the map follows from
+  // the document alone.
   std::optional<std::uint64_t> seq = std::nullopt;
   std::int64_t since_ms = 0;
 };

@@ -28,7 +28,7 @@ Error error_of(ErrorCode code, std::string why) {
 Error error_of(const NoRoom& told) {
   return {ErrorCode::kTooLarge, ErrorSource::kOperator, true,
           std::string(told.what) + ", so nothing was changed. " + std::string(told.remedy) +
-              ", and send the request again. The node notices by itself."};
+              ", and send the request again. The node detects the free space automatically."};
 }
 
 }  // namespace
@@ -160,7 +160,7 @@ void ClusterLog::check_head(Freshness freshness) {
       // More has come meanwhile; unless nothing comes, time and again.
       if (++empty_reads_ < kMostEmptyReads) return read_more(freshness);
       return on_trouble(
-          error_of(ErrorCode::kUnavailable, "the store does not return entries that it says it has"));
+          error_of(ErrorCode::kUnavailable, "the store reports newer log entries, but does not return them"));
     }
     // A server that is behind says less than is known.
     if (head->seq == state_->seq()) head_ = *head;

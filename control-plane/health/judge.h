@@ -32,8 +32,8 @@ class Judge {
   void listen_again() { listens_since_ms_.reset(); }
 
   // The verdict that replaces the one in force, which is nullptr for a region that was never lost, and else
-  // `age_ms` old by the log: this node may have started since. Nothing: no change. Call often, also when
-  // nothing is to be written.
+  // `age_ms` old by the log: this node may have started since. Returns nullopt if the verdict does not
+  // change. Call often, also when nothing is to be written.
   std::optional<wire::Verdict> consider(const std::string& region, const wire::Verdict* in_force,
                                         std::int64_t age_ms, const Count& count, std::int64_t now_ms);
   // Forgets the regions that are not among these.

@@ -26,12 +26,12 @@ struct Count {
 
 // Counts the findings of observers. Each region has one vote, by the majority of its observers. A region is
 // down when most votes say so, and these are at least two. A single vote, as in a fleet of two regions, does
-// not decide while its edges try in vain to reach something outside the two. One whose edges have not tried,
-// as in an idle standby region, decides; one without edges must have reached something. An observer that
-// reaches fewer than half of the other regions which are known to live is lost itself, and abstains. An "ill"
-// or "dead" from observers in a region that is dead for the fleet counts only where no other region votes:
-// when it was cut off and returns, they need some time to find the others alive. Pure; lives no longer than
-// the witnesses.
+// not decide while its edges try in vain to reach something outside the two. The vote of a region whose edges
+// have not tried, such as an idle standby region, decides; a region without edges must have reached
+// something. An observer that reaches fewer than half of the other regions which are known to live is lost
+// itself, and abstains. An "ill" or "dead" from observers in a region that is dead for the fleet counts only
+// where no other region votes: when it was cut off and returns, they need some time to find the others alive.
+// Pure; lives no longer than the witnesses.
 class Poll {
  public:
   using Regions = std::set<std::string, std::less<>>;

@@ -22,8 +22,8 @@ struct Witness {
   bool is_edge = true;
 };
 
-// `age_ms`: since the report came. Nothing: the observer has been silent for so long that it no longer
-// counts.
+// `age_ms`: since the report came. Returns nullopt if the observer has been silent for so long that it no
+// longer counts.
 std::optional<Witness> witness_of(std::string observer, std::string region, const wire::Sight& sight,
                                   std::int64_t age_ms);
 

@@ -48,7 +48,7 @@ class HealthController final : private ReportObserver {
   void use_nodes(std::function<std::vector<Witness>()> nodes) { nodes_ = std::move(nodes); }
   // One of them has found something.
   void on_news();
-  // The rules of the fleet's document. Nothing: regions are not observed, and nothing is written.
+  // The rules of the fleet's document. With nullopt, regions are not observed, and nothing is written.
   void use(const std::optional<health::Rules>& rules);
   bool is_on() const { return rules_.has_value(); }
   // The regions that edges belong to, by name.

@@ -99,7 +99,7 @@ class Store {
   // Replaces all entries up to the seq of `base` by the base, and keeps the others. A base that is older than
   // the stored one changes nothing.
   virtual void compact(Base base, Done<void> done) = 0;
-  // Nothing: the log has not been compacted.
+  // `done` gets nullopt if the log has not been compacted.
   virtual void load_base(Freshness freshness, Done<std::optional<Base>> done) = 0;
 
   // Makes an empty log continue another one: after `base`, or from the start when there is none, with an

@@ -18,7 +18,7 @@ struct HealthOrders {
   std::map<std::string, std::vector<SocketAddress>> region_addresses;  // see config::observed_addresses()
   std::vector<std::string> origins;                                    // urls of some
 };
-// Nothing: the document has no `health`.
+// Returns nullopt if the document has no `health`.
 std::optional<HealthOrders> health_orders(const config::FleetConfig& fleet);
 
 // `reach`: which addresses edges and origins may have.

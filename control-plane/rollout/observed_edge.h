@@ -26,7 +26,7 @@ struct ObservedEdge {
   std::string name;
   std::string region;
   std::vector<wire::Label> labels;
-  // Nothing: the edge has not reported since this node started.
+  // Unset if the edge has not reported since this node started.
   std::optional<ObservedReport> report;
   std::int64_t heard_ms = 0;  // by this node's monotonic clock
 };

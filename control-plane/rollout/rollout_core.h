@@ -66,8 +66,8 @@ class RolloutCore {
   // For people.
   StageProgress progress(std::int64_t now_ms, const wire::Rollout& rollout,
                          std::span<const ObservedEdge> edges) const;
-  // The fleet's recent share of errors, with which a version that begins now is compared. Nothing: too few
-  // requests.
+  // The fleet's recent share of errors, with which a version that begins now is compared. Returns nullopt if
+  // there were too few requests.
   std::optional<std::uint64_t> baseline_ppm(std::span<const ObservedEdge> edges,
                                             std::uint64_t least_requests) const;
   // For how long the whole stage has run the version without trouble; 0 when there is trouble.

@@ -45,7 +45,7 @@ Result<State> read_state(SqliteFile& file) {
     for (const Entry& entry : *entries) {
       if (const auto reason = state.apply(entry))
         return refuse("entry " + std::to_string(entry.seq) + " of kind " + entry.kind +
-                      " does not follow from those before it: " + std::string(name_of(*reason)));
+                      " cannot be applied after the earlier entries: " + std::string(name_of(*reason)));
     }
   }
 }

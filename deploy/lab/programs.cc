@@ -64,7 +64,8 @@ Result<std::unique_ptr<Programs>> Programs::create() {
   programs->their_space_ = open("/proc/self/ns/pid_for_children", O_RDONLY | O_CLOEXEC);
   if (programs->their_space_ < 0) return cannot("open the PID namespace of the programs", errno);
   // A process whose children belong elsewhere may not have threads.
-  if (setns(programs->own_space_, CLONE_NEWPID) != 0) return cannot("return to the own PID namespace", errno);
+  if (setns(programs->own_space_, CLONE_NEWPID) != 0)
+    return cannot("return to the lab's own PID namespace", errno);
   return programs;
 }
 

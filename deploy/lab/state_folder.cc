@@ -35,7 +35,7 @@ Result<void> prepare_state_folder(const std::string& folder) {
   std::filesystem::create_directories(folder, error);
   if (error) return unusable(folder, "cannot be created: " + error.message());
   if (somebody_listens(control_socket(folder)))
-    return unusable(folder, "is used by a lab that runs; choose another folder with --state");
+    return unusable(folder, "is in use by a running lab; choose another folder with --state");
   if (!std::filesystem::is_empty(folder, error) && !std::filesystem::is_socket(control_socket(folder), error))
     return unusable(folder, "has files that no lab has made; choose an empty folder with --state");
   for (const std::filesystem::directory_entry& entry : std::filesystem::directory_iterator(folder, error)) {

@@ -24,7 +24,7 @@ class StoredKeySets {
     std::string text;
     std::int64_t left_ms = 0;  // for which it still counts
   };
-  // Nothing: there is no such set, or it is damaged or too old.
+  // Returns nullopt if there is no such set, or it is damaged or too old.
   std::optional<Stored> read(const KeySource::Place& place, std::int64_t now_ms) const;
   // Also removes the sets that are too old.
   [[nodiscard]] Result<void> write(const KeySource::Place& place, std::string_view text,

@@ -71,7 +71,7 @@ std::vector<acme::Record> CertificateFolder::read_all(
     if (Result<acme::Record> record = read_record(each->path())) {
       records.push_back(*std::move(record));
     } else {
-      complain("a stored certificate is left out: " + record.error().context);
+      complain("skipping a stored certificate that cannot be read: " + record.error().context);
     }
   }
   if (error) complain("cannot read " + path_.string() + ": " + error.message());

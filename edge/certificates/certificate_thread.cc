@@ -90,7 +90,9 @@ void CertificateThread::use(const config::EdgeConfig& config) {
   for (const std::string& warning : list_ends_.warnings(system_clock().wall_ms())) say_(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
-    say_("this edge gets no certificates by `acme`: only edges with `control.join_token` are sent keys");
+    say_(
+        "this edge gets no certificates by `acme`: the control plane sends keys only to edges with "
+        "`control.join_token`");
   if (running_ == nullptr) return;
   const std::shared_ptr<const acme::Settings> settings =
       has_acme_ ? settings_of(config, held_.store()) : nullptr;

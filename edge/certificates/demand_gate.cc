@@ -64,7 +64,7 @@ void DemandGate::on_answer(const std::string& host, const acme::Answer& answer, 
   }
   if (said_ms_ == 0 || now_ms - said_ms_ > kComplainAgainMs) {
     said_ms_ = now_ms;
-    parts_.say("acme.on_demand.ask neither allows nor refuses " + host + ": " +
+    parts_.say("the URL in acme.on_demand.ask gave no usable answer for " + host + ": " +
                (answer.error.empty() ? "status " + std::to_string(answer.status) : answer.error));
   }
   refuse(host, End::kUnanswered);

@@ -169,7 +169,8 @@ void FleetOrders::on_lost(const std::string& why) {
   // The edge's own certificate may have been renewed.
   servers_->begin_anew();
   if (++tries_ > servers_->size() && settings_ != nullptr && std::exchange(said_, why) != why)
-    parts_.say("no control node sends certificates, so the edge serves those that it has: " + why);
+    parts_.say("cannot get certificates from any control node, so the edge keeps using its current ones: " +
+               why);
   ++server_;
   follow_.arm(pause_before(tries_, servers_->size(), link_.retry_ms, parts_.loop.random().u64()));
 }

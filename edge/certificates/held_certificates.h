@@ -35,7 +35,8 @@ class HeldCertificates {
   std::shared_ptr<const acme::Record> find(std::string_view name) const EXCLUDES(mutex_);
   Records all() const EXCLUDES(mutex_);
 
-  // The body for a request below kChallengePath (RFC 8555 section 8.3). Nothing: the request is the app's.
+  // The body for a request below kChallengePath (RFC 8555 section 8.3). Returns nullopt if the app has to
+  // answer the request.
   std::optional<std::string> answer(std::string_view authority, std::string_view path) EXCLUDES(mutex_);
 
   // The JSON that `meridian certificates` reads.

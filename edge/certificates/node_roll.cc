@@ -68,10 +68,10 @@ void NodeRoll::on_answer(std::size_t index, const Result<http::ClientResponse>& 
     node.obstacle.clear();
   } else if (answer && answer->status == 404) {
     node.understands = false;
-    node.obstacle = name + " is of a release without `acme`; upgrade it";
+    node.obstacle = name + " runs a release that does not support `acme`; upgrade it";
   } else if (!node.understands && node.obstacle.empty()) {
     node.obstacle = name +
-                    " has not said that it knows `acme`; start it with the cluster key, or remove it "
+                    " has not confirmed that it supports `acme`; start it with the cluster key, or remove it "
                     "from `control.servers`";
   }
   if (const std::string now = obstacle(); now != before) {

@@ -87,7 +87,7 @@ class ControlState {
   // The position up to which everything is durable and visible, and may be acknowledged. Empty as long as the
   // disk does not accept the data that was read from it at the start.
   Position durable() const { return is_doubted_ ? Position{} : durable_; }
-  // The position from which to request further events. Nothing: request a snapshot.
+  // The position from which to request further events. Returns nullopt if the edge has to request a snapshot.
   std::optional<Position> ask_from() const;
   // The same position as the query of a stream request. Never empty: the query names the edge's position, so
   // that the first event of the answer shows whether the position belongs to the node's history.

@@ -123,7 +123,8 @@ void ControlThread::add_purge_hits(wire::Report& report) const {
 void ControlThread::show_to_edges() {
   const Result<bool> is_other = parts_.credentials->use(identity_->shown(), identity_->authorities());
   if (!is_other) {
-    parts_.say("cannot show a certificate to other edges: " + is_other.error().context);
+    parts_.say("cannot use this edge's certificate for connections with other edges: " +
+               is_other.error().context);
   } else if (*is_other) {
     parts_.on_credentials();
   }

@@ -61,7 +61,7 @@ class Reporter {
     std::uint64_t widened_up_to = 0;  // seq of the last widened purge in the running report
     bool wants_more = false;          // something changed since that was made
     bool has_taken = false;           // the last report
-    // See wire::OlderNode. Nothing: the first report is still under way.
+    // See wire::OlderNode. Unset while the first report is still under way.
     std::optional<std::uint64_t> log_format;
   };
   void send_all();

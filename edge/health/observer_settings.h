@@ -10,7 +10,7 @@
 // The edge as an observer of other regions.
 namespace meridian::edge {
 
-// Nothing: the fleet's document has no `health`.
+// Returns nullopt if the fleet's document has no `health`.
 std::optional<probe::ObserverThread::Settings> observer_settings(const config::EdgeConfig& config);
 
 void report_seen(const std::vector<probe::Observer::Seen>& seen, stats::Scrape& to);

@@ -13,7 +13,7 @@ class OriginSight {
   // Shorter than the time in which an edge that is cut off finds other regions dead.
   static constexpr std::int64_t kWindowMs = 3000;
 
-  // Both count from the start of the program. Nothing: no origin was asked lately.
+  // Both count from the start of the program. Returns nullopt if no origin was asked lately.
   std::optional<bool> take(std::int64_t now_ms, std::uint64_t answers, std::uint64_t failures) {
     // Reports of several nodes come close together.
     if (samples_.empty() || now_ms - samples_.back().now_ms >= kWindowMs / 20)

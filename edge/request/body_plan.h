@@ -36,10 +36,10 @@ class BodyPlan {
   // How many of the last `most` bytes that were emitted, text included, can be emitted once more: nearly all,
   // as that cannot begin within a text.
   std::uint64_t repeatable(std::uint64_t most) const { return back(most).bytes; }
-  // `bytes`: as repeatable() has said.
+  // `bytes` must be a result of repeatable().
   void repeat(std::uint64_t bytes);
-  // Everything becomes one range up to `end`, of which all in front of `next` has been emitted. Other plans
-  // stay as they are.
+  // Turns a plan for the whole body into a single range up to `end`, and marks the bytes before `next` as
+  // emitted. Does not change other plans.
   void stand_at(std::uint64_t next, std::uint64_t end);
   // From now on the rest of the plan refers to a source in which it lies so many bytes further on.
   void move(std::uint64_t by);

@@ -21,7 +21,7 @@ class EarlyHints {
   // Sends the edge's own 103, if there are hints for this request. Call it after access is granted.
   void send_known();
   void pass_on(const http::ResponseHead& interim);
-  // Nothing: the response to this request teaches no hints.
+  // Returns nullopt if no hints can be learned from the response to this request.
   std::optional<HintLearner::Visit> visit();
   void reset() { has_looked_ = false; }
 

@@ -14,8 +14,9 @@
 // first end that is noted counts, for the access log and the metrics.
 namespace meridian::edge {
 
-// Lets the client be silent, and returns what the fetch must know. Nothing: the request goes to the origin
-// like any other, because it is no call or the site serves no gRPC.
+// Allows long pauses in the client's request body, and returns the call's settings for the fetch. Returns
+// nullopt if the request is not a gRPC call or the site does not serve gRPC: the request then goes to the
+// origin like any other.
 std::optional<upstream::Call> begin_call(const RequestState& state);
 
 void note_call_end(http::GrpcCode code, RequestState& state, stats::Sheet& sheet);

@@ -27,7 +27,7 @@ Step NeighbourQuestion::answer() {
                             : std::optional<std::uint64_t>();
   const auto chain = wire::parse_chain(is_whole ? query.substr(chain_at + kChain.size()) : "");
   if (!seq || !chain || context_.control() == nullptr)
-    return response_.send_text(404, "text/plain", "this edge does not answer this path to other edges\n");
+    return response_.send_text(404, "text/plain", "this edge does not serve this path to other edges\n");
   ticket_ = std::make_shared<NeighbourQuestion*>(this);
   context_.control()->events_after(
       {*seq, *chain}, context_.loop(),

@@ -295,7 +295,7 @@ Step Response::send_redirect() {
 Step Response::send_redirect(int status, std::string_view location) {
   if (http::is_grpc_call(state_.head())) {
     return state_.refuse(404, {ErrorCode::kNotFound, ErrorSource::kClient, false,
-                               "the site redirects this request, and a call cannot follow"});
+                               "the site redirects this request, and a gRPC call cannot follow redirects"});
   }
   begin_own(status);
   http::append_field(lines_, "Date", context_.http_date());

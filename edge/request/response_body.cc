@@ -197,7 +197,7 @@ bool ResponseBody::send_rest() {
 bool ResponseBody::lose_rest() {
   const std::string why = fill_.view().verdict == Fill::Verdict::kFailed
                               ? fill_.fill().error().context
-                              : "the origin does not send the same body again";
+                              : "the origin's second response does not match the first";
   outlet_.cut("the client was too slow for a shared fetch, and the rest could not be fetched: " + why);
   fill_.leave();
   return false;

@@ -23,8 +23,8 @@ class RuleChoice final : private RuleSubject {
   Step apply();
   // Whether the rule's `when` and `unless` let it apply to the request.
   bool is_fulfilled(const config::RuleConfig& rule) const { return holds(rule, *this); }
-  // The demands that rules for other spellings of the path make on the client's certificate. Nothing: the
-  // demands depend on the path, and apps may read this path as any other.
+  // The demands that rules for other spellings of the path make on the client's certificate. Returns nullopt
+  // if the demands depend on the path, and apps may read this path as any other.
   std::optional<RuleSet::CertificateDemand> certificate_demand();
   void reset() {
     if (host_.empty() && !client_.valid()) return;

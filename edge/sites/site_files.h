@@ -20,7 +20,7 @@ class SiteFiles {
  public:
   using Pages = std::map<int, std::string>;  // by status; for a whole class by its first digit
 
-  // A hash of what the files hold. Those that are not set or cannot be read count as empty: the code that
+  // A hash of what the files hold. Files that are not set or cannot be read count as empty: the code that
   // uses them reports the error.
   std::uint64_t hash_of(std::initializer_list<std::string_view> names) EXCLUDES(mutex_);
   // NNN.html and Nxx.html in the folder. A file that cannot be read is an error: the operator meant it.

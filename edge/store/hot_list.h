@@ -16,8 +16,8 @@
 
 namespace meridian::edge {
 
-// How another edge requests this stored response. Nothing: other edges cannot use the object as it is (a
-// slice, a part, a marker), or it is for one person, or depends on more than a request shows.
+// How another edge requests this stored response. Returns nullopt if other edges cannot use the object as it
+// is (a slice, a part, a marker), or it is for one person, or depends on more than a request shows.
 std::optional<wire::HotObject> hot_object_of(const Object& object);
 
 // Lists the responses in memory that clients request most, for edges of other regions, which get the clients

@@ -43,7 +43,7 @@ class RemovalFeed {
     }
     if (keys_.size() == 1) wake_();
   }
-  // Nothing: more were removed than this class remembers.
+  // Returns nullopt if more keys were removed than this class remembers.
   std::optional<std::vector<std::string>> take() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     if (has_lost_) return std::nullopt;

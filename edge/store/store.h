@@ -110,8 +110,8 @@ class Store {
   // Reads the body's chunk with this number; on a busy disk the read waits its turn. Empty without data when
   // it cannot be had. Called once, perhaps inside.
   SsdRead read_body(const SsdLarge& large, std::uint64_t chunk, SsdReader::OnChunk done);
-  // Counts a request for such an object. One that RAM could hold is brought there whole at the second
-  // request.
+  // Counts a request for an object with a detached body. If the body is on SSD and fits in RAM, a second
+  // request soon after the first copies the whole object to RAM.
   void note_detached_hit(const Ref<const Object>& object);
 
   // --- bodies that are filled slice by slice, in any order (edge/store/slice_plan.h)

@@ -17,7 +17,7 @@ namespace meridian::edge {
 // the worker's loop.
 class LiveRequests {
  public:
-  // Answers these questions from now on. Those that it already had continue.
+  // Answers these questions from now on. Questions that were already open continue.
   void use(const live::OpenQuestions& questions);
 
   // Whether any question is about such a request, perhaps: its client has not been looked at.

@@ -26,9 +26,9 @@ class AdaptiveFifo final : public EvictionPolicy {
  public:
   struct Options {
     double small_share = 0.03;  // of the capacity, in bytes
-    // How much worth falls as size grows: 0 not at all, 1 in proportion. Objects that are large take more
-    // hits away from others than they give; bench/replay finds that this much gives a better ratio of
-    // requests everywhere and hardly touches the ratio of bytes.
+    // How strongly size lowers an object's worth: 0 not at all, 1 in proportion. Large objects cost other
+    // objects more hits than they earn. In bench/replay, this value improves the request hit ratio everywhere
+    // and hardly changes the byte hit ratio.
     double size_weight = 0.3;
   };
   explicit AdaptiveFifo(const Options& options) : options_(options) {}

@@ -57,7 +57,7 @@ void Account::go_on() {
     std::string url = text_in(directory_, "renewalInfo");
     if (!url.empty())
       return send("GET", url.append(url.ends_with('/') ? "" : "/") + call.subject, "", &Account::finish);
-    Answer none = no_answer("the authority suggests no times for renewals");
+    Answer none = no_answer("the authority offers no renewal information");
     none.status = 404;
     return finish(none);
   }
@@ -111,7 +111,8 @@ void Account::on_directory(const Answer& answer) {
 }
 
 void Account::on_nonce(const Answer& answer) {
-  if (nonce_.empty()) finish(answer.error.empty() ? no_answer("the authority sends no nonce") : answer);
+  if (nonce_.empty())
+    finish(answer.error.empty() ? no_answer("the authority's response has no nonce") : answer);
 }
 
 // Looks before it registers, because some authorities take a binding only once.
@@ -129,7 +130,8 @@ void Account::on_account(const Answer& answer) {
     return;
   }
   if (!answer.error.empty()) return finish(answer);
-  if (answer.location.empty()) return finish(no_answer("the authority does not name the account"));
+  if (answer.location.empty())
+    return finish(no_answer("the authority's response has no account URL (Location header)"));
   url_ = answer.location;
 }
 

@@ -33,7 +33,7 @@ Order::Order(Parts parts, Record record)
       record_(std::move(record)),
       poll_(parts_.loop, [this] { read_order(); }),
       spread_(parts_.loop, [this] { send_proof(); }),
-      deadline_(parts_.loop, [this] { give_up("the order has not ended within five minutes", true); }) {
+      deadline_(parts_.loop, [this] { give_up("the order did not complete within five minutes", true); }) {
   deadline_.arm(kMostMs);
   const std::string& directory = parts_.account.authority().directory;
   if (record_.order.authority == directory) {
@@ -66,7 +66,7 @@ void Order::read_later(const Answer& last) {
 
 void Order::on_placed(const Answer& answer) {
   if (answer.location.empty() || printable(answer.location) != answer.location)
-    return give_up("the authority does not name the order");
+    return give_up("the authority's response has no valid order URL (Location header)");
   Result<std::string> key = make_private_key();
   if (!key) return give_up(key.error().context);
   record_.order = {answer.location, parts_.account.authority().directory, *std::move(key), "", 0};

@@ -128,7 +128,7 @@ Result<std::string> https_data(std::string_view text) {
     std::optional<std::string> data = service_value(key, value);
     if (!data) return bad_data("\"" + std::string(word) + "\" has no valid value");
     if (!values.emplace(known->second, *std::move(data)).second)
-      return bad_data("\"" + std::string(key) + "\" is there twice");
+      return bad_data("\"" + std::string(key) + "\" appears twice");
   }
   if (*priority == 0 && !values.empty()) return bad_data("with the priority 0 only a name is allowed");
   std::string data;
@@ -159,7 +159,7 @@ Result<std::string> parse_record_data(Type type, std::string_view text) {
     case Type::kHttps:
       return https_data(text);
     default:
-      return bad_data("records of this type cannot be written");
+      return bad_data("this record type is not supported; use A, AAAA, CAA, CNAME, HTTPS, NS or TXT");
   }
 }
 

@@ -22,12 +22,13 @@ bool is_grpc_type(std::string_view type);
 // A POST over HTTP/2 with that type.
 bool is_grpc_call(const RequestHead& request);
 
-// The value of grpc-timeout in milliseconds, rounded up. Nothing: it is malformed.
+// The value of grpc-timeout in milliseconds, rounded up. Returns nullopt if the value is malformed.
 std::optional<std::int64_t> parse_grpc_timeout(std::string_view value);
 // The reverse, in the finest unit from milliseconds on that has room for it. `ms` is not negative.
 std::string format_grpc_timeout(std::int64_t ms);
 
-// The code in grpc-status. Nothing: there is no such field. kUnknown for a value that is no code.
+// The code in grpc-status. Returns nullopt if there is no such field, and kUnknown if its value is not a
+// code.
 std::optional<GrpcCode> grpc_code_in(const FieldList& fields);
 // The code for a refusal with this status of HTTP.
 GrpcCode grpc_code_for(int status);

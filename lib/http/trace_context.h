@@ -26,8 +26,8 @@ struct TraceParent {
 inline constexpr std::size_t kTraceParentBytes = 55;
 using TraceParentText = std::array<char, kTraceParentBytes>;
 
-// Version 00, and later ones as far as they have its form. Nothing: it is malformed, and the receiver begins
-// a trace of its own.
+// Version 00, and later ones as far as they have its form. Returns nullopt if the value is malformed; the
+// receiver then begins a trace of its own.
 std::optional<TraceParent> parse_traceparent(std::string_view value);
 // The same of a request. Two of these fields are malformed too.
 std::optional<TraceParent> parse_traceparent(const FieldList& fields);

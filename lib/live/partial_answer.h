@@ -36,7 +36,7 @@ using OpenQuestions = std::vector<std::shared_ptr<const OpenQuestion>>;
 // The requests that questions are about, as an edge's link to its control plane sees them.
 class Source {
  public:
-  // Answers these questions from now on. Those that it already had continue.
+  // Answers these questions from now on. Questions that were already open continue.
   virtual void use(const OpenQuestions& questions) = 0;
   // Calls `done` on `loop`, later, with a part for each question.
   using Done = std::function<void(std::vector<PartialAnswer>)>;

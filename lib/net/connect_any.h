@@ -31,8 +31,8 @@ class UnansweredAddresses {
   std::vector<Note> notes_ GUARDED_BY(mutex_);
 };
 
-// Connects to one of several addresses of a server: to the first that accepts. One that is silent does not
-// hold up the others, because the next address is tried beside it after kNextAfterMs (RFC 8305 section 5).
+// Connects to the first of a server's addresses that accepts. An address that does not answer does not hold
+// up the others, because the next address is tried in parallel after kNextAfterMs (RFC 8305 section 5).
 // options.timeout_ms is for all of them together. Fails with the error of the last address, unless that one
 // could not even be tried.
 inline constexpr std::int64_t kNextAfterMs = 250;

@@ -23,7 +23,7 @@ class ServerCertificate {
   // `source`: what messages call it, mostly the certificate's file. A chain that cannot be read makes it
   // broken at once.
   ServerCertificate(std::string source, std::string chain_pem, std::string key_pem);
-  // One whose files cannot be read.
+  // Makes a certificate whose files cannot be read.
   ServerCertificate(std::string source, std::string trouble);
   ~ServerCertificate();
   ServerCertificate(const ServerCertificate&) = delete;

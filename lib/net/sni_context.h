@@ -27,7 +27,8 @@ struct SniOffer {
     std::shared_ptr<const ClientAuthority>
         client_authority;  // nullptr: clients are not asked for certificates
   };
-  // `host`: in lower case; "" for a client that names none. Nothing: no site has it. Any thread.
+  // `host`: in lower case; "" for a client that names none. Returns nullopt if no site has the host. Any
+  // thread.
   std::function<std::optional<Host>(std::string_view host)> find_host;
   std::shared_ptr<const CertificateIndex> files;  // never nullptr
   bool has_default = false;      // the first file is for all hosts that have no other certificate

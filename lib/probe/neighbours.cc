@@ -110,12 +110,12 @@ void Neighbours::take(std::string_view datagram, const SocketAddress& from) {
   }
   const std::string trouble = take(message, *known);
   if (!trouble.empty() && trouble != known->trouble)
-    parts_.say("neighbour " + from.to_string() + " is not heard: " + trouble);
+    parts_.say("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
   known->trouble = trouble;
   if (!trouble.empty()) return;
   if (!std::exchange(known->is_heard, true))
-    parts_.say("neighbour " + from.to_string() + " is heard: " + known->last.from.name + " in " +
-               known->last.from.region);
+    parts_.say("receiving messages from neighbour " + from.to_string() + ": " + known->last.from.name +
+               " in " + known->last.from.region);
   parts_.heard();
 }
 

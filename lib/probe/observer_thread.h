@@ -38,7 +38,7 @@ class ObserverThread {
     std::shared_ptr<const AddressRules> reach;
     std::map<std::string, std::vector<SocketAddress>> region_addresses;
   };
-  // On the main thread. Nothing: regions are not to be observed.
+  // On the main thread. With nullopt, regions are not observed.
   void use(std::optional<Settings> settings) EXCLUDES(mutex_);
   // Any thread.
   void use_edges(std::vector<ObservedEdge> edges) EXCLUDES(mutex_);

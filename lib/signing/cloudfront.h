@@ -22,7 +22,7 @@ inline constexpr std::string_view kCloudFrontCookie = "CloudFront-";
 // Their values as they were sent; empty: absent.
 using CloudFrontParts = std::array<std::string_view, kCloudFrontNames.size()>;
 
-// Nothing: the policy is malformed, or has a condition that is not known.
+// Returns nullopt if the policy is malformed, or has a condition that is not known.
 std::optional<Grant> read_cloudfront_policy(std::string_view text);
 
 // Any of the keys may have signed: keys in PEM have no names for Key-Pair-Id to choose by. `url` counts only

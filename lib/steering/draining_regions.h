@@ -14,8 +14,8 @@ namespace meridian::steering {
 class DrainingRegions {
  public:
   void take(const wire::FollowedEdge& edge);
-  // The payload of an entry of the kind "region-drain", or an item of a snapshot's "drains". One that cannot
-  // be read was written by a later version.
+  // `record` is the payload of an entry of the kind "region-drain", or an item of a snapshot's "drains".
+  // Ignores a record that cannot be parsed, because a later version wrote it.
   void take_drain(const wire::Json& record);
   // In their order.
   std::vector<std::string> names() const;

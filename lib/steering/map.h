@@ -59,13 +59,13 @@ class Map {
   Map(std::vector<Region> regions, std::vector<Fence> classes, const std::vector<std::vector<Share>>& cells,
       std::int64_t stepped_ms);
 
-  // In the order of their names, as are those of the snapshot that the map was made from. Those that serve
-  // nobody are among them.
+  // The regions, sorted by name as in the snapshot that the map was made from. Includes regions that serve no
+  // clients.
   const std::vector<Region>& regions() const { return regions_; }
   std::optional<std::uint16_t> region_named(std::string_view name) const;
   // The first one allows all regions, and is always there.
   const std::vector<Fence>& classes() const { return classes_; }
-  // Nothing: no site had this fence when the map was made.
+  // Returns nullopt if no site had this fence when the map was made.
   std::optional<ClassId> class_of(Fence fence) const;
 
   // Never empty. A region may come more than once, as the order decides who gets which.

@@ -25,7 +25,7 @@ inline constexpr std::size_t kMostAreasBytes = 128 * 1024;
 
 // "DE 6400 23 460000, FR 640 0 0": a report has it each time, so it is short.
 std::string areas_text(std::span<const AreaTraffic> areas);
-// Nothing: the text is malformed.
+// Returns nullopt if the text is malformed.
 std::optional<std::vector<AreaTraffic>> parse_areas(std::string_view text);
 
 }  // namespace meridian::wire

@@ -47,7 +47,7 @@ class Ring {
 
   // The owner of the key at this time. The ring must not be empty.
   Index owner(std::uint64_t hash, std::int64_t now_ms = kSettled) const;
-  // The first members to ask, best first: as many as `choices` has room for and the ring has. Those that do
+  // The first members to ask, best first: as many as `choices` has room for and the ring has. Members that do
   // not take the key yet come last. The result is a part of `choices`.
   std::span<const Index> order(std::uint64_t hash, std::span<Index> choices,
                                std::int64_t now_ms = kSettled) const;

@@ -45,7 +45,7 @@ inline constexpr std::size_t kMostSiteNameBytes = 256;
 
 // "120 90 3 0 1 80 10 0 0 0 0 20 9 1 0 0 0": the counts in their order.
 std::string counts_text(const SiteCounts& counts);
-// Numbers behind the known ones, of a later version, are skipped. Nothing: the text is malformed.
+// Numbers behind the known ones, of a later version, are skipped. Returns nullopt if the text is malformed.
 std::optional<SiteCounts> parse_counts(std::string_view text);
 
 }  // namespace meridian::wire

@@ -83,8 +83,8 @@ std::optional<std::uint64_t> announced_length(const http::ResponseHead& head);
 bool is_event_stream(const http::ResponseHead& head);
 
 // One deadline is always enough: for the origin to take more of the request, for the first byte behind the
-// whole request, or between two pieces of the response. Nothing: the edge itself waits for the request's
-// body, so the origin owes it nothing.
+// whole request, or between two pieces of the response. Returns nullopt while the edge itself waits for the
+// request's body, so the origin owes it nothing.
 std::optional<std::int64_t> time_to_wait_ms(const Carrier::Exchange& exchange, bool has_head);
 // The origin's fault, in words, when that time has passed.
 const char* why_timed_out(const Carrier::Exchange& exchange, bool has_head);

@@ -45,7 +45,7 @@ class GroupCore {
   };
   // Chooses a target for a request, and avoids those in `tried` if possible. The order is: healthy primary
   // targets, healthy backups, any target that its breaker allows, and as a last resort any target. Healthy
-  // ones that were away until lately take part in some choices only (SharedTarget::share()). Those that
+  // ones that were away until lately take part in some choices only (SharedTarget::share()). Targets that
   // probes find down are left out, unless all are. Returns nothing only in a group without `last_resort`, if
   // there is no such target.
   std::optional<Choice> choose(const Wish& wish, const std::vector<std::size_t>& tried);

@@ -286,7 +286,7 @@ void H2Connection::watch() {
 void H2Connection::on_timer() {
   if (probed_us_) {
     return end({ErrorCode::kTimeout, ErrorSource::kOrigin, true,
-                is_ready_ ? "fell silent, and did not answer a probe of the connection"
+                is_ready_ ? "stopped sending, and did not answer a probe (an HTTP/2 SETTINGS frame)"
                           : "accepted the connection, but did not begin HTTP/2 in time"});
   }
   if (!streams_.empty()) return probe();

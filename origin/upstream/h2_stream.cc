@@ -73,7 +73,9 @@ void H2Stream::begin(const Exchange& exchange) {
                  "the request's header is larger than the origin allows"});
   }
   id_ = connection_->submit(*this, fields, exchange_.request->has_body());
-  if (id_ == 0) return fail({ErrorCode::kClosed, ErrorSource::kOrigin, true, "takes no further streams"});
+  if (id_ == 0)
+    return fail(
+        {ErrorCode::kClosed, ErrorSource::kOrigin, true, "accepts no more streams on this connection"});
   arm();
 }
 
@@ -100,7 +102,7 @@ void H2Stream::on_field(std::string_view name, std::string_view value) {
     fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true, "sent a malformed header field"});
   if (fault == H2Inbox::Fault::kTooLarge) {
     fail({ErrorCode::kTooLarge, ErrorSource::kOrigin, false,
-          "sent more header than upstream.response_header or response_header_count allows"});
+          "sent a header that exceeds upstream.response_header or response_header_count"});
   }
 }
 

@@ -44,7 +44,7 @@ class H2Stream final : public Carrier {
   void on_fields_end(bool is_last);
   void on_data(std::string_view bytes);
   void on_data_end();
-  // Leaves the connection. The user gets what has come, and then the failure.
+  // Detaches the stream from its connection. The user gets the data received so far, and then the failure.
   void fail(Error error, ExchangeFailure::Work work = ExchangeFailure::Work::kUnknown);
 
  private:

@@ -83,7 +83,7 @@ void HealthCheck::on_done(const http::FieldList& trailers) {
 }
 
 void HealthCheck::judge_call() {
-  if (!code_) return finish("the response has no status of gRPC");
+  if (!code_) return finish("the response has no gRPC status");
   if (*code_ == http::GrpcCode::kOk) return finish(says_serving(body_) ? "" : "the service is not serving");
   const auto& codes = stats::label_row(stats::LabelSet::kGrpcCode).values;
   finish("gRPC status " + std::string(codes[static_cast<std::size_t>(*code_)]));

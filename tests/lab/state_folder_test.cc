@@ -37,7 +37,7 @@ TEST_F(StateFolder, IsEmptiedOnlyAfterItsLabHasEnded) {
     Console console({});
     ASSERT_TRUE(console.listen(control_socket(folder_)));
     std::ofstream(folder_ + "/world.json") << "{}";
-    EXPECT_NE(why_not().find("is used by a lab that runs"), std::string::npos) << why_not();
+    EXPECT_NE(why_not().find("is in use by a running lab"), std::string::npos) << why_not();
     EXPECT_TRUE(std::filesystem::exists(folder_ + "/world.json"));
   }
   EXPECT_EQ(why_not(), "");

@@ -112,8 +112,8 @@ TEST_F(NeighboursTest, TellEachOther) {
   state_ = RegionState::kDead;
   b->tell();
   ASSERT_TRUE(until([&] { return a->heard()[0].sight.regions.at(0).state == RegionState::kDead; }));
-  EXPECT_THAT(said_, HasSubstr("neighbour " + b_.to_string() + " is heard: b in in-b"));
-  EXPECT_THAT(said_, Not(HasSubstr("not heard")));
+  EXPECT_THAT(said_, HasSubstr("receiving messages from neighbour " + b_.to_string() + ": b in in-b"));
+  EXPECT_THAT(said_, Not(HasSubstr("ignoring messages")));
 }
 
 TEST_F(NeighboursTest, WhoHasAnotherSecretOrTheSameNameIsNotHeard) {

@@ -226,7 +226,7 @@ def test_a_damaged_folder(lone, start):
     lone.write(["a.example.test"]).begin().until_valid("a.example.test")
     lone.kill()
     (lone.data / "a.example.test.json").write_text('{"name":')
-    lone.begin().edge.process.wait_for_error("a stored certificate is left out: .*a.example.test.json")
+    lone.begin().edge.process.wait_for_error("skipping a stored certificate that cannot be read: .*a.example.test.json")
     lone.until_valid("a.example.test")
     lone.kill()
     (lone.data / "account.key").chmod(0o644)

@@ -113,7 +113,7 @@ def test_nothing_is_logged_until_every_node_has_said_that_it_knows_certificates(
         fleet.addresses.pop("edge-2")
         fleet.join(more_ports=[port])
         fleet.apply(["held.fleet.test"], {"authorities": [front.config], "retry": "100ms"})
-        until(lambda: f":{port} has not said that it knows" in fleet.certificates().get("held.fleet.test", {}).get("error", ""))
+        until(lambda: f":{port} has not confirmed that it supports" in fleet.certificates().get("held.fleet.test", {}).get("error", ""))
         assert not re.search(b"acme-account|certificate-wanted", fleet.ask_raw("GET", "/v1/log")[1])
         fleet.kill("edge-1")
     change_json(tmp_path / "edge-1.yaml", lambda config: config["control"]["servers"].pop())

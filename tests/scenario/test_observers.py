@@ -125,7 +125,7 @@ class Fleet:
 
     def sees_all(self, node):
         """Whether a node hears the others."""
-        return sum("is heard: ns-" in line for line in node.process.stderr) == len(self.servers.nodes) - 1
+        return sum("receiving messages from" in line and ": ns-" in line for line in node.process.stderr) == len(self.servers.nodes) - 1
 
 
 @pytest.fixture
@@ -178,13 +178,13 @@ def test_neighbours_that_cannot_be_trusted_are_not_heard(start, fleet, tmp_path,
     foreign = shared.observe("us").replace("neighbours.key", "other.key")
     stranger = Node(start, tmp_path / "ns-us", foreign, source="fleet: ../fleet.yaml")
     mine = it.servers.nodes["eu"]
-    mine.process.wait_for_error("is not heard: the message was encrypted with another secret")
+    mine.process.wait_for_error("ignoring messages from neighbour .*: the message was encrypted with another secret")
     stranger.process.stop()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for noise in (b"", b"MNB1", b"MNB1" + bytes(60), bytes(1400)):
             sender.sendto(noise, ("127.0.0.1", shared.ports["eu"]))
     until(lambda: it.servers.tell("eu"))
-    assert not any("is heard" in line for line in mine.process.stderr)
+    assert not any("receiving messages from" in line for line in mine.process.stderr)
 
 
 def test_a_region_that_never_answers_is_named(start, tmp_path, circle):

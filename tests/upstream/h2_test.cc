@@ -257,7 +257,7 @@ TEST_F(H2Test, ADeadConnectionGetsNoFurtherRequestsAndFailsItsCalls) {
   asked(1, 1).ok(1);
   EXPECT_TRUE(ends(*next) && next->done);
   advance(options.first_byte_timeout_ms);
-  EXPECT_THAT(silent->error.value().context, HasSubstr("fell silent"));
+  EXPECT_THAT(silent->error.value().context, HasSubstr("did not answer a probe"));
 }
 
 TEST_F(H2Test, ACallMayBeSilentUntilItsIdleTimeout) {

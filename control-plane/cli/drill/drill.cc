@@ -179,7 +179,8 @@ void Drill::end_fault() {
   if (record_.fault_us == INT64_MAX || record_.heal_us != INT64_MAX) return;
   heal_timer_.cancel();
   record_.heal_us = now_us();
-  add_event("heal", parts_.fault == Fault::kDrain ? "the drain ends" : "the end of the fault begins");
+  add_event("heal",
+            parts_.fault == Fault::kDrain ? "the drain ends" : "the drill starts to remove the fault");
   if (result_ && !was_interrupted_)
     progress_.say("After the fault, for " + duration_text(parts_.after_ms * 1000) + ".");
   end_timer_.arm(parts_.after_ms);
@@ -188,7 +189,7 @@ void Drill::end_fault() {
     is_healing_ = false;
     if (ended) {
       // The clients of a drained region return later.
-      if (parts_.fault != Fault::kDrain) add_event("heal", region_ + " is as before");
+      if (parts_.fault != Fault::kDrain) add_event("heal", region_ + " is free of the fault");
     } else {
       notes_.push_back("Ending the fault failed: " + ended.error().context);
     }
@@ -201,7 +202,7 @@ void Drill::finish() {
   fault_timer_.cancel();
   end_timer_.cancel();
   record_.end_us = now_us();
-  progress_.say(is_healing_ ? "Waiting until the region is as before." : "Waiting for the last answers.");
+  progress_.say(is_healing_ ? "Waiting for the fault to end." : "Waiting for the last answers.");
   for (const auto& place : places_)
     place->post([](NetworkThread::Tenant& tenant) { static_cast<PlaceLoad&>(tenant).finish(); });
 }

@@ -41,7 +41,8 @@ std::string FleetGuard::danger_to_drain(const std::vector<RegionSight>& sight) {
       std::find_if(sight.begin(), sight.end(), [&](const RegionSight& each) { return each.name == region_; });
   const std::uint64_t seq = region == sight.end() ? 0 : region->drain_seq;
   // Answers come in the order of the questions, so a later entry is not of this drill.
-  if (seq > lease_.seq()) return "somebody else drains " + region_ + " (" + region->drained_by + ")";
+  if (seq > lease_.seq())
+    return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";
   // A node may be a moment behind the one that took the drain.
   const bool is_gone = seq == 0 && lease_.seq() != 0;
   without_drain_ = is_gone ? without_drain_ + 1 : 0;

@@ -48,7 +48,7 @@ inline constexpr std::array kEnds = {End::kGood,   End::kNoAddress,   End::kNoCo
                                      End::kBroken, End::kServerError, End::kClientError};
 std::string_view name_of(End end);  // "no connection"
 
-// A simulated client. Those of one place and kind that ask different DNS servers are different clients.
+// A simulated client. Clients of one place and kind that ask different DNS servers are different clients.
 struct Client {
   std::size_t place = 0;
   Kind kind = Kind::kNew;

@@ -9,8 +9,8 @@
 
 namespace meridian::drill {
 
-// The traffic of a region's edges before the fault, during it, and after it, by their own reports. Nothing:
-// there was none. Pure.
+// The traffic of a region's edges before the fault, during it, and after it, by their own reports. A value is
+// unset if there was no traffic. Pure.
 struct RegionCourse {
   std::array<std::optional<double>, kPhases> requests_per_s;  // at the end of each phase
   std::array<std::optional<double>, kPhases> error_share;     // 5xx, of all requests of the phase

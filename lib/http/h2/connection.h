@@ -43,8 +43,8 @@ class Connection final : public ServerConnection,
   std::uint64_t take_bytes_received() override { return std::exchange(link_.received_bytes, 0); }
 
  private:
-  // A first GOAWAY asks the client for no more requests. Those on their way have come when the answer to a
-  // PING has; a second GOAWAY then names the last one (RFC 9113 section 6.8).
+  // A first GOAWAY asks the client for no more requests. Requests in flight have arrived once the client has
+  // answered a PING; a second GOAWAY then names the last one (RFC 9113 section 6.8).
   enum class Farewell : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
 
   // StreamHandler

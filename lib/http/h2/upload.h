@@ -29,7 +29,7 @@ class Upload {
   void offer_window() const;
   bool has_ended() const { return has_ended_; }
   std::uint64_t unfinished_bytes() const { return has_ended_ ? 0 : bytes_; }
-  // Nothing: more may come, or the body has trailers.
+  // Returns nullopt if more data may come, or the body has trailers.
   std::optional<std::uint64_t> whole_bytes() const {
     return has_ended_ && trailers_.empty() ? std::optional(bytes_) : std::nullopt;
   }
