@@ -8,7 +8,7 @@
 
 #include "lib/net/x509.h"
 
-#if defined(__SANITIZE_THREAD__)
+#if defined(MERIDIAN_SANITIZED)
 // OpenSSL orders its threads by atomic operations, which the sanitizer does not see in a library that was
 // built without it.
 extern "C" const char* known_races() __asm__("__tsan_default_suppressions");
