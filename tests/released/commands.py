@@ -13,7 +13,7 @@ from typing import Any
 
 import offers
 import releases
-from conftest import PATIENCE_S, binary, until
+from conftest import PATIENCE_S, ROOT, binary, until
 from control import Control
 
 FLEET = 'regions: [ { name: eu } ]\nsites:\n  - name: shop\n    hosts: ["*"]\n    origins: [ { url: "http://192.0.2.1" } ]\n'
@@ -29,6 +29,8 @@ def write_files(folder: pathlib.Path, node: Control, closed: str) -> None:
     (folder / "broken.yaml").write_text("nonsense: 1\n")
     (folder / "edge.yaml").write_text("listen: [ { address: 127.0.0.1:0 } ]\n" + FLEET.partition("\n")[2])
     (folder / "origin.yaml").write_text("listen: 127.0.0.1:0\n")
+    (folder / "requests.log").write_text("".join(f"{number} /page-{number % 7} 1000\n" for number in range(100)))
+    (folder / "bars.json").write_text((ROOT / "bench/bars.json").read_text())
     gone = folder / "gone.json"
     gone.write_text(json.dumps({"server": closed, "token": "mer_" + "0" * 64}))
     gone.chmod(0o600)

@@ -22,7 +22,7 @@ from conftest import until
 Facts = dict[str, set[str]]
 Read = Callable[[str], str]  # the text of a file of the tree, by its path
 
-PROGRAMS = ("meridian", "meridian-control", "meridian-edge", "meridian-origin")
+PROGRAMS = ("meridian", "meridian-control", "meridian-edge", "meridian-lab", "meridian-origin", "meridian-replay")
 SCRIPTS = ("tests/run", "deploy/quickstart", "deploy/packages", "bench/run")
 PAGES = {"edge": "configuration", "control": "control", "fleet": "fleet", "origin": "origin"}
 
