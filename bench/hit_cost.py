@@ -3,9 +3,11 @@ from memory, before and after ten thousand purges of other objects."""
 
 import contextlib
 import http.server
+import pathlib
 import socket
 import subprocess
 import threading
+from collections.abc import Callable
 
 import harness
 from cluster import Control, Edge
@@ -59,6 +61,20 @@ def _callgrind(child, what):
         raise harness.BenchError(f"callgrind_control --{what}: {done.stdout}{done.stderr}")
 
 
+def under_callgrind(folder: pathlib.Path) -> list[str]:
+    """Returns the words that go before a program whose instructions `count` is to count."""
+    return ["valgrind", "--tool=callgrind", f"--callgrind-out-file={folder}/profile"]
+
+
+def count(child: harness.Child, folder: pathlib.Path, work: Callable[[], None]) -> int:
+    """Returns the instructions that the child executes during `work`."""
+    _callgrind(child, "zero")
+    work()
+    _callgrind(child, "dump")
+    dump = max(folder.glob("profile.*"), key=lambda path: path.stat().st_mtime_ns)
+    return harness.number_in(r"^(?:totals|summary): (\d+)", dump.read_text(encoding="latin-1"))
+
+
 def _hit(clients, times):
     """Sends so many requests from each client, all clients at once each time."""
     for _ in range(times):
@@ -80,17 +96,13 @@ def _instructions(edge, requests):
         connections = [stack.enter_context(socket.create_connection(("127.0.0.1", edge.port))) for _ in range(CLIENTS)]
         clients = [stack.enter_context(connection.makefile("rwb")) for connection in connections]
         _hit(clients, 10)
-        _callgrind(edge.child, "zero")
-        _hit(clients, requests // CLIENTS)
-        _callgrind(edge.child, "dump")
-    dump = max(edge.folder.glob("profile.*"), key=lambda path: path.stat().st_mtime_ns)
-    total = harness.number_in(r"^(?:totals|summary): (\d+)", dump.read_text(encoding="latin-1"))
+        total = count(edge.child, edge.folder, lambda: _hit(clients, requests // CLIENTS))
     return total / (requests // CLIENTS * CLIENTS)
 
 
-def purge(control, kinds, count):
+def purge(control, kinds, number):
     """Sends one request with so many purges; returns the seq of the last one."""
-    targets = [KINDS[kinds[i % len(kinds)]](10_000 + i) for i in range(count)]
+    targets = [KINDS[kinds[i % len(kinds)]](10_000 + i) for i in range(number)]
     return control.ask("POST", "/v1/purges", {"targets": targets})["seq"]
 
 
@@ -101,8 +113,7 @@ def measure(stage, build, folder, requests, progress):
         for name in [*KINDS, MIXTURE]:
             progress(f"instructions of a hit: {name}")
             control = Control(stage, build, folder, tls=True)
-            edge = Edge(control, folder, "edge", origin, lambda own: [
-                "valgrind", "--tool=callgrind", f"--callgrind-out-file={own}/profile"])
+            edge = Edge(control, folder, "edge", origin, under_callgrind)
             edge.until_heard()
             edge.get(PATH)
             before = _instructions(edge, requests)
