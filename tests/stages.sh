@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154  # tests/run and this file share their variables
 # The stages of tests/run. A stage runs a command with its output in a log and says how long it took. What was proved goes
 # to $results, a line for each: outcome, count, what, why. The time of each stage goes to $times.
 
@@ -107,7 +108,7 @@ install_for_tests() {
 unit_test_names() {
   local name
   if [[ $1 == tsan ]]; then
-    printf '%s\n' edge_test control_plane_test net_test # their code runs on several threads at once
+    printf '%s\n' edge_test control_plane_test net_test ssd_test # their code runs on several threads at once
     return
   fi
   for name in $(ninja -C "build/$1" -t query tests/unit_tests | sed -n 's|^ *bin/||p'); do
@@ -185,9 +186,11 @@ only_counting+=':MissRatioCurve.IsExactWhen*:Experiment.NobodyPasses*:Generators
 repeating='Failover.ComingAndGoing*:Fleet.ComingAndGoing*:Fleet.IsWellWhenAll*:Failover.AllClientsReturn*'
 one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'
 one_thread+=':*/RamTierModel.*:PurgeIndex.EqualsWhat*:PurgeExpression.*:StalledSources.ManySlowReadersOfABodyThatIsNotStored'
-one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission.*:HotObjects.TheHotOnes*:MapControllerTest.*:RamTier.*:Ram/TierContract/*'
-one_thread+=':StoredObjectTest.*'
-declare -A left_out=([asan-ubsan]=$only_counting:$repeating [tsan]=$one_thread)
+one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission/*:HotObjects.TheHotOnes*:MapControllerTest.*:RamTier.*:Ram/TierContract/*'
+one_thread+=':StoredObjectTest.*:Belady.*:Classics.*:Generators.*:TwoLevel.*:Report.*:Replay/*:Experiment.*:SsdBuffers.*:SsdIndex.*'
+# These repeat what the other tests of the SSD tier do with its threads.
+repeating_ssd='SsdCrash.*:SsdDamage.*:SsdKill.*:SsdRestart.KeysAre*:SsdRemoval.*'
+declare -A left_out=([asan-ubsan]=$only_counting:$repeating [tsan]=$only_counting:$one_thread:$repeating_ssd)
 
 # What a log says of a failure: a sanitizer's first words, or the end.
 show_cause() { grep -m 1 -A 24 'Sanitizer: ' "$1" || tail -n 25 "$1"; }
@@ -230,6 +233,7 @@ unit_tests() {
 # Every fuzz target runs its corpus once.
 corpora() {
   local preset=$1
+  # shellcheck disable=SC2317  # called by in_parallel
   corpus() {
     local name=${1##*/}
     if timeout --foreground 300 "$1" -runs=0 "tests/fuzz/corpus/${name%_fuzz}" >"$logs/$preset-$name.log" 2>&1; then
@@ -316,10 +320,20 @@ check_format() {
   git ls-files -z '*.cc' '*.h' | xargs -0 clang-format --dry-run -Werror
 }
 
+# scripts PATTERN: the files whose first line matches, each ended by a null byte. A manual has scripts in its later lines.
+scripts() {
+  # shellcheck disable=SC2016  # awk's own variable
+  git ls-files -z | xargs -0 awk -v pattern="$1" '$0 ~ pattern { printf "%s%c", FILENAME, 0 } { nextfile }'
+}
+
 check_shell() {
-  # By the first line of each file: a manual has scripts in it too.
-  git ls-files -z | xargs -0 awk 'FNR == 1 && /^#!.*[\/ ](ba)?sh( |$)/ { printf "%s%c", FILENAME, 0 } { nextfile }' |
-    xargs -0 shellcheck -x
+  scripts '^(#!.*[/ ]|# shellcheck shell=)(ba)?sh( |$)' | xargs -0 shellcheck -x
+}
+
+# Only a soak builds the benchmarks. This check is enough to notice that they no longer fit the product.
+check_benchmarks() {
+  git ls-files -z 'bench/*.cc' ':!bench/replay' |
+    xargs -0 -n 1 -P "$jobs" clang++ -std=c++20 -I. -fsyntax-only -fno-exceptions -Wall -Wextra -Wconversion -Wthread-safety -Werror
 }
 
 check_alerts() {
@@ -329,11 +343,12 @@ check_alerts() {
 
 # Linted: every file. Type-checked: all but tests, whose fixtures pytest passes by name.
 check_python() {
-  local files=() file
-  while IFS= read -r -d '' file; do
-    if [[ $file == *.py || $(head -c 60 "$file" | head -n 1) == '#!'*python3 ]]; then files+=("$file"); fi
-  done < <(git ls-files -z)
-  flake8 "${files[@]}" && mypy
+  local files=() sources=() file
+  mapfile -d '' files < <({ git ls-files -z '*.py' && scripts '^#!.*python3$'; } | sort -zu)
+  for file in "${files[@]}"; do
+    if [[ $file != tests/* ]]; then sources+=("$file"); fi
+  done
+  flake8 "${files[@]}" && mypy "${sources[@]}"
 }
 
 check_tidy() {

@@ -1,6 +1,6 @@
 # Every parser has a fuzz target: tests/fuzz/<name>_fuzz.cc with the corpus in tests/fuzz/corpus/<name>/.
 # With MERIDIAN_FUZZ they are libFuzzer programs; otherwise each is linked to replay_main.cc,
-# which runs the corpus through it once, so that every build keeps the corpus passing.
+# which runs the corpus through it once: for ctest, and for a debugger.
 file(GLOB targets CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
 add_custom_target(fuzz_targets)
 foreach(source ${targets})
