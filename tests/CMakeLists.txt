@@ -2,22 +2,10 @@
 # `ninja unit_tests` builds all of them.
 include(GoogleTest)
 add_custom_target(unit_tests)
-# Tests spend their time in the libraries, which are optimised; optimising the tests too would double their build.
-if(MERIDIAN_SANITIZE)
-  set(test_options ${cold_options})
-elseif(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
-  set(test_options ${unoptimized_options})
-endif()
-# The fuzzer needs to see no branches of tests.
-if(MERIDIAN_FUZZ)
-  list(APPEND test_options -fno-sanitize=fuzzer-no-link)
-endif()
-# Other builds are for debugging. gold links in half the time.
+# gold links in half the time.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
-  list(APPEND test_options -g0 -fno-asynchronous-unwind-tables)
   set(test_link_options -fuse-ld=gold)
 endif()
-meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)
 
 add_library(source_dir STATIC base/source_dir.cc)
 target_link_libraries(source_dir PRIVATE meridian_flags)

@@ -101,7 +101,7 @@ install_for_tests() {
   local name
   deploy/packages "$@" || return
   for name in browser grpc signers; do deploy/node_packages "tests/$name" "build/$name" || true; done
-  tests/apps/get || true
+  if [[ " $* " == *" apps "* ]]; then tests/apps/get || true; fi
 }
 
 # The binaries of unit tests that this run takes from a configured build. The folder bin/ may hold older ones too.

@@ -66,3 +66,18 @@ else()
       -fno-inline-functions-called-once -fira-region=one)
   endif()
 endif()
+
+# Tests spend their time in the libraries, which are optimised; optimising the tests too would double their build.
+if(MERIDIAN_SANITIZE)
+  set(test_options ${cold_options})
+elseif(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
+  set(test_options ${unoptimized_options})
+endif()
+# The fuzzer needs to see no branches of tests.
+if(MERIDIAN_FUZZ)
+  list(APPEND test_options -fno-sanitize=fuzzer-no-link)
+endif()
+# Other builds are for debugging.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
+  list(APPEND test_options -g0 -fno-asynchronous-unwind-tables)
+endif()

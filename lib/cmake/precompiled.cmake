@@ -28,3 +28,4 @@ function(meridian_use_precompiled target name)
 endfunction()
 
 meridian_precompile(cold_headers OPTIONS ${cold_options})
+meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)

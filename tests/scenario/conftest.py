@@ -74,6 +74,7 @@ def is_late(error: BaseException) -> bool:
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "long: takes more than ten seconds, and so begins first")
+    config.addinivalue_line("markers", "apps: needs what `deploy/packages apps` installs, and so is not in a quick run")
     config.addinivalue_line("markers", "bulk: repeats or combines what smaller tests do, and so runs neither under sanitizers nor in a quick run")
 
 

@@ -174,8 +174,8 @@ def alone():
 
 
 @pytest.mark.long
-@pytest.mark.bulk
 @pytest.mark.parametrize("incidents", [INCIDENTS, *alone()], ids=lambda each: each[0].__name__ if len(each) == 1 else "all")
+@pytest.mark.apps
 def test_each_incident_sets_off_its_own_alert(fleet, prometheus, incidents):
     """All of them at once, as each is somewhere else: an alert about anything but its own incident would show. It takes half a minute,
     because some alerts wait for ten minutes, which are ten seconds here."""

@@ -104,9 +104,10 @@ def test_by_country(recipe, scripted):
 # The first run downloads the packages.
 @pytest.mark.long
 @pytest.mark.timeout(420)
+@pytest.mark.apps
 def test_mediawiki(recipe, application):
     if shutil.which("php") is None:
-        pytest.skip("there is no php; deploy/packages test installs it")
+        pytest.skip("there is no php; deploy/packages apps installs it")
     subprocess.run([APPS / "get"], check=True, env=MACHINES_ENVIRONMENT)
     wiki, folder = application("mediawiki.py")
     served = recipe("mediawiki.yaml", wiki)
@@ -133,9 +134,10 @@ def test_mediawiki(recipe, application):
     assert "Special:Preferences" not in other.ask(page).text
 
 
+@pytest.mark.apps
 def test_django(recipe, application):
     if subprocess.run([PYTHON, "-c", "import django"], stderr=subprocess.DEVNULL).returncode:
-        pytest.skip("there is no Django; deploy/packages test installs it")
+        pytest.skip("there is no Django; deploy/packages apps installs it")
     app, _ = application("django_site.py")
     served = recipe("django.yaml", app)
     readers = [Visitor(served, _ga=str(number)) for number in range(5)]

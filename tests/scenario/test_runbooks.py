@@ -98,6 +98,7 @@ def test_commands_of_runbooks(fleet, page, etcd):  # noqa: F811
     assert typed >= 15
 
 
+@pytest.mark.apps
 def test_queries_of_runbooks_find_something(fleet, tmp_path):
     own = fleet.reader.folder / "fra-1.yaml"
     own.write_text(own.read_text() + "cache: { ssd: { path: service, size: 64MiB } }\n")

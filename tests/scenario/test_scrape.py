@@ -59,6 +59,7 @@ def prometheus(tmp_path):
 
 
 # Prometheus takes 5 s to begin with what it has found.
+@pytest.mark.apps
 def test_prometheus_finds_the_edges_and_reads_them(joining, prometheus, tmp_path):  # noqa: F811
     it = joining()
     it.file.write_text(it.file.read_text().replace("admin: { address: 127.0.0.1:0 }", "admin: { address: 127.0.0.1:0, tls: true }"))

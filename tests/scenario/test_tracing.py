@@ -193,6 +193,7 @@ def exemplars(served):
 HISTOGRAMS = ("meridian_edge_request_duration_seconds", "meridian_edge_first_byte_seconds")
 
 
+@pytest.mark.apps
 def test_histograms_lead_to_traces(app, edge, collector, tmp_path):
     app.say("/a", Say(200, FRESH, "hello"))
     served = edge(app, top=tracing(collector), site="name: shop")
