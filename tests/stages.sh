@@ -177,20 +177,21 @@ end_behind() {
 # What one binary may take for each of its rounds.
 readonly unit_test_limit_s=900
 
-# Slow tests in which a sanitizer has nothing to find. Those of the first list compute hit ratios or fill a table to its limit, with
-# code that smaller tests run too, so a quick run leaves them out as well. Those of the second list repeat over many simulated minutes
-# what other tests do once. Those of the third list do all their work on one thread.
+# Slow tests in which a sanitizer has nothing to find.
+# These compute hit ratios or fill a table to its limit, with code that smaller tests run too. A quick run leaves them out as well.
 only_counting='MissRatioCurve.FollowsRealCaches*:Experiment.OursIsTheBest*:State.HasRoomFor*:State.OldPurgesGo*'
 only_counting+=':KeyMemory.RemembersTheNewest:SiteNames.AsManyAs*:TopKeys.FindsTheTop*:Ring.OneEdgeOfTen*'
 only_counting+=':MissRatioCurve.IsExactWhen*:Experiment.NobodyPasses*:Generators.HaveTheirShares:ResolverTest.ManyNames*'
-repeating='Failover.ComingAndGoing*:Fleet.ComingAndGoing*:Fleet.IsWellWhenAll*:Failover.AllClientsReturn*'
-one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*:ResolverTest.ManyNames*'
+# These repeat over many simulated minutes what other tests do once.
+repeating_fleets='Failover.ComingAndGoing*:Fleet.ComingAndGoing*:Fleet.IsWellWhenAll*:Failover.AllClientsReturn*'
+# These do all their work on one thread.
+one_thread='State.*:KeyMemory.*:SqliteFileTest.*:SeriesBook.*:SiteNames.*:PageFileTest.LivingSlices*'
 one_thread+=':*/RamTierModel.*:PurgeIndex.EqualsWhat*:PurgeExpression.*:StalledSources.ManySlowReadersOfABodyThatIsNotStored'
 one_thread+=':AdaptiveFifo.*:Admission.*:CountingAdmission/*:HotObjects.TheHotOnes*:MapControllerTest.*:RamTier.*:Ram/TierContract/*'
 one_thread+=':StoredObjectTest.*:Belady.*:Classics.*:Generators.*:TwoLevel.*:Report.*:Replay/*:Experiment.*:SsdBuffers.*:SsdIndex.*'
 # These repeat what the other tests of the SSD tier do with its threads.
 repeating_ssd='SsdCrash.*:SsdDamage.*:SsdKill.*:SsdRestart.KeysAre*:SsdRemoval.*'
-declare -A left_out=([asan-ubsan]=$only_counting:$repeating [tsan]=$only_counting:$one_thread:$repeating_ssd)
+declare -A left_out=([asan-ubsan]=$only_counting:$repeating_fleets [tsan]=$only_counting:$one_thread:$repeating_ssd)
 
 # What a log says of a failure: a sanitizer's first words, or the end.
 show_cause() { grep -m 1 -A 24 'Sanitizer: ' "$1" || tail -n 25 "$1"; }
