@@ -40,7 +40,16 @@ meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
   LINK meridian_live meridian_upstream meridian_config meridian_http meridian_stats)
 meridian_module(meridian_edge_request UNIT edge_hot DIR request
   LINK meridian_edge_fill meridian_edge_certificates meridian_edge_telemetry)
-meridian_module(meridian_edge UNIT edge_cold DIR .
-  LINK meridian_edge_request meridian_edge_health meridian_edge_announce meridian_http2 meridian_wire)
+meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)
+meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites)
+meridian_module(meridian_edge_upgrade UNIT edge_cold DIR upgrade LINK meridian_edge_listen meridian_edge_store)
+meridian_module(meridian_edge_worker UNIT edge_cold DIR worker
+  LINK meridian_edge_request meridian_edge_listen meridian_edge_health meridian_http2)
+meridian_module(meridian_edge_fleet UNIT edge_cold DIR fleet
+  LINK meridian_edge_worker meridian_edge_announce meridian_wire)
+meridian_module(meridian_edge_server UNIT edge_cold DIR server
+  LINK meridian_edge_fleet meridian_edge_upgrade meridian_edge_origins)
+meridian_module(meridian_edge_admin UNIT edge_cold DIR admin LINK meridian_edge_server)
+meridian_module(meridian_edge UNIT edge_cold DIR . LINK meridian_edge_admin)
 add_executable(meridian-edge main.cc)
 target_link_libraries(meridian-edge PRIVATE meridian_edge)

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "edge/version.h"
+#include "edge/server/version.h"
 
 namespace meridian::edge {
 namespace {

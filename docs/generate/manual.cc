@@ -13,7 +13,7 @@
 #include "docs/generate/defaults.h"
 #include "docs/generate/pages.h"
 #include "edge/options.h"
-#include "edge/version.h"
+#include "edge/server/version.h"
 #include "origin/server/options.h"
 
 // Manual pages in the man(7) macros, which mandoc and groff read alike.

@@ -1,4 +1,4 @@
-#include "edge/listener_tls.h"
+#include "edge/listen/listener_tls.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "edge/listeners.h"
+#include "edge/listen/listeners.h"
 
 #include <gtest/gtest.h>
 

@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "edge/server.h"
+#include "edge/server/server.h"
 
 // A whole edge in the test's process, an origin that does what the test says, and a client: real sockets on
 // ports that the kernel chooses. Nothing sleeps; what does not come within kPatience has failed.

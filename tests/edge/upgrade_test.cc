@@ -1,4 +1,4 @@
-#include "edge/upgrade.h"
+#include "edge/upgrade/upgrade.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -10,7 +10,7 @@
 #include <optional>
 #include <thread>
 
-#include "edge/upgrade_predecessor.h"
+#include "edge/upgrade/predecessor.h"
 #include "tests/ssd/fault_disk.h"
 #include "tests/ssd/harness.h"
 

@@ -14,7 +14,7 @@
 
 #include "config/edge_config.h"
 #include "edge/purge/local_purges.h"
-#include "edge/worker.h"
+#include "edge/worker/worker.h"
 #include "lib/net/memory_stream.h"
 #include "tests/ssd/fault_disk.h"
 #include "tests/ssd/harness.h"

@@ -1,4 +1,4 @@
-#include "edge/worker_load.h"
+#include "edge/worker/worker_load.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 
 #include "edge/purge/local_purges.h"
 #include "edge/purge/purge_index.h"
-#include "edge/worker.h"
+#include "edge/worker/worker.h"
 #include "lib/base/check.h"
 #include "lib/base/hash.h"
 #include "tests/sim/edge_link.h"

@@ -7,7 +7,7 @@
 #include "control-plane/cli/doctor/findings.h"
 #include "lib/wire/json.h"
 
-// The status that an edge reports at /readyz (edge/status_json.h). Older edges report less.
+// The status that an edge reports at /readyz (edge/admin/status_json.h). Older edges report less.
 namespace meridian::doctor {
 
 // A member of an object as text; "" when it is missing.

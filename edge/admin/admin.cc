@@ -1,0 +1,125 @@
+#include "edge/admin/admin.h"
+
+#include <fstream>
+
+#include "edge/admin/status_json.h"
+#include "edge/server/version.h"
+#include "lib/base/digest.h"
+#include "lib/http/bearer.h"
+#include "lib/wire/json.h"
+#include "lib/wire/json_format.h"
+
+namespace meridian::edge {
+namespace {
+
+// RFC 9457.
+http::Page problem(int status, std::string_view title) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object().key("status").integer(status).key("title").string(title).end_object();
+  return {status, "application/problem+json", text + "\n"};
+}
+
+std::string config_version_json(const config::EdgeConfig& config) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object();
+  json.key("program").string(kVersion);
+  json.key("source").string(config.source);
+  json.key("version").string(config.version);
+  json.end_object();
+  return text;
+}
+
+}  // namespace
+
+Admin::Admin(EventLoop& loop, Server& server, ListenSocket socket)
+    : server_(server),
+      pages_(
+          loop, std::move(socket), server.registry(),
+          [this](const http::RequestHead& head) { return answer(head); }, server.admin_tls()) {}
+
+Result<std::unique_ptr<Admin>> Admin::open(EventLoop& loop, Server& server, ListenSocket socket) {
+  auto admin = std::unique_ptr<Admin>(new Admin(loop, server, std::move(socket)));
+  if (auto token = admin->reload_token(); !token) return Failure(token.error());
+  server.tell_admin_port(admin->address().port());
+  return admin;
+}
+
+Result<void> Admin::reload_token() {
+  const std::string& path = server_.config().admin.token_file;
+  std::string token;
+  if (!path.empty()) {
+    std::ifstream file(path);
+    if (!std::getline(file, token) || token.empty()) {
+      return fail(ErrorCode::kIo, ErrorSource::kOperator,
+                  "cannot read a token from the first line of " + path);
+    }
+  }
+  token_ = std::move(token);
+  return {};
+}
+
+bool Admin::authorized(const http::FieldList& fields) const {
+  return !token_.empty() &&
+         equals_in_constant_time(http::bearer_token(fields.value(http::FieldId::kAuthorization)), token_);
+}
+
+http::Page Admin::answer(const http::RequestHead& head) {
+  const std::string_view path = head.path.substr(0, head.path.find('?'));
+  const bool reads = head.method == http::Method::kGet || head.method == http::Method::kHead;
+  if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/certificates") {
+    if (!reads) return http::with_allow(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
+    if (path == "/metrics") return {.is_metrics = true};
+    if (path == "/certificates")
+      return {200, "application/json", server_.managed_certificates().status(system_clock().wall_ms())};
+    if (path == "/healthz") return {200, "application/json", "{\"status\":\"alive\"}\n"};
+    const bool is_waiting = server_.fleet().is_waiting();
+    const bool ready = !server_.draining() && !is_waiting;
+    const std::string_view status = ready                ? "ready"
+                                    : server_.draining() ? "draining"
+                                                         : "waiting for the fleet's configuration";
+    return {ready ? 200 : 503, "application/json", readiness_json(server_, status) + "\n"};
+  }
+  if (!path.starts_with("/v1/")) return problem(404, "no such path: commands begin with /v1/");
+  if (!authorized(head.fields)) {
+    http::Page refused =
+        problem(401, token_.empty()
+                         ? "commands are disabled; to enable them, set admin.token_file in the configuration"
+                         : "this command needs the admin token: send Authorization: Bearer TOKEN");
+    http::append_field(refused.fields, "WWW-Authenticate", "Bearer realm=\"meridian\"");
+    return refused;
+  }
+  return answer_command(head, path);
+}
+
+http::Page Admin::answer_command(const http::RequestHead& head, std::string_view path) {
+  const auto wants = [&](http::Method method) { return head.method == method; };
+  const auto body = [](std::string_view json) {
+    return http::Page{200, "application/json", wire::indented_json(json) + "\n"};
+  };
+  const auto wrong_method = [](std::string_view allowed) {
+    return http::with_allow(
+        problem(405, "this path does not allow this method; the header Allow lists those that it does"),
+        allowed);
+  };
+  if (path == "/v1/origins" || path == "/v1/cache" || path == "/v1/cache/mrc" || path == "/v1/config") {
+    if (!wants(http::Method::kGet)) return wrong_method("GET");
+    if (path == "/v1/origins") return body(origins_json(server_.sites()));
+    if (path == "/v1/cache") return body(tiers_json(server_));
+    if (path == "/v1/cache/mrc") return body(miss_ratio_json(server_.miss_ratio(), server_.ram().stats()));
+    return body(config_version_json(server_.config()));
+  }
+  if (path == "/v1/reload") {
+    if (!wants(http::Method::kPost)) return wrong_method("POST");
+    auto reloaded = server_.reload();
+    if (!reloaded) return problem(422, reloaded.error().context);
+    std::string text;
+    wire::JsonWriter json(text);
+    json.begin_object().key("status").string(*reloaded).end_object();
+    return body(text);
+  }
+  return problem(404, "no such command");
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "edge/server/server.h"
+#include "lib/http/page_server.h"
+
+namespace meridian::edge {
+
+// The operators' listener, on the main thread's loop: /metrics, /healthz and /readyz for everybody who
+// reaches it, and with a bearer token the rest. Workers never wait for it.
+class Admin {
+ public:
+  [[nodiscard]] static Result<std::unique_ptr<Admin>> open(EventLoop& loop, Server& server,
+                                                           ListenSocket socket);
+  Admin(const Admin&) = delete;
+  Admin& operator=(const Admin&) = delete;
+  const SocketAddress& address() const { return pages_.address(); }
+  const ListenSocket& socket() const { return pages_.socket(); }
+  // The successor serves, and answers from now on. This process would say that it drains.
+  void hand_over() { pages_.hand_over(); }
+  // Reads the token's file again.
+  [[nodiscard]] Result<void> reload_token();
+
+ private:
+  Admin(EventLoop& loop, Server& server, ListenSocket socket);
+  http::Page answer(const http::RequestHead& head);
+  http::Page answer_command(const http::RequestHead& head, std::string_view path);
+  bool authorized(const http::FieldList& fields) const;
+
+  Server& server_;
+  std::string token_;
+  http::PageServer pages_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,270 @@
+#include "edge/admin/status_json.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "edge/listen/listener_tls.h"
+#include "edge/origins/client_certificates.h"
+#include "lib/wire/json.h"
+#include "lib/wire/json_format.h"
+
+namespace meridian::edge {
+namespace {
+
+std::string_view breaker_name(upstream::TargetState::Breaker breaker) {
+  switch (breaker) {
+    case upstream::TargetState::Breaker::kClosed:
+      return "closed";
+    case upstream::TargetState::Breaker::kOpen:
+      return "open";
+    case upstream::TargetState::Breaker::kHalfOpen:
+      return "half-open";
+  }
+  return "";
+}
+
+// Origins that probes find down.
+void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
+  json.begin_array();
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    if (!sites.at(i).config.health_check && !sites.at(i).rules) continue;
+    for (const upstream::TargetState& target : sites.outcomes().origin_states(sites.at(i))) {
+      if (target.health != upstream::TargetState::Health::kDown) continue;
+      json.begin_object();
+      json.key("down_s").integer(target.down_ms / 1000);
+      json.key("site").string(sites.at(i).config.name);
+      json.key("trouble").string(target.why_down);
+      json.key("url").string(target.url);
+      json.end_object();
+    }
+  }
+  json.end_array();
+}
+
+// The members that all tiers have and that come before "state" and "tier".
+void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
+  json.key("bytes").number(stats.bytes);
+  json.key("capacity_bytes").number(stats.capacity_bytes);
+  json.key("evictions").number(stats.evictions);
+  json.key("hits").number(stats.hits);
+  json.key("misses").number(stats.misses);
+  json.key("objects").number(stats.objects);
+}
+
+// Of the listeners that speak TLS, and those that the edge shows origins.
+void write_certificate_status(const Server& server, wire::JsonWriter& json) {
+  json.begin_array();
+  const std::int64_t now_ms = system_clock().wall_ms();
+  for (const Listening& entry : server.listening()) {
+    const auto [file, validity] = entry.first_ending();
+    if (validity.not_after_ms == 0) continue;
+    json.begin_object();
+    json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
+    json.key("listener").string(entry.sockets->front().address().to_string());
+    const std::string warning = certificate_warning(entry.wanted, file, validity, now_ms);
+    if (!warning.empty()) json.key("warning").string(warning);
+    json.end_object();
+  }
+  for (const auto& [file, validity] : client_certificates(server.sites())) {
+    json.begin_object();
+    json.key("file").string(file);
+    json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
+    const std::string warning = certificate_warning(file, validity, now_ms);
+    if (!warning.empty()) json.key("warning").string(warning);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+// Names that cannot be looked up.
+void write_failing_names(const Server& server, wire::JsonWriter& json) {
+  json.begin_array();
+  for (const NameLookups::Failing& each : server.lookups().failing(system_clock().mono_ms())) {
+    json.begin_object();
+    json.key("name").string(each.name);
+    if (each.out_of_date_ms) json.key("out_of_date_s").integer(*each.out_of_date_ms / 1000);
+    json.key("trouble").string(each.why);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+// The link to the control plane; the edge is ready without it.
+void write_link_status(const Server& server, wire::JsonWriter& json) {
+  if (server.control() == nullptr) {
+    json.null();
+    return;
+  }
+  const LinkStatus link = server.control()->status();
+  json.begin_object();
+  json.key("applied_seq").number(link.durable.seq);
+  json.key("distrusts_stored").flag(link.distrusts);
+  json.key("epoch").number(link.epoch);
+  json.key("keeps_journal").flag(link.owns);
+  json.key("lag").number(link.seen - std::min(link.seen, link.durable.seq));
+  json.key("link").string(!link.has_servers ? "none" : link.is_up ? "up" : "down");
+  if (link.has_servers) json.key("server").string(link.server);
+  if (link.silent_ms >= 0)
+    json.key("silent_s").raw(wire::json_double(static_cast<double>(link.silent_ms) / 1000));
+  if (!link.trouble.empty()) json.key("trouble").string(link.trouble);
+  if (link.has_servers && !link.is_up) json.key("why").string(link.why_not);
+  json.end_object();
+}
+
+// The addresses that routers get by BIRD.
+void write_announce_status(const Server& server, wire::JsonWriter& json) {
+  if (!server.config().announce) {
+    json.null();
+    return;
+  }
+  json.begin_object().key("addresses").begin_array();
+  for (const Announcer::Announced& each : server.announcer().announced()) {
+    json.begin_object();
+    json.key("address").string(each.address.ip());
+    json.key("network").string(each.network.to_string());
+    json.key("preference")
+        .string(config::names_of(each.preference)[static_cast<std::size_t>(each.preference)]);
+    json.end_object();
+  }
+  json.end_array();
+  if (!server.announcer().trouble().empty()) json.key("trouble").string(server.announcer().trouble());
+  json.end_object();
+}
+
+// The database files of places.
+void write_geo_status(const Server& server, wire::JsonWriter& json) {
+  json.begin_array();
+  for (const geo::Keeper::File& file : server.places().files()) {
+    const bool in_use = file.database.layer != nullptr;
+    json.begin_object();
+    if (in_use) json.key("built_s").integer(file.database.built_s);
+    json.key("file").string(file.path);
+    json.key("in_use").flag(in_use);
+    if (in_use) json.key("networks").number(file.database.networks);
+    if (!file.trouble.empty()) json.key("trouble").string(file.trouble);
+    if (in_use) json.key("type").string(file.database.type);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+// What of the fleet's configuration is in force.
+void write_fleet_status(const Server& server, wire::JsonWriter& json) {
+  if (server.control() == nullptr) {
+    json.null();
+    return;
+  }
+  const FleetStatus fleet = server.fleet().status();
+  json.begin_object();
+  json.key("digest").string(fleet.digest);
+  if (fleet.refused) {
+    json.key("refused").begin_object();
+    json.key("version").number(fleet.refused->version);
+    json.key("why").string(fleet.refused->why);
+    json.end_object();
+  }
+  json.key("version").number(fleet.version);
+  json.end_object();
+}
+
+}  // namespace
+
+std::string readiness_json(Server& server, std::string_view status) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object();
+  write_announce_status(server, json.key("announce"));
+  write_certificate_status(server, json.key("certificates"));
+  json.key("config").string(server.config().version);
+  write_link_status(server, json.key("control"));
+  write_fleet_status(server, json.key("fleet"));
+  write_geo_status(server, json.key("geo"));
+  write_failing_names(server, json.key("names"));
+  write_down_origins(server.sites(), json.key("origins_down"));
+  json.key("status").string(status);
+  json.key("tiers").raw(tiers_json(server));
+  json.key("waits_for_restart").begin_array();
+  for (const std::string& setting : server.waits_for_restart()) json.string(setting);
+  json.end_array().end_object();
+  return text;
+}
+
+std::string origins_json(const SiteTable& sites) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_array();
+  for (std::size_t i = 0; i < sites.size(); ++i) {
+    for (const upstream::TargetState& target : sites.outcomes().origin_states(sites.at(i))) {
+      json.begin_object();
+      json.key("breaker").string(breaker_name(target.breaker));
+      json.key("ejected").flag(target.ejected);
+      json.key("failures").number(target.failures);
+      json.key("health").string(upstream::name_of(target.health));
+      json.key("requests").number(target.requests);
+      if (target.most_per_s > 0) json.key("requests_per_s").raw(wire::json_double(target.most_per_s));
+      json.key("retries").number(target.retries);
+      json.key("running").number(target.running);
+      json.key("share").raw(wire::json_double(std::round(target.share * 100) / 100));
+      json.key("site").string(sites.at(i).config.name);
+      if (!target.why_down.empty()) json.key("trouble").string(target.why_down);
+      json.key("url").string(target.url);
+      json.key("waiting").number(target.waiting);
+      json.end_object();
+    }
+  }
+  json.end_array();
+  return text;
+}
+
+std::string tiers_json(Server& server) {
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_array();
+  write_tier_counts(server.ram().stats(), json.begin_object());
+  json.key("tier").string("ram").end_object();
+  if (const memcached::ServerPool* pool = server.cold().memcached()) {
+    write_tier_counts(pool->stats(), json.begin_object());
+    json.key("tier").string("memcached");
+    const std::string trouble = pool->trouble(system_clock().mono_ms());
+    if (!trouble.empty()) json.key("trouble").string(trouble);
+    json.end_object();
+  }
+  if (const SsdKeeper* keeper = server.ssd()) {
+    const SsdTier* ssd = server.cold().ssd();
+    write_tier_counts(ssd != nullptr ? ssd->stats() : TierStats(), json.begin_object());
+    json.key("state").string(keeper->state());
+    json.key("tier").string("ssd").end_object();
+  }
+  json.end_array();
+  return text;
+}
+
+std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier) {
+  constexpr double kLeast = 1.0 / 16, kMost = 64, kStep = 1.4142135623730951;
+  std::vector<std::uint64_t> sizes;
+  for (double times = kLeast; times < kMost * 1.001; times *= kStep) {
+    sizes.push_back(static_cast<std::uint64_t>(times * static_cast<double>(tier.capacity_bytes)));
+  }
+  const MissRatioCurve::Curve curve = sampled.at(sizes);
+  std::string text;
+  wire::JsonWriter json(text);
+  json.begin_object();
+  json.key("capacity_bytes").number(tier.capacity_bytes);
+  json.key("points").begin_array();
+  for (const MissRatioCurve::Point& point : curve.points) {
+    json.begin_object();
+    json.key("bytes").number(point.bytes);
+    json.key("miss_ratio").raw(wire::json_double(point.miss_ratio));
+    json.end_object();
+  }
+  json.end_array();
+  json.key("requests").raw(wire::json_double(curve.requests));
+  json.key("sampled_keys").number(curve.samples);
+  json.key("sampling_rate").raw(wire::json_double(curve.rate));
+  json.key("tier").string("ram");
+  json.end_object();
+  return text;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,125 @@
+#include "edge/fleet/control_report.h"
+
+#include <algorithm>
+#include <type_traits>
+
+#include "lib/geo/areas.h"
+
+namespace meridian::edge {
+namespace {
+
+// Answers that came from what was stored.
+bool is_hit(stats::CacheResult result) {
+  return result == stats::CacheResult::kHit || result == stats::CacheResult::kStale ||
+         result == stats::CacheResult::kRevalidated;
+}
+
+template <class... L>
+std::uint64_t counted(const stats::Sheet& sheet, stats::Counter<stats::Labels<L...>> counter,
+                      std::type_identity_t<L>... labels) {
+  return sheet.cell(counter.first + stats::Labels<L...>::index(labels...));
+}
+
+template <class B>
+std::uint64_t observed(const stats::Sheet& sheet, stats::Histogram<B, stats::Labels<>> histogram) {
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i <= B::kBounds.size(); ++i) count += sheet.cell(histogram.first + i);
+  return count;
+}
+
+wire::FirstBytes first_bytes(const SiteSums& sums, stats::AnsweredFrom from) {
+  using Bounds = stats::buckets::kSiteDuration;
+  static_assert(std::equal(Bounds::kBounds.begin(), Bounds::kBounds.end(), wire::kFirstByteBoundsMs.begin(),
+                           wire::kFirstByteBoundsMs.end(),
+                           [](std::int64_t us, std::uint64_t ms) {
+                             return us == static_cast<std::int64_t>(ms) * 1000;
+                           }),
+                "reports have the bounds of the metric; others need a new member of the report");
+  return sums.first_byte[static_cast<std::size_t>(from)].counts;
+}
+
+wire::SiteCounts counts_of(const SiteSums& sums) {
+  wire::SiteCounts counts;
+  for (std::size_t i = 0; i < sums.requests.size(); ++i) {
+    counts.requests += sums.requests[i];
+    constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;
+    if (is_hit(static_cast<stats::CacheResult>(i / kStatuses))) counts.hits += sums.requests[i];
+  }
+  const auto errors = [&sums](stats::Side side) { return sums.errors[static_cast<std::size_t>(side)]; };
+  counts.client_errors = errors(stats::Side::kClient);
+  counts.edge_errors = errors(stats::Side::kEdge);
+  counts.origin_errors = errors(stats::Side::kOrigin);
+  counts.from_cache = first_bytes(sums, stats::AnsweredFrom::kCache);
+  counts.from_origin = first_bytes(sums, stats::AnsweredFrom::kOrigin);
+  return counts;
+}
+
+}  // namespace
+
+const std::string& edge_name(const config::EdgeConfig& config) {
+  return config.peers ? config.peers->self : config.name;
+}
+
+std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port) {
+  if (port == 0) return {};
+  SocketAddress address = admin.address;
+  address.set_port(port);
+  return (admin.has_tls ? "https://" : "http://") +
+         (admin.public_address.empty() ? address.to_string() : admin.public_address);
+}
+
+void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to) {
+  using Index = stats::Labels<stats::CacheResult, stats::StatusClass>;
+  for (const stats::Sheet* const sheet : sheets) {
+    for (std::size_t i = 0; i < stats::LabelTraits<stats::CacheResult>::kCount; ++i) {
+      const auto result = static_cast<stats::CacheResult>(i);
+      for (std::size_t j = 0; j < stats::LabelTraits<stats::StatusClass>::kCount; ++j) {
+        const auto status = static_cast<stats::StatusClass>(j);
+        const std::uint64_t count = sheet->cell(stats::kRequests.first + Index::index(result, status));
+        to.requests += count;
+        if (is_hit(result)) to.hits += count;
+        if (status == stats::StatusClass::k5xx) to.errors += count;
+      }
+    }
+  }
+}
+
+std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic) {
+  std::vector<ClientTraffic::Sums> sums;
+  for (const ClientTraffic& each : traffic) each.add_to(sums);
+  std::vector<wire::AreaTraffic> areas;
+  for (std::size_t i = 0; i < sums.size(); ++i) {
+    if (sums[i].requests == 0 && sums[i].round_trips == 0) continue;
+    areas.push_back(
+        {std::string(geo::areas()[i].name), sums[i].requests, sums[i].round_trips, sums[i].round_trips_us});
+  }
+  return areas;
+}
+
+std::vector<wire::SiteTraffic> site_totals(const SeriesBook& book) {
+  std::vector<wire::SiteTraffic> totals;
+  for (const auto& series : book.current()) totals.push_back({series->name(), 0, counts_of(series->sums())});
+  return totals;
+}
+
+OriginCounts origin_counts(std::span<const stats::Sheet* const> sheets) {
+  OriginCounts counts;
+  for (const stats::Sheet* const sheet : sheets) {
+    counts.answers += observed(*sheet, stats::kOriginFirstByte);
+    counts.failures += counted(*sheet, stats::kErrorAnswers, stats::Side::kOrigin) +
+                       counted(*sheet, stats::kRevalidations, stats::Revalidation::kFailed) +
+                       counted(*sheet, stats::kRevalidations, stats::Revalidation::kServedStale);
+  }
+  return counts;
+}
+
+std::uint64_t lost_requests(std::span<const stats::Sheet* const> sheets) {
+  std::uint64_t lost = 0;
+  for (const stats::Sheet* const sheet : sheets) {
+    for (const stats::HopRole role : {stats::HopRole::kShield, stats::HopRole::kShieldPeer})
+      lost += counted(*sheet, stats::kHops, role, stats::HopEnd::kFailed);
+  }
+  return lost;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,177 @@
+#include "edge/listen/listener_tls.h"
+
+#include <algorithm>
+#include <fstream>
+#include <utility>
+
+#include "config/certificate_end.h"
+#include "edge/certificates/list_ends.h"
+
+namespace meridian::edge {
+namespace {
+
+std::optional<SniOffer::Host> find_tls_host(const SiteTable& sites, std::string_view host) {
+  std::size_t index = sites.find(host);
+  if (index == SiteTable::kRegionHost) index = sites.find(sites.region_hosts().find(host)->host);
+  if (index >= SiteTable::kRegionHost) return std::nullopt;
+  return SniOffer::Host{sites.at(index).client_authority};
+}
+
+bool had_files_in(const std::string& folder, const CertificateIndex& files) {
+  const std::string inside = folder.ends_with('/') ? folder : folder + '/';
+  return std::any_of(files.all().begin(), files.all().end(),
+                     [&](const auto& each) { return each->source().starts_with(inside); });
+}
+
+}  // namespace
+
+std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& config, bool has_credentials) {
+  if (!config.peers || !(config.peers->tls || has_credentials)) return std::nullopt;
+  const config::PeersConfig& peers = *config.peers;
+  config::ListenConfig listen;
+  listen.address = peers.listen;
+  for (const config::PeerConfig& member : peers.members) {
+    if (!peers.listen.valid() && member.name == peers.self) listen.address = member.address;
+  }
+  listen.tls.emplace();
+  if (peers.tls) {
+    listen.tls->certificate = peers.tls->certificate_file;
+    listen.tls->key = peers.tls->key_file;
+  }
+  listen.tls->min_version = config::TlsVersion::k13;
+  listen.tls->http2 = false;
+  return listen;
+}
+
+Result<std::shared_ptr<TlsServerContext>> edge_listener_tls(const config::ListenConfig& listen,
+                                                            const std::string& client_ca_file) {
+  TlsServerOptions options;
+  options.certificate_file = listen.tls->certificate;
+  options.key_file = listen.tls->key;
+  options.min_version = sni_options(*listen.tls).min_version;
+  options.client_ca_file = client_ca_file;
+  return TlsServerContext::create(options);
+}
+
+SniContext::Options sni_options(const config::ListenTlsConfig& tls) {
+  SniContext::Options options;
+  options.min_version = tls.min_version == config::TlsVersion::k13 ? "1.3" : "1.2";
+  if (tls.http2) options.alpn = {"h2", "http/1.1"};
+  return options;
+}
+
+Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig& tls,
+                                                  std::shared_ptr<const SiteTable> sites,
+                                                  const SniOffer* previous) {
+  auto offer = std::make_shared<SniOffer>();
+  offer->has_default = !tls.certificate.empty();
+  offer->serves_any_name = offer->has_default && tls.certificates.empty() && tls.folder.empty();
+  std::vector<CertificateFiles> files;
+  if (offer->has_default) {
+    // Every host may depend on this one, so that a mistake in it refuses the configuration.
+    const auto tried = TlsServerContext::create({.certificate_file = tls.certificate, .key_file = tls.key});
+    if (!tried) return Failure(tried.error());
+    files.push_back({tls.certificate, tls.key});
+  }
+  for (const config::CertificateFilesConfig& each : tls.certificates)
+    files.push_back({each.certificate, each.key});
+  if (!tls.folder.empty()) {
+    const auto found = certificates_in_folder(tls.folder);
+    if (!found) return Failure(found.error());
+    // Mostly a copy is under way, or a mount is lost.
+    if (found->empty() && previous != nullptr && had_files_in(tls.folder, *previous->files)) {
+      return fail(
+          ErrorCode::kNotFound, ErrorSource::kOperator,
+          "the folder " + tls.folder + " has no certificates any more; fill it, or remove `tls.folder`");
+    }
+    files.insert(files.end(), found->begin(), found->end());
+  }
+  offer->files =
+      std::make_shared<const CertificateIndex>(files, previous == nullptr ? nullptr : previous->files.get());
+  if (offer->has_default) {
+    ServerCertificate& first = *offer->files->all().front();
+    first.load();
+    if (first.state() == ServerCertificate::State::kBroken)
+      return fail(ErrorCode::kTls, ErrorSource::kOperator, first.trouble());
+  }
+  offer->find_host = [sites = std::move(sites)](std::string_view host) {
+    return find_tls_host(*sites, host);
+  };
+  return offer;
+}
+
+Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
+  constexpr std::size_t kLeastBytes = 32, kMostBytes = 4096;
+  if (config.ticket_secret_file.empty()) return std::string();
+  std::string secret(kMostBytes, '\0');
+  std::ifstream file(config.ticket_secret_file, std::ios::binary);
+  secret.resize(static_cast<std::size_t>(file.read(secret.data(), kMostBytes).gcount()));
+  // Tools that copy a file differ in whether they end its line.
+  secret.erase(secret.find_last_not_of("\r\n") + 1);
+  if (secret.size() >= kLeastBytes) return secret;
+  return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
+              "ticket_secret: " + config.ticket_secret_file +
+                  " has fewer than 32 bytes; fill it by `openssl rand -base64 48`");
+}
+
+const ServerCertificate* first_to_end(const CertificateIndex& files) {
+  const ServerCertificate* first = nullptr;
+  for (const auto& each : files.all()) {
+    if (each->state() == ServerCertificate::State::kBroken) continue;
+    if (first == nullptr || each->summary().validity.not_after_ms < first->summary().validity.not_after_ms)
+      first = each.get();
+  }
+  return first;
+}
+
+std::string certificate_warning(const SocketAddress& listener, const std::string& file,
+                                const Validity& validity, std::int64_t now_ms) {
+  const std::string trouble = config::trouble_of(validity, now_ms);
+  if (trouble.empty()) return {};
+  return "the certificate of listener " + listener.to_string() + (file.empty() ? " " : " (" + file + ") ") +
+         trouble;
+}
+
+std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
+                                              std::int64_t now_ms) {
+  constexpr std::size_t kMostNamed = 20;
+  std::vector<std::string> warnings = files.kept_troubles();
+  for (const auto& each : files.all()) {
+    std::string warning =
+        each->state() == ServerCertificate::State::kBroken
+            ? each->trouble()
+            : certificate_warning(listener, each->source(), each->summary().validity, now_ms);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+  }
+  if (warnings.size() <= kMostNamed) return warnings;
+  const std::size_t more = warnings.size() - kMostNamed;
+  warnings.resize(kMostNamed);
+  warnings.push_back(std::to_string(more) + " more certificates of listener " + listener.to_string() +
+                     " need attention; `meridian doctor` names all");
+  return warnings;
+}
+
+Result<std::vector<std::string>> check_certificates(const std::shared_ptr<const SiteTable>& sites,
+                                                    std::int64_t now_ms) {
+  const config::EdgeConfig& config = sites->config();
+  if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
+  std::vector<std::string> warnings = ListEnds(config).warnings(now_ms);
+  for (const config::ListenConfig& listen : config.listen) {
+    if (!listen.tls) continue;
+    const auto offer = sni_offer(*listen.tls, sites, nullptr);
+    if (!offer) return Failure(offer.error());
+    for (const auto& each : (*offer)->files->all()) each->load();
+    for (std::string& warning : certificate_warnings(listen.address, *(*offer)->files, now_ms))
+      warnings.push_back(std::move(warning));
+  }
+  if (const auto for_edges = edge_listener(config, false)) {
+    const auto tls = edge_listener_tls(*for_edges, config.peers->tls->ca_file);
+    if (!tls) return Failure(tls.error());
+    std::string warning = certificate_warning(for_edges->address, for_edges->tls->certificate,
+                                              (*tls)->certificate_validity(), now_ms);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+  }
+  return warnings;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,163 @@
+#include "edge/listen/listeners.h"
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+#include <utility>
+
+#include "edge/listen/listener_tls.h"
+
+namespace meridian::edge {
+
+const TlsServerContext::Handshakes* Listening::handshakes() const {
+  return sni ? &sni->handshakes() : edge_tls ? &edge_tls->handshakes() : nullptr;
+}
+
+Listening::Ending Listening::first_ending() const {
+  if (edge_tls) return {config.tls->certificate, edge_tls->certificate_validity()};
+  const ServerCertificate* const first = offer ? first_to_end(*offer->files) : nullptr;
+  return first == nullptr ? Ending() : Ending{first->source(), first->summary().validity};
+}
+
+Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
+                     std::shared_ptr<CertificateStore> store, Say say)
+    : workers_(workers),
+      credentials_(std::move(credentials)),
+      store_(std::move(store)),
+      say_(std::move(say)) {}
+
+// Several listeners can want port 0 of one address. They follow each other in their order.
+const Listening* Listeners::predecessor_of(const Listening& entry, const std::vector<Listening>& next) const {
+  const auto is_alike = [&](const Listening& other) { return other.wanted == entry.wanted; };
+  auto earlier = std::count_if(next.data(), &entry, is_alike);
+  for (const Listening& have : *current_) {
+    if (is_alike(have) && earlier-- == 0) return &have;
+  }
+  return nullptr;
+}
+
+Result<void> Listeners::open_for_clients(Listening& entry, const Listening* old,
+                                         const std::shared_ptr<const SiteTable>& sites) const {
+  if (!entry.config.tls) return {};
+  auto offer = sni_offer(*entry.config.tls, sites, old == nullptr ? nullptr : old->offer.get());
+  if (!offer) return Failure(offer.error());
+  entry.offer = *std::move(offer);
+  for (const std::string& warning :
+       certificate_warnings(entry.wanted, *entry.offer->files, system_clock().wall_ms()))
+    say_(warning);
+  const SniContext::Options options = sni_options(*entry.config.tls);
+  if (old != nullptr && old->sni && old->sni->options() == options) {
+    entry.sni = old->sni;
+    return {};
+  }
+  auto context = SniContext::create(options, store_, say_);
+  if (!context) return Failure(context.error());
+  entry.sni = *std::move(context);
+  return {};
+}
+
+Result<void> Listeners::open_for_edges(Listening& entry, const config::PeersConfig& peers) const {
+  if (!peers.tls) {
+    entry.edge_tls = credentials_->server();
+    return {};
+  }
+  entry.client_ca_file = peers.tls->ca_file;
+  auto tls = edge_listener_tls(entry.config, entry.client_ca_file);
+  if (!tls) return Failure(tls.error());
+  entry.edge_tls = *std::move(tls);
+  const std::string warning =
+      certificate_warning(entry.wanted, peers.tls->certificate_file, entry.edge_tls->certificate_validity(),
+                          system_clock().wall_ms());
+  if (!warning.empty()) say_(warning);
+  return {};
+}
+
+// Sockets for each address and worker: those that listen already (ours, or a predecessor's) are used again.
+Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
+                                          InheritedSockets& inherited) const {
+  const config::EdgeConfig& config = sites->config();
+  Result<std::string> ticket_secret = read_ticket_secret(config);
+  if (!ticket_secret) return Failure(ticket_secret.error());
+  auto made = std::make_shared<std::vector<Listening>>();
+  // All of them before the first is opened: they may share a port with each other, or with the process
+  // before.
+  if (current_->empty() && inherited.empty()) {
+    for (const config::ListenConfig& wanted : config.listen) {
+      if (auto free = ListenSocket::check_free(wanted.address); !free) return Failure(free.error());
+    }
+  }
+  std::vector<config::ListenConfig> all = config.listen;
+  if (const auto for_edges = edge_listener(config, credentials_ != nullptr)) all.push_back(*for_edges);
+  for (const config::ListenConfig& wanted : all) {
+    Listening& entry = made->emplace_back();
+    entry.wanted = wanted.address;
+    entry.config = wanted;
+    const bool is_for_edges = made->size() > config.listen.size();
+    const Listening* const old = predecessor_of(entry, *made);
+    const Result<void> opened =
+        is_for_edges ? open_for_edges(entry, *config.peers) : open_for_clients(entry, old, sites);
+    if (!opened) return Failure(opened.error());
+    if (old != nullptr) continue;
+    std::vector<ListenSocket> sockets = inherited.take_all(wanted.address);
+    std::optional<Error> why_not;
+    // All sockets of one address share its port, also when the kernel chose it for the first.
+    while (sockets.size() < workers_) {
+      const SocketAddress& address = sockets.empty() ? wanted.address : sockets.front().address();
+      auto socket =
+          ListenSocket::open(address, static_cast<int>(wanted.backlog), ListenSocket::Port::kShared);
+      if (!socket) {
+        why_not = socket.error();
+        break;
+      }
+      sockets.push_back(*std::move(socket));
+    }
+    if (why_not && (!is_for_edges || config.peers->tls)) return Failure(*why_not);
+    if (why_not) {
+      // The control plane has said where others find this edge. Clients can do without that.
+      say_("other edges cannot reach this one: " + why_not->context);
+      made->pop_back();
+      continue;
+    }
+    entry.sockets = std::make_shared<const std::vector<ListenSocket>>(std::move(sockets));
+  }
+  return Opened{std::move(made), *std::move(ticket_secret)};
+}
+
+Listeners::Set Listeners::use(Opened next) {
+  const auto files_of = [](const Listening& entry) {
+    return std::tie(entry.config.tls->certificate, entry.config.tls->key, entry.client_ca_file);
+  };
+  std::vector<std::shared_ptr<const CertificateIndex>> files;
+  for (Listening& entry : *next.set) {
+    if (entry.sni) {
+      entry.sni->use(entry.offer);
+      files.push_back(entry.offer->files);
+    }
+    const Listening* const old = predecessor_of(entry, *next.set);
+    if (old == nullptr) continue;
+    entry.sockets = old->sockets;
+    // The old context goes on, so that its sessions can still be resumed. Its files were found good a moment
+    // ago.
+    if (entry.edge_tls && old->edge_tls && entry.edge_tls != old->edge_tls &&
+        files_of(*old) == files_of(entry) && old->edge_tls->reload())
+      entry.edge_tls = old->edge_tls;
+  }
+  store_->use_files(std::move(files), std::move(next.ticket_secret));
+  return std::exchange(current_, std::move(next.set));
+}
+
+std::vector<const ListenSocket*> Listeners::sockets() const {
+  std::vector<const ListenSocket*> all;
+  for (const Listening& entry : *current_) {
+    for (const ListenSocket& socket : *entry.sockets) all.push_back(&socket);
+  }
+  return all;
+}
+
+std::vector<SocketAddress> Listeners::addresses() const {
+  std::vector<SocketAddress> all;
+  for (const Listening& entry : *current_) all.push_back(entry.sockets->front().address());
+  return all;
+}
+
+}  // namespace meridian::edge

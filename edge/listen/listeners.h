@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "edge/control/peer_credentials.h"
+#include "edge/listen/inherited_sockets.h"
+#include "edge/sites/site_table.h"
+#include "lib/base/result.h"
+#include "lib/net/listener.h"
+#include "lib/net/sni_context.h"
+#include "lib/net/tls.h"
+
+namespace meridian::edge {
+
+// An address that the edge listens on.
+struct Listening {
+  SocketAddress wanted;  // as configured: the port may be 0
+  config::ListenConfig config;
+  std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one for each worker
+  // Set for a client listener that has TLS.
+  std::shared_ptr<SniContext> sni;
+  std::shared_ptr<const SniOffer> offer;
+  // Set for the listener for other edges.
+  std::shared_ptr<TlsServerContext> edge_tls;
+  std::string client_ca_file;
+
+  bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
+  // Returns nullptr if the listener has no TLS.
+  const TlsServerContext::Handshakes* handshakes() const;
+  // The certificate that ends first, of those in files or from the cluster.
+  struct Ending {
+    std::string file;
+    Validity validity;  // zeros: there is none
+  };
+  Ending first_ending() const;
+};
+
+// The listening sockets of an edge: of its configuration's listeners, and of the one for other edges. On the
+// main thread; a set is immutable once it is in use, and its sockets close when nobody holds it any more.
+class Listeners {
+ public:
+  using Set = std::shared_ptr<std::vector<Listening>>;
+  using Say = std::function<void(const std::string&)>;
+  // `credentials`: see PeerTable; `say`: prints messages for operators.
+  Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
+            std::shared_ptr<CertificateStore> store, Say say);
+
+  struct Opened {
+    Set set;
+    std::string ticket_secret;
+  };
+  // Opens the listeners that `sites` configures, each address with a socket for each worker. Addresses that
+  // are in use already have none yet: use() hands them on.
+  [[nodiscard]] Result<Opened> open(const std::shared_ptr<const SiteTable>& sites,
+                                    InheritedSockets& inherited) const;
+  // Puts the set in the place of the current one, which is returned.
+  Set use(Opened next);
+  // The same with an empty set. The store keeps its data on files, for the remaining connections.
+  Set give_up() { return std::exchange(current_, std::make_shared<std::vector<Listening>>()); }
+  const Set& current() const { return current_; }
+  std::vector<const ListenSocket*> sockets() const;
+  std::vector<SocketAddress> addresses() const;
+
+ private:
+  // The current listener whose sockets go to `entry`, an element of `next`; nullptr if there is none.
+  const Listening* predecessor_of(const Listening& entry, const std::vector<Listening>& next) const;
+  [[nodiscard]] Result<void> open_for_clients(Listening& entry, const Listening* old,
+                                              const std::shared_ptr<const SiteTable>& sites) const;
+  [[nodiscard]] Result<void> open_for_edges(Listening& entry, const config::PeersConfig& peers) const;
+
+  const std::size_t workers_;
+  const std::shared_ptr<PeerCredentials> credentials_;
+  const std::shared_ptr<CertificateStore> store_;
+  const Say say_;
+  Set current_ = std::make_shared<std::vector<Listening>>();
+};
+
+}  // namespace meridian::edge

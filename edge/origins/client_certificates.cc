@@ -1,0 +1,41 @@
+#include "edge/origins/client_certificates.h"
+
+#include "config/certificate_end.h"
+#include "origin/upstream/shared_group.h"
+
+namespace meridian::edge {
+namespace {
+
+// Where two groups have read one file at different times, the certificate that ends first counts.
+void add(const upstream::SharedGroup& origins, std::map<std::string, Validity>& to) {
+  const std::string& file = origins.options().tls.certificate_file;
+  if (file.empty() || origins.tls() == nullptr) return;
+  const Validity validity = origins.tls()->certificate_validity();
+  const auto [known, is_new] = to.emplace(file, validity);
+  if (!is_new && validity.not_after_ms < known->second.not_after_ms) known->second = validity;
+}
+
+}  // namespace
+
+std::map<std::string, Validity> client_certificates(const SiteTable& sites) {
+  std::map<std::string, Validity> found;
+  for (std::size_t i = 0; i < sites.size(); ++i) add(*sites.at(i).origins, found);
+  for (const auto& origins : sites.outcomes().origins_of_rules()) add(*origins, found);
+  return found;
+}
+
+std::string certificate_warning(const std::string& file, const Validity& validity, std::int64_t now_ms) {
+  const std::string trouble = config::trouble_of(validity, now_ms);
+  return trouble.empty() ? "" : "the certificate for origins (" + file + ") " + trouble;
+}
+
+std::vector<std::string> client_certificate_warnings(const SiteTable& sites, std::int64_t now_ms) {
+  std::vector<std::string> warnings;
+  for (const auto& [file, validity] : client_certificates(sites)) {
+    std::string warning = certificate_warning(file, validity, now_ms);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+  }
+  return warnings;
+}
+
+}  // namespace meridian::edge

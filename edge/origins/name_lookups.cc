@@ -1,0 +1,71 @@
+#include "edge/origins/name_lookups.h"
+
+#include <algorithm>
+
+namespace meridian::edge {
+namespace {
+
+std::string sentence_about(const Resolver::Lookup& lookup) {
+  std::string sentence = "cannot look up " + std::string(lookup.name) + ": " + std::string(lookup.why);
+  sentence += lookup.out_of_date_ms ? "; its old addresses stay in use" : "; requests that need it fail";
+  return sentence + "; check the name, and the name servers in /etc/resolv.conf or resolver.nameserver";
+}
+
+}  // namespace
+
+void NameLookups::take(const Resolver::Lookup& lookup) {
+  const bool is_found = lookup.end == Resolver::Lookup::End::kFound;
+  {
+    const MutexLock lock(mutex_);
+    const auto known = failures_.find(lookup.name);
+    if (is_found) {
+      if (known != failures_.end()) failures_.erase(known);
+      return;
+    }
+    if (known == failures_.end() && failures_.size() >= kMostNames) {
+      std::erase_if(failures_,
+                    [&](const auto& each) { return lookup.now_ms - each.second.last_ms > kRememberMs; });
+    }
+    if (known != failures_.end() || failures_.size() < kMostNames) {
+      Remembered& failure = failures_[std::string(lookup.name)];
+      failure.why = lookup.why;
+      failure.last_ms = lookup.now_ms;
+      failure.out_of_date_since_ms.reset();
+      if (lookup.out_of_date_ms) failure.out_of_date_since_ms = lookup.now_ms - *lookup.out_of_date_ms;
+    }
+  }
+  counts_[static_cast<std::size_t>(lookup.end) - 1].fetch_add(1, std::memory_order_relaxed);
+  if (pacer_.may_tell(lookup.now_ms)) say_(sentence_about(lookup));
+}
+
+std::vector<NameLookups::Failing> NameLookups::failing(std::int64_t now_ms) const {
+  std::vector<Failing> list;
+  const MutexLock lock(mutex_);
+  for (const auto& [name, failure] : failures_) {
+    if (now_ms - failure.last_ms > kRememberMs) continue;
+    Failing& each = list.emplace_back(Failing{name, failure.why, std::nullopt});
+    if (failure.out_of_date_since_ms)
+      each.out_of_date_ms = std::max<std::int64_t>(now_ms - *failure.out_of_date_since_ms, 0);
+  }
+  return list;
+}
+
+void NameLookups::report(stats::Scrape& to, std::int64_t now_ms) const {
+  using stats::Sourced;
+  constexpr std::array<std::string_view, 3> kReasons = {"gone", "refused", "silent"};
+  for (std::size_t i = 0; i < kReasons.size(); ++i) {
+    const std::uint64_t count = counts_[i].load(std::memory_order_relaxed);
+    to.set(Sourced::kLookupFailures, static_cast<double>(count), {kReasons[i]});
+  }
+  std::size_t names = 0;
+  std::int64_t oldest_ms = 0;
+  for (const Failing& each : failing(now_ms)) {
+    if (!each.out_of_date_ms) continue;
+    ++names;
+    oldest_ms = std::max(oldest_ms, *each.out_of_date_ms);
+  }
+  to.set(Sourced::kOldNames, static_cast<double>(names));
+  to.set(Sourced::kOldestAddresses, static_cast<double>(oldest_ms) / 1000);
+}
+
+}  // namespace meridian::edge

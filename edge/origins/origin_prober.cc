@@ -1,0 +1,34 @@
+#include "edge/origins/origin_prober.h"
+
+#include "config/resolver_options.h"
+
+namespace meridian::edge {
+
+void OriginProber::use(const config::EdgeConfig& config) {
+  board_->set_edges(config.edges);
+  if (thread_.joinable()) return loop_->post([this] { prober_->look(); });
+  if (board_->all().empty()) return;
+  if (const auto started = start(config.resolver); !started)
+    say_("cannot probe origins: " + started.error().context);
+}
+
+Result<void> OriginProber::start(const config::ResolverConfig& config) {
+  auto loop = EventLoop::create();
+  if (!loop) return Failure(loop.error());
+  loop_ = *std::move(loop);
+  Resolver::Options options = config::resolver_options(config);
+  options.on_lookup = [this](const Resolver::Lookup& lookup) { lookups_.take(lookup); };
+  resolver_ = Resolver::create(*loop_, options);
+  prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *board_, say_);
+  thread_ = std::thread([this] { loop_->run(); });
+  return {};
+}
+
+void OriginProber::stop() {
+  if (!thread_.joinable()) return;
+  loop_->stop();
+  thread_.join();
+  prober_.reset();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "config/edge_config.h"
+#include "edge/origins/name_lookups.h"
+#include "lib/base/result.h"
+#include "lib/net/event_loop.h"
+#include "origin/upstream/health_board.h"
+#include "origin/upstream/health_prober.h"
+
+namespace meridian::edge {
+
+// Probes the origins of all sites with `health_check`, on a thread of its own, so that a busy worker or a
+// reload is not taken for a slow origin. The thread begins with the first such site. Created, used and
+// destroyed on the main thread.
+class OriginProber {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // `lookups` outlives it.
+  OriginProber(NameLookups& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
+  ~OriginProber() { stop(); }
+  OriginProber(const OriginProber&) = delete;
+  OriginProber& operator=(const OriginProber&) = delete;
+
+  // The results of the probes, for the sites' groups of origins.
+  const std::shared_ptr<upstream::HealthBoard>& board() const { return board_; }
+  // The configuration in force, once its groups have been made.
+  void use(const config::EdgeConfig& config);
+  void stop();
+
+ private:
+  [[nodiscard]] Result<void> start(const config::ResolverConfig& config);
+
+  NameLookups& lookups_;
+  const Say say_;
+  const std::shared_ptr<upstream::HealthBoard> board_ = std::make_shared<upstream::HealthBoard>();
+  std::unique_ptr<EventLoop> loop_;
+  std::unique_ptr<Resolver> resolver_;
+  std::unique_ptr<upstream::HealthProber> prober_;
+  std::thread thread_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,122 @@
+#include "edge/upgrade/predecessor.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstdlib>
+#include <utility>
+
+#include "edge/upgrade/upgrade.h"
+
+namespace meridian::edge {
+namespace {
+
+std::string take_variable(const char* name) {
+  const char* const text = std::getenv(name);
+  std::string value = text == nullptr ? "" : text;
+  ::unsetenv(name);
+  return value;
+}
+
+// The first releases hand a pipe over.
+bool can_answer(int fd) {
+  int type = 0;
+  socklen_t size = sizeof type;
+  return ::getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_SEQPACKET;
+}
+
+}  // namespace
+
+Predecessor::Predecessor() : sockets_(take_variable(Upgrade::kSocketsVariable)) {
+  const std::string text = take_variable(Upgrade::kReadyVariable);
+  if (std::from_chars(text.data(), text.data() + text.size(), fd_).ec != std::errc()) fd_ = -1;
+  if (fd_ < 0) return;
+  ::fcntl(fd_, F_SETFD, FD_CLOEXEC);
+  answers_ = can_answer(fd_);
+}
+
+Predecessor::~Predecessor() { close(); }
+
+void Predecessor::close() {
+  watch_.reset();
+  answers_ = false;
+  if (fd_ >= 0) ::close(std::exchange(fd_, -1));
+}
+
+// One that has ended hears nothing, and needs not.
+void Predecessor::say(UpgradeWord word) {
+  const ssize_t ignored = ::write(fd_, &word, 1);
+  static_cast<void>(ignored);
+}
+
+bool Predecessor::wait_for(UpgradeWord expected, UpgradeWord other, const Removed& removed) {
+  const auto packet = std::make_unique<std::array<char, kMostPacketBytes>>();
+  while (answers_) {
+    pollfd ready{fd_, POLLIN, 0};
+    if (::poll(&ready, 1, -1) < 0 && errno == EINTR) continue;
+    const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
+    if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+    if (bytes <= 0) break;
+    const auto word = static_cast<UpgradeWord>(packet->front());
+    if (word == UpgradeWord::kRemoved) removed({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
+    if (word == expected) return true;
+    if (word == other) return false;
+  }
+  close();
+  return false;
+}
+
+bool Predecessor::release_ssd() {
+  if (!answers_) return false;
+  say(UpgradeWord::kAsksForSsd);
+  return wait_for(UpgradeWord::kSsdReleased, UpgradeWord::kSsdKept, [](std::string_view) {});
+}
+
+// What it removes while it is asked goes to its own tier too.
+void Predecessor::return_ssd() {
+  if (!answers_) return;
+  say(UpgradeWord::kReturnsSsd);
+  wait_for(UpgradeWord::kSsdKept, UpgradeWord::kSsdKept, [](std::string_view) {});
+}
+
+void Predecessor::take_removals(const Removed& removed) {
+  if (!answers_) return;
+  say(UpgradeWord::kAsksRemovals);
+  wait_for(UpgradeWord::kToldRemovals, UpgradeWord::kToldRemovals, removed);
+}
+
+void Predecessor::announce_ready() {
+  if (fd_ < 0) return;
+  say(UpgradeWord::kServes);
+  if (!answers_) close();
+}
+
+void Predecessor::follow(EventLoop& loop, std::function<void()> may_write, Removed removed) {
+  if (!answers_) return may_write();
+  may_write_ = std::move(may_write);
+  removed_ = std::move(removed);
+  watch_ = std::make_unique<FdWatch>(loop, fd_, *this);
+  watch_->want(true, false);
+}
+
+void Predecessor::on_fd(bool, bool) {
+  const auto packet = std::make_unique<std::array<char, kMostPacketBytes>>();
+  for (;;) {
+    const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
+    if (bytes < 0 && errno == EINTR) continue;
+    if (bytes < 0 && errno == EAGAIN) return;
+    const auto word = static_cast<UpgradeWord>(packet->front());
+    if (bytes > 0 && word == UpgradeWord::kRemoved)
+      removed_({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
+    // One that has ended takes nothing back either.
+    if ((bytes <= 0 || word == UpgradeWord::kMayWrite) && may_write_) std::exchange(may_write_, nullptr)();
+    if (bytes <= 0) return close();
+  }
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,350 @@
+#include "edge/worker/worker.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "edge/health/answer.h"
+#include "lib/base/check.h"
+#include "lib/http/bad_message.h"
+#include "lib/http/h2/server.h"
+#include "lib/net/descriptors.h"
+#include "lib/net/tcp_path.h"
+#include "lib/net/tcp_stream.h"
+
+namespace meridian::edge {
+namespace {
+
+http::h2::Limits http2_limits(const config::Http2Config& config) {
+  return {.streams = config.streams,
+          .upload_window_bytes = config.upload_window_bytes,
+          .resets = config.resets,
+          .control_frames = config.control_frames};
+}
+
+}  // namespace
+
+Worker::Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomic<std::uint64_t>& connections,
+               stats::Sheet& sheet, const config::EdgeConfig& config)
+    : loop_(loop),
+      sheet_(sheet),
+      open_connections_(connections),
+      context_(loop, shared, sheet, config.resolver, [this] { check_drained(); }),
+      tunnels_(loop, sheet, connections, [this] { check_drained(); }),
+      requests_(context_, log, tunnels_),
+      lane_(loop, *this, context_.pressure()),
+      descriptor_limit_(descriptor_limit()),
+      workers_(config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency())),
+      patience_(loop, [this] { drain_connections(); }) {}
+
+Worker::~Worker() { clear(); }
+
+void Worker::clear() {
+  listeners_.clear();
+  prefetches_.clear();
+  tunnels_.clear();
+  proxied_.clear();
+  lane_.clear();
+  connections_.clear();
+  context_.fetches().clear();
+  // What was cut has its lines too.
+  requests_.flush_log();
+}
+
+void Worker::listen(const ListenSocket& socket, Protocols protocols) {
+  DescriptorKeeper* const keeper = this;
+  const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
+                             int fd, const SocketAddress& peer) {
+    if (fd >= first_kept()) {
+      on_turned_away();
+      // The admin listener needs descriptors too.
+      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 || proxied_.size() >= lane_places()) {
+        ::close(fd);
+        return true;
+      }
+    }
+    const auto has_peer = [&](const Cidr& network) { return network.contains(peer); };
+    if (std::none_of(spoken->proxy_protocol.begin(), spoken->proxy_protocol.end(), has_peer))
+      return begin_stream(fd, peer, *spoken, false);
+    read_proxy_header(fd, peer, spoken);
+    return true;
+  };
+  listeners_.push_back(std::make_unique<Listener>(loop_, socket, on_socket, keeper));
+}
+
+bool Worker::begin_stream(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied) {
+  std::unique_ptr<Stream> stream = protocols.sni ? protocols.sni->accept(loop_, fd, client, *this)
+                                   : protocols.edge_tls
+                                       ? make_tls_server_stream(loop_, fd, client, protocols.edge_tls)
+                                       : make_tcp_stream(loop_, fd, client);
+  if (stream == nullptr) return false;
+  accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied,
+         fd >= first_kept());
+  return true;
+}
+
+void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
+                               std::shared_ptr<const Protocols> protocols) {
+  const std::uint64_t limit = context_.view()->table->config().limits.connections;
+  if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
+    turn_away(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    ::close(fd);
+    return;
+  }
+  open_connections_.fetch_add(1, std::memory_order_relaxed);
+  RefusalWatcher& watcher = *this;
+  auto reader = std::make_unique<ProxyReader>(
+      loop_, fd, balancer, context_.view()->limits.header_timeout_ms, watcher,
+      [this, protocols = std::move(protocols)](ProxyReader& done, int its_fd, const SocketAddress& client) {
+        proxied_.erase(&done);
+        open_connections_.fetch_sub(1, std::memory_order_relaxed);
+        if (its_fd >= 0) begin_stream(its_fd, client, *protocols, true);
+        // The others have been told, or will be when the patience ends.
+        if (drained_ && !patience_.armed()) drain_connections();
+        check_drained();
+      });
+  ProxyReader* const key = reader.get();
+  proxied_.emplace(key, std::move(reader));
+}
+
+void Worker::use(ClientTraffic& traffic) {
+  traffic_ = &traffic;
+  requests_.use(traffic);
+}
+
+void Worker::use(Tracing& tracing) {
+  tracer_ = std::make_unique<Tracer>(tracing, loop_);
+  context_.use(*tracer_);
+}
+
+void Worker::use(limits::RateCounts& rates, limits::OverloadGauge& overload) {
+  context_.use(rates);
+  inbox_ = std::make_unique<limits::CountInbox>(rates);
+  overload_ = std::make_unique<limits::OverloadWatch>(loop_, overload, sheet_, context_.pressure(),
+                                                      [this] { close_largest(); });
+}
+
+void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPrefetch::Say& say) {
+  const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainedPlace& place) {
+    return !place.edge.empty() && !prefetches_.contains(place);
+  });
+  // What the new one was to get of edges that drained before it is to come here now.
+  std::erase_if(prefetches_, [&](const auto& each) {
+    return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
+  });
+  for (const DrainedPlace& place : places) {
+    std::unique_ptr<RegionPrefetch>& prefetch = prefetches_[place];
+    if (!prefetch) prefetch = std::make_unique<RegionPrefetch>(context_, place, say);
+  }
+}
+
+void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
+                    bool takes_lane) {
+  const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
+  const std::uint64_t limit = context_.view()->table->config().limits.connections;
+  if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
+    turn_away(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    stream->reset_on_close();
+    return;
+  }
+  // Silent connections must not be able to hold the lane.
+  if (takes_lane && lane_.size() >= lane_places()) forget(lane_.oldest());
+  open_connections_.fetch_add(1, std::memory_order_relaxed);
+  sheet_.add(stats::kAccepted, transport);
+  sheet_.change(stats::kConnections, +1, transport);
+  // The handshake has measured it.
+  if (traffic_ != nullptr && !is_proxied && traffic_->takes_connection())
+    traffic_->add_round_trip(context_.places().find(stream->peer()), round_trip_us(stream->fd()));
+  const http::ServerLimits& limits = context_.view()->limits;
+  http::ConnectionHost& host = takes_lane ? static_cast<http::ConnectionHost&>(lane_) : *this;
+  auto server = offers_http2 ? http::h2::choose_version(
+                                   loop_, std::move(stream), limits,
+                                   http2_limits(context_.view()->table->config().http2), host,
+                                   [this](auto& old, auto chosen) { replace(old, std::move(chosen)); })
+                             : http::ServerConnection::create(loop_, std::move(stream), limits, host);
+  http::ServerConnection* key = server.get();
+  connections_.emplace(key, Connection{std::move(server), is_tls, takes_lane ? lane_.add(*key) : 0});
+}
+
+// The client has shown which version of HTTP it speaks.
+void Worker::replace(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
+  auto entry = connections_.extract(&old);
+  CHECK(!entry.empty());
+  entry.key() = chosen.get();
+  if (entry.mapped().lane_number != 0) lane_.replace(entry.mapped().lane_number, *chosen);
+  entry.mapped().server = std::move(chosen);
+  connections_.insert(std::move(entry));
+}
+
+// Takes it out of those that are open.
+std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& connection) {
+  const auto found = connections_.find(&connection);
+  CHECK(found != connections_.end());
+  sheet_.change(stats::kConnections, -1,
+                found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
+  open_connections_.fetch_sub(1, std::memory_order_relaxed);
+  sheet_.add_n(stats::kBytesIn, connection.take_bytes_received());
+  std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
+  if (found->second.lane_number != 0) lane_.remove(found->second.lane_number);
+  connections_.erase(found);
+  return server;
+}
+
+void Worker::on_connection_closed(http::ServerConnection& connection) {
+  // The connection is still on the stack: it goes at the end of the turn.
+  loop_.at_end_of_turn(
+      [this, dead = std::shared_ptr<http::ServerConnection>(forget(connection))] { check_drained(); });
+}
+
+// --- more clients than there is room for
+
+void Worker::turn_away(stats::Limit limit, const std::string& why) {
+  sheet_.add(stats::kConnectionsRefused);
+  sheet_.add(stats::kLimits, limit);
+  if (turned_away_ != nullptr) turned_away_->count(loop_.now_ms(), why);
+}
+
+int Worker::first_kept() const {
+  const double share = context_.view()->table->config().reserve_share;
+  return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
+}
+
+// The lanes of all workers together take an eighth of the reserve.
+std::size_t Worker::lane_places() const {
+  return std::max<std::size_t>(static_cast<std::size_t>(descriptor_limit_ - first_kept()) / 8 / workers_, 1);
+}
+
+void Worker::on_turned_away() {
+  turn_away(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
+                                        std::to_string(descriptor_limit_) +
+                                        ": raise the limit on open files (ulimit -n, LimitNOFILE)");
+}
+
+// Several at once, as more clients are likely to come. If there are none, the side lane has room.
+void Worker::make_room() {
+  constexpr std::size_t kAtOnce = 32;
+  constexpr std::int64_t kPauseMs = 100;
+  const std::int64_t now_ms = loop_.now_ms();
+  if (now_ms < look_for_idle_ms_) return;
+  // Whoever came just now has its request on the way.
+  const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
+  std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
+  for (const auto& [connection, owned] : connections_) {
+    const std::optional<std::int64_t> since_ms = connection->idle_since_ms();
+    if (since_ms && *since_ms <= before_ms) idle.emplace_back(*since_ms, connection);
+  }
+  if (idle.empty()) look_for_idle_ms_ = now_ms + kPauseMs;
+  const std::size_t count = std::min(kAtOnce, (idle.size() + 7) / 8);
+  const auto end = idle.begin() + static_cast<std::ptrdiff_t>(count);
+  std::partial_sort(idle.begin(), end, idle.end());
+  for (auto each = idle.begin(); each != end; ++each) forget(*each->second);
+  sheet_.add_n(stats::kLimits, count, stats::Limit::kReserve);
+}
+
+// Refusals keep new bodies out, but those of running streams may still grow.
+void Worker::close_largest() {
+  constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
+  std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
+  for (const auto& [connection, owned] : connections_) {
+    const std::size_t bytes = connection->held_bytes();
+    if (bytes >= kLargeBytes) large.emplace_back(bytes, connection);
+  }
+  std::sort(large.begin(), large.end(), std::greater<>());
+  large.resize((large.size() + 7) / 8);
+  for (const auto& [bytes, connection] : large) forget(*connection);
+  sheet_.add_n(stats::kShed, large.size(), stats::Shed::kConnection, stats::OverloadCause::kMemory);
+  check_drained();
+}
+
+bool Worker::takes_counts(http::Exchange& exchange) {
+  return exchange.request().method == http::Method::kPost && inbox_ &&
+         context_.view()->peers->table().proves(exchange, loop_.wall_ms()) && inbox_->take(exchange);
+}
+
+void Worker::on_request(http::Exchange& exchange) {
+  if (drained_) exchange.close_after();
+  if (context_.view()->peers && takes_counts(exchange)) return;
+  if (!answer_observer(exchange)) return requests_.begin(exchange);
+  sheet_.add(stats::kObserverAnswers);
+}
+
+namespace {
+
+http::BadMessage reason_of(std::string_view token) {
+  std::size_t i = 0;
+  while (i + 1 < http::kBadMessageCount && http::token_of(static_cast<http::BadMessage>(i)) != token) ++i;
+  return static_cast<http::BadMessage>(i);
+}
+
+}  // namespace
+
+std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) {
+  requests_.log_refused(bad, peer);
+  count_limit(bad.reason);
+  sheet_.add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason_of(bad.reason)));
+  bad_request_page_.assign("The request was refused: ").append(bad.reason).append("\n");
+  return bad_request_page_;
+}
+
+void Worker::on_refused(std::string_view reason, const SocketAddress& peer) {
+  on_bad_request({http::status_of(reason_of(reason)), reason}, peer);
+}
+
+void Worker::on_silent_timeout(SilentTimeout timeout) {
+  sheet_.add(stats::kLimits, timeout == SilentTimeout::kIdle    ? stats::Limit::kIdleTimeout
+                             : timeout == SilentTimeout::kWrite ? stats::Limit::kWriteTimeout
+                                                                : stats::Limit::kWriteRate);
+}
+
+// Refusals that are limits of the configuration are counted as such too.
+void Worker::count_limit(std::string_view refusal) {
+  static constexpr std::pair<std::string_view, stats::Limit> kLimits[] = {
+      {"line-too-long", stats::Limit::kRequestLine},    {"header-too-large", stats::Limit::kHeader},
+      {"too-many-fields", stats::Limit::kHeaderCount},  {"body-too-large", stats::Limit::kBody},
+      {"header-timeout", stats::Limit::kHeaderTimeout}, {"body-timeout", stats::Limit::kBodyTimeout},
+      {"body-too-slow", stats::Limit::kBodyRate},       {"h2-too-many-streams", stats::Limit::kStreams},
+      {"h2-too-many-resets", stats::Limit::kResets},    {"h2-too-many-frames", stats::Limit::kControlFrames},
+  };
+  for (const auto& [token, limit] : kLimits) {
+    if (token == refusal) sheet_.add(stats::kLimits, limit);
+  }
+}
+
+void Worker::drain(std::int64_t patience_ms, std::function<void()> empty) {
+  listeners_.clear();
+  prefetches_.clear();
+  drained_ = std::move(empty);
+  const std::int64_t left_ms = context_.view()->table->config().drain_timeout_ms;
+  for (const auto& [connection, owned] : connections_) connection->announce_end(left_ms);
+  if (patience_ms == 0) return drain_connections();
+  patience_.arm(patience_ms);
+  check_drained();
+}
+
+void Worker::drain_connections() {
+  // drain() may close a connection inside the call, which takes it from the map.
+  std::vector<http::ServerConnection*> open;
+  for (const auto& [connection, owned] : connections_) open.push_back(connection);
+  for (http::ServerConnection* connection : open) {
+    if (connections_.contains(connection)) connection->drain();
+  }
+  check_drained();
+}
+
+void Worker::cut() {
+  if (!connections_.empty() || !tunnels_.empty()) sheet_.add(stats::kLimits, stats::Limit::kDrainTimeout);
+  tunnels_.cut();
+  requests_.flush_log();
+}
+
+void Worker::check_drained() {
+  if (!drained_ || !connections_.empty() || !proxied_.empty() || !tunnels_.empty() ||
+      !context_.fetches().empty())
+    return;
+  requests_.flush_log();
+  std::exchange(drained_, nullptr)();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,43 @@
+#include "edge/worker/worker_load.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+
+void WorkerLoad::add(std::thread& worker) {
+  clockid_t clock{};
+  if (pthread_getcpuclockid(worker.native_handle(), &clock) != 0) return;
+  clocks_.push_back(clock);
+  looks_.clear();
+  look();
+}
+
+void WorkerLoad::look() {
+  timer_.arm(kStepMs);
+  Look now{loop_.clock().mono_ns(), {}};
+  for (const clockid_t clock : clocks_) {
+    timespec used{};
+    // A thread that has ended has no clock any more.
+    if (clock_gettime(clock, &used) != 0) return looks_.clear();
+    now.used_ns.push_back(used.tv_sec * 1'000'000'000 + used.tv_nsec);
+  }
+  looks_.push_back(std::move(now));
+  if (looks_.size() > kSteps + 1) looks_.pop_front();
+}
+
+std::optional<double> WorkerLoad::busiest() const {
+  if (looks_.size() < 2) return std::nullopt;
+  const Look& first = looks_.front();
+  const Look& last = looks_.back();
+  std::int64_t most_ns = 0;
+  for (std::size_t i = 0; i < last.used_ns.size(); ++i)
+    most_ns = std::max(most_ns, last.used_ns[i] - first.used_ns[i]);
+  return std::min(
+      static_cast<double>(most_ns) / static_cast<double>(std::max<std::int64_t>(last.at_ns - first.at_ns, 1)),
+      1.0);
+}
+
+}  // namespace meridian::edge
