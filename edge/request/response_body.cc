@@ -208,6 +208,8 @@ bool ResponseBody::send_backing() {
   if (!may_read()) return false;
   const Ref<const RefCounted> backing = fill_.fill().backing();
   if (!backing) return false;
+  // The reader may have continued from memory since this chunk was read.
+  if (chunk_at_ != fill_.offset()) chunk_ = {};
   if (chunk_.size > 0) {
     const bool is_all = send_chunk();
     fill_.skip(chunk_at_ - fill_.offset());
