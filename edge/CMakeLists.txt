@@ -41,7 +41,7 @@ meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
 meridian_module(meridian_edge_request UNIT edge_hot DIR request
   LINK meridian_edge_fill meridian_edge_certificates meridian_edge_telemetry)
 meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)
-meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites)
+meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites meridian_edge_certificates)
 meridian_module(meridian_edge_upgrade UNIT edge_cold DIR upgrade LINK meridian_edge_listen meridian_edge_store)
 meridian_module(meridian_edge_worker UNIT edge_cold DIR worker
   LINK meridian_edge_request meridian_edge_listen meridian_edge_health meridian_http2)

@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-// The command line of meridian-edge. The configuration that it stands for is read when the program
+// The command line of meridian-edge. The configuration that it names is read when the program
 // starts and at each reload.
 struct Flags {
   std::string config;

@@ -14,7 +14,7 @@
 #include "edge/listen/listener_tls.h"
 #include "edge/options.h"
 #include "edge/origins/client_certificates.h"
-#include "edge/server/geo_warnings.h"
+#include "edge/server/geo_databases.h"
 #include "edge/server/server.h"
 #include "edge/upgrade/predecessor.h"
 #include "edge/upgrade/upgrade.h"
@@ -29,12 +29,12 @@ constexpr std::initializer_list<int> kSignals = {SIGHUP, SIGTERM, SIGINT, SIGUSR
 
 void say(const std::string& line) { std::fprintf(stderr, "meridian-edge: %s\n", line.c_str()); }
 
-// `said`: the warnings of the load before, which are not repeated.
-Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& said) {
+// `logged` holds the warnings of the previous load. They are logged again only if they have changed.
+Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
   if (!flags.config.empty()) {
-    config::Warnings warnings = said;
+    config::Warnings warnings = logged;
     auto loaded = config::load_edge(flags.config, warnings);
-    if (std::exchange(said, warnings) != warnings) std::for_each(warnings.begin(), warnings.end(), say);
+    if (std::exchange(logged, warnings) != warnings) std::for_each(warnings.begin(), warnings.end(), say);
     return loaded;
   }
   auto made = config::edge_from_flags(flags.listen, flags.origin);
@@ -45,17 +45,17 @@ Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& said) {
   return made;
 }
 
-// Also for `systemctl status`, where it stands until there is other news.
+// Logs the line, and shows it in `systemctl status` until the next one.
 void say_status(const std::string& line) {
   say(line);
   tell_systemd("STATUS=" + line);
 }
 
-// What signals ask for: SIGHUP reloads, SIGTERM and SIGINT drain (a second one ends at once), SIGUSR2
+// SIGHUP reloads, SIGTERM and SIGINT drain (a second one exits at once), and SIGUSR2
 // upgrades.
-class Orders {
+class SignalHandler {
  public:
-  Orders(EventLoop& loop, Server& server, Admin* admin, Upgrade& upgrade)
+  SignalHandler(EventLoop& loop, Server& server, Admin* admin, Upgrade& upgrade)
       : loop_(loop), server_(server), admin_(admin), upgrade_(upgrade) {}
 
   void on_signal(int signal) {
@@ -78,27 +78,28 @@ class Orders {
 
   void upgrade() {
     if (server_.draining()) return say_status("upgrade refused: this process is draining");
-    // In the order in which a process takes them: the operators' first.
+    // The successor claims the sockets in this order, beginning with the admin listener.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
-    for (const ListenSocket* socket : server_.sockets()) sockets.push_back(socket);
+    for (const ListenSocket* socket : server_.listeners().sockets()) sockets.push_back(socket);
     server_.set_successor_may_serve(true);
-    auto started = upgrade_.start(sockets, server_.most_copy_ms(), [this](bool serves) {
+    auto started = upgrade_.start(sockets, ssd_copy_limit_ms(server_.config()), [this](bool serves) {
       if (!serves) {
         server_.set_successor_may_serve(false);
         if (const auto announced = server_.announce(); !announced) say(announced.error().context);
         return say_status("upgrade failed: the new process " + std::to_string(upgrade_.successor()) +
                           " exited before it was ready, so this one continues to serve");
       }
-      // First, as this process hears of no more purges: it would ask the origin about all that it has stored.
-      server_.leave_clients([this] { leave(); });
+      // Listening stops first: after the handover this process may miss purges, and revalidates every
+      // response.
+      server_.stop_listening([this] { hand_over(); });
     });
     if (started) return;
     server_.set_successor_may_serve(upgrade_.running());
     say_status("upgrade refused: " + started.error().context);
   }
 
-  void leave() {
+  void hand_over() {
     say("upgraded: the new process serves, and this one drains");
     server_.hand_over();
     if (admin_ != nullptr) admin_->hand_over();
@@ -126,13 +127,14 @@ class Orders {
 };
 
 int check(const Flags& flags) {
-  config::Warnings said;
-  auto config = load(flags, said);
+  config::Warnings logged;
+  auto config = load(flags, logged);
   if (!config) {
     std::fprintf(stderr, "%s\n", config.error().context.c_str());
     return 1;
   }
-  // What only a start finds: error pages, names and certificates of origins, and our own certificates.
+  // Building the table finds the errors that the parser cannot: in error pages, origin names and
+  // certificates.
   const auto table = SiteTable::make(*config, nullptr);
   if (!table) {
     std::fprintf(stderr, "%s\n", table.error().context.c_str());
@@ -162,8 +164,8 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   if (!loop) return give_up(loop.error());
   Predecessor predecessor;
   InheritedSockets inherited = predecessor.sockets();
-  config::Warnings said;
-  auto first = load(flags, said);
+  config::Warnings logged;
+  auto first = load(flags, logged);
   if (!first) return give_up(first.error());
   std::unique_ptr<Admin> admin;
   std::optional<ListenSocket> admin_socket;
@@ -173,18 +175,19 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
     admin_socket = *std::move(socket);
   }
   auto server = Server::start(
-      **loop, [flags, said]() mutable { return load(flags, said); }, std::move(inherited), say, &predecessor);
+      **loop, [flags, logged]() mutable { return load(flags, logged); }, std::move(inherited), say,
+      &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
     auto opened = Admin::open(**loop, **server, *std::move(admin_socket));
     if (!opened) return give_up(opened.error());
     admin = *std::move(opened);
   }
-  if (SsdKeeper* ssd = (*server)->ssd()) ssd->tell(say);
-  Upgrade upgrade(**loop, program, arguments, (*server)->ssd_handover());
-  Orders orders(**loop, **server, admin.get(), upgrade);
-  SignalWatch signals(**loop, kSignals, [&orders](int signal) { orders.on_signal(signal); });
-  for (const SocketAddress& address : (*server)->addresses())
+  if (SsdKeeper* ssd = (*server)->cache().ssd()) ssd->tell(say);
+  Upgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
+  SignalHandler handler(**loop, **server, admin.get(), upgrade);
+  SignalWatch signals(**loop, kSignals, [&handler](int signal) { handler.on_signal(signal); });
+  for (const SocketAddress& address : (*server)->listeners().addresses())
     std::printf("listening on %s\n", address.to_string().c_str());
   if (admin) std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
@@ -193,7 +196,7 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   predecessor.announce_ready();
   (*server)->follow(predecessor);
   tell_systemd("READY=1");
-  const Heartbeat heartbeat(**loop, (*server)->worker_loops(), watchdog_interval_ms());
+  const Heartbeat heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
   (*loop)->run();
   admin.reset();
   return 0;

@@ -42,7 +42,7 @@ Admin::Admin(EventLoop& loop, Server& server, ListenSocket socket)
 Result<std::unique_ptr<Admin>> Admin::open(EventLoop& loop, Server& server, ListenSocket socket) {
   auto admin = std::unique_ptr<Admin>(new Admin(loop, server, std::move(socket)));
   if (auto token = admin->reload_token(); !token) return Failure(token.error());
-  server.tell_admin_port(admin->address().port());
+  server.set_admin_port(admin->address().port());
   return admin;
 }
 
@@ -106,8 +106,9 @@ http::Page Admin::answer_command(const http::RequestHead& head, std::string_view
   if (path == "/v1/origins" || path == "/v1/cache" || path == "/v1/cache/mrc" || path == "/v1/config") {
     if (!wants(http::Method::kGet)) return wrong_method("GET");
     if (path == "/v1/origins") return body(origins_json(server_.sites()));
-    if (path == "/v1/cache") return body(tiers_json(server_));
-    if (path == "/v1/cache/mrc") return body(miss_ratio_json(server_.miss_ratio(), server_.ram().stats()));
+    if (path == "/v1/cache") return body(tiers_json(server_.cache()));
+    if (path == "/v1/cache/mrc")
+      return body(miss_ratio_json(server_.cache().miss_ratio(), server_.cache().ram().stats()));
     return body(config_version_json(server_.config()));
   }
   if (path == "/v1/reload") {

@@ -9,8 +9,8 @@
 
 namespace meridian::edge {
 
-// The operators' listener, on the main thread's loop: /metrics, /healthz and /readyz for everybody who
-// reaches it, and with a bearer token the rest. Workers never wait for it.
+// The operators' listener, on the main thread's loop: /metrics, /healthz and /readyz need no authentication;
+// commands need a bearer token. Workers never wait for it.
 class Admin {
  public:
   [[nodiscard]] static Result<std::unique_ptr<Admin>> open(EventLoop& loop, Server& server,
@@ -19,7 +19,7 @@ class Admin {
   Admin& operator=(const Admin&) = delete;
   const SocketAddress& address() const { return pages_.address(); }
   const ListenSocket& socket() const { return pages_.socket(); }
-  // The successor serves, and answers from now on. This process would say that it drains.
+  // Leaves the socket to the successor. Otherwise this process would report the edge as draining.
   void hand_over() { pages_.hand_over(); }
   // Reads the token's file again.
   [[nodiscard]] Result<void> reload_token();

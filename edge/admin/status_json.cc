@@ -52,12 +52,12 @@ void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
   json.key("objects").number(stats.objects);
 }
 
-// Of the listeners that speak TLS, and those that the edge shows origins.
+// The certificates of TLS listeners, and the client certificates for origins.
 void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   const std::int64_t now_ms = system_clock().wall_ms();
-  for (const Listening& entry : server.listening()) {
-    const auto [file, validity] = entry.first_ending();
+  for (const Listening& entry : *server.listeners().current()) {
+    const auto [file, validity] = entry.first_expiry();
     if (validity.not_after_ms == 0) continue;
     json.begin_object();
     json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
@@ -112,7 +112,7 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
   json.end_object();
 }
 
-// The addresses that routers get by BIRD.
+// The addresses that BIRD announces.
 void write_announce_status(const Server& server, wire::JsonWriter& json) {
   if (!server.config().announce) {
     json.null();
@@ -132,10 +132,10 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
   json.end_object();
 }
 
-// The database files of places.
+// The geolocation databases.
 void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
-  for (const geo::Keeper::File& file : server.places().files()) {
+  for (const geo::Keeper::File& file : server.geo().files()) {
     const bool in_use = file.database.layer != nullptr;
     json.begin_object();
     if (in_use) json.key("built_s").integer(file.database.built_s);
@@ -149,7 +149,7 @@ void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.end_array();
 }
 
-// What of the fleet's configuration is in force.
+// The active and the refused version of the fleet configuration.
 void write_fleet_status(const Server& server, wire::JsonWriter& json) {
   if (server.control() == nullptr) {
     json.null();
@@ -170,7 +170,7 @@ void write_fleet_status(const Server& server, wire::JsonWriter& json) {
 
 }  // namespace
 
-std::string readiness_json(Server& server, std::string_view status) {
+std::string readiness_json(const Server& server, std::string_view status) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object();
@@ -183,7 +183,7 @@ std::string readiness_json(Server& server, std::string_view status) {
   write_failing_names(server, json.key("names"));
   write_down_origins(server.sites(), json.key("origins_down"));
   json.key("status").string(status);
-  json.key("tiers").raw(tiers_json(server));
+  json.key("tiers").raw(tiers_json(server.cache()));
   json.key("waits_for_restart").begin_array();
   for (const std::string& setting : server.waits_for_restart()) json.string(setting);
   json.end_array().end_object();
@@ -217,21 +217,21 @@ std::string origins_json(const SiteTable& sites) {
   return text;
 }
 
-std::string tiers_json(Server& server) {
+std::string tiers_json(const CacheStack& cache) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_array();
-  write_tier_counts(server.ram().stats(), json.begin_object());
+  write_tier_counts(cache.ram().stats(), json.begin_object());
   json.key("tier").string("ram").end_object();
-  if (const memcached::ServerPool* pool = server.cold().memcached()) {
+  if (const memcached::ServerPool* pool = cache.cold().memcached()) {
     write_tier_counts(pool->stats(), json.begin_object());
     json.key("tier").string("memcached");
     const std::string trouble = pool->trouble(system_clock().mono_ms());
     if (!trouble.empty()) json.key("trouble").string(trouble);
     json.end_object();
   }
-  if (const SsdKeeper* keeper = server.ssd()) {
-    const SsdTier* ssd = server.cold().ssd();
+  if (const SsdKeeper* keeper = cache.ssd()) {
+    const SsdTier* ssd = cache.cold().ssd();
     write_tier_counts(ssd != nullptr ? ssd->stats() : TierStats(), json.begin_object());
     json.key("state").string(keeper->state());
     json.key("tier").string("ssd").end_object();

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-// Answers that came from what was stored.
+// Returns true if the response came from the cache.
 bool is_hit(stats::CacheResult result) {
   return result == stats::CacheResult::kHit || result == stats::CacheResult::kStale ||
          result == stats::CacheResult::kRevalidated;

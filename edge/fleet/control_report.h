@@ -17,27 +17,26 @@ namespace meridian::edge {
 // The name by which the control plane and other edges know this edge.
 const std::string& edge_name(const config::EdgeConfig& config);
 
-// Where the admin listener, which has this port, serves /metrics; "" while it has none. The edge reports this
-// to the control plane.
+// Returns the URL at which the control plane can scrape the admin listener, or "" if `port` is 0.
 std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port);
 
-// Adds the counts of the workers so far to a report. Any thread.
+// Adds the workers' totals of requests, hits and errors to a report. Any thread.
 void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to);
 
-// The workers' counts of their clients so far, by area; areas without any are left out. Any thread.
+// Returns the total client traffic of each area that has any. Any thread.
 std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic);
 
-// The workers' counts so far for each site that has numbers of its own, and for the others
-// together. `span_ms` is 0. Any thread.
+// Returns the totals of each site that has its own metric series, and one entry for all other sites.
+// `span_ms` is 0. Any thread.
 std::vector<wire::SiteTraffic> site_totals(const SeriesBook& book);
 
-// How often origins have answered the workers so far, and how often they have not. Any thread.
+// The totals of answered and failed origin requests. Any thread.
 struct OriginCounts {
   std::uint64_t answers = 0;
   std::uint64_t failures = 0;
 };
 OriginCounts origin_counts(std::span<const stats::Sheet* const> sheets);
-// Requests of the workers to edges of other regions that have failed so far. Any thread.
+// Returns the total of failed requests to edges of other regions. Any thread.
 std::uint64_t lost_requests(std::span<const stats::Sheet* const> sheets);
 
 }  // namespace meridian::edge

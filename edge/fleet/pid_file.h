@@ -9,22 +9,22 @@ namespace meridian::edge {
 
 // A file with the pid of the running process, removed at a normal exit. A new process that finds one knows
 // that the previous process crashed, and reports it. Nothing else depends on the file.
-class RunningMark {
+class PidFile {
  public:
-  // `takes_over`: the other one still runs, and this process is its successor (upgrade.h). The file stays the
-  // other one's until this one serves, as it may never do so.
-  RunningMark(std::string file, bool takes_over) : file_(std::move(file)) {
-    follows_crash_ = !takes_over && pid_in_file() != 0;
-    if (!takes_over) take();
+  // `is_upgrade` is true if the previous process still runs. That process keeps the file until claim(),
+  // because the upgrade may fail.
+  PidFile(std::string file, bool is_upgrade) : file_(std::move(file)) {
+    follows_crash_ = !is_upgrade && pid_in_file() != 0;
+    if (!is_upgrade) claim();
   }
-  ~RunningMark() {
+  ~PidFile() {
     if (pid_in_file() == getpid()) ::unlink(file_.c_str());
   }
-  RunningMark(const RunningMark&) = delete;
-  RunningMark& operator=(const RunningMark&) = delete;
+  PidFile(const PidFile&) = delete;
+  PidFile& operator=(const PidFile&) = delete;
 
-  // From here on this process is the one that runs.
-  void take() { std::ofstream(file_) << getpid() << '\n'; }
+  // Writes this process's PID to the file.
+  void claim() { std::ofstream(file_) << getpid() << '\n'; }
   bool follows_crash() const { return follows_crash_; }
 
  private:

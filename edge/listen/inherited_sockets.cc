@@ -28,7 +28,7 @@ InheritedSockets InheritedSockets::parse(std::string_view text) {
 
 std::vector<ListenSocket> InheritedSockets::take_all(const SocketAddress& wanted) {
   std::vector<ListenSocket> taken, rest;
-  // With port 0 the first address that fits is taken, and then only sockets of that one.
+  // With port 0, the first matching socket determines the port for all others.
   SocketAddress chosen = wanted;
   for (ListenSocket& socket : sockets_) {
     if (matches(socket.address(), chosen)) {

@@ -13,15 +13,15 @@ namespace meridian::edge {
 class InheritedSockets {
  public:
   InheritedSockets() = default;
-  // `text`: descriptors separated by commas, from the environment. Descriptors that are no listening sockets
+  // `text` is a comma-separated list of descriptors. Descriptors that are not listening sockets
   // are ignored.
   static InheritedSockets parse(std::string_view text);
   bool empty() const { return sockets_.empty(); }
   // Takes an inherited socket that listens on `wanted` (any port, when its port is 0). If there is none,
-  // opens a new one, beside that of a process that is still draining.
+  // opens a new one, which may share its port with a process that is still draining.
   [[nodiscard]] Result<ListenSocket> take_or_open(const SocketAddress& wanted, int backlog);
-  // All that listen on this address, further ones too: a socket that is closed with connections in its queue
-  // resets them.
+  // Takes all sockets that listen on this address, even more than there are workers: closing one would reset
+  // the connections in its backlog.
   std::vector<ListenSocket> take_all(const SocketAddress& wanted);
 
  private:

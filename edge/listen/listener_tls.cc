@@ -68,7 +68,7 @@ Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig&
   offer->serves_any_name = offer->has_default && tls.certificates.empty() && tls.folder.empty();
   std::vector<CertificateFiles> files;
   if (offer->has_default) {
-    // Every host may depend on this one, so that a mistake in it refuses the configuration.
+    // Any host may depend on the default certificate, so an error in it rejects the configuration.
     const auto tried = TlsServerContext::create({.certificate_file = tls.certificate, .key_file = tls.key});
     if (!tried) return Failure(tried.error());
     files.push_back({tls.certificate, tls.key});
@@ -78,7 +78,7 @@ Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig&
   if (!tls.folder.empty()) {
     const auto found = certificates_in_folder(tls.folder);
     if (!found) return Failure(found.error());
-    // Mostly a copy is under way, or a mount is lost.
+    // The usual causes are a copy in progress and a missing mount.
     if (found->empty() && previous != nullptr && had_files_in(tls.folder, *previous->files)) {
       return fail(
           ErrorCode::kNotFound, ErrorSource::kOperator,
@@ -106,7 +106,7 @@ Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
   std::string secret(kMostBytes, '\0');
   std::ifstream file(config.ticket_secret_file, std::ios::binary);
   secret.resize(static_cast<std::size_t>(file.read(secret.data(), kMostBytes).gcount()));
-  // Tools that copy a file differ in whether they end its line.
+  // Some tools append a newline when they copy a file.
   secret.erase(secret.find_last_not_of("\r\n") + 1);
   if (secret.size() >= kLeastBytes) return secret;
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

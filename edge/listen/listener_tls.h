@@ -14,10 +14,11 @@
 
 namespace meridian::edge {
 
-// The listener for other edges, which show certificates there: those of files, or those of the cluster.
+// Returns the listener for other edges, or nullopt if there is none. It requires client certificates, from
+// files or from the cluster CA.
 std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& config, bool has_credentials);
 
-// The TLS of that listener, if it has files.
+// Creates the TLS context of that listener from certificate files.
 [[nodiscard]] Result<std::shared_ptr<TlsServerContext>> edge_listener_tls(const config::ListenConfig& listen,
                                                                           const std::string& client_ca_file);
 
@@ -29,22 +30,22 @@ SniContext::Options sni_options(const config::ListenTlsConfig& tls);
                                                                 std::shared_ptr<const SiteTable> sites,
                                                                 const SniOffer* previous);
 
-// "": the configuration names no file.
+// Returns "" if the configuration names no file.
 [[nodiscard]] Result<std::string> read_ticket_secret(const config::EdgeConfig& config);
 
-// The certificate that ends first, of those that are not broken; nullptr: there is none.
+// Returns the usable certificate that expires first, or nullptr if there is none.
 const ServerCertificate* first_to_end(const CertificateIndex& files);
 
-// A warning for operators about a listener's certificate (config::trouble_of()). Empty: no warning.
+// Returns a warning about a listener's certificate (see config::trouble_of()), or "" if there is no problem.
 std::string certificate_warning(const SocketAddress& listener, const std::string& file,
                                 const Validity& validity, std::int64_t now_ms);
 
-// The same for all files of a listener, and for those that are broken. If there are very many, only the first
-// are named.
+// Returns the warnings about all files of a listener, including broken ones. If there are very many, only the
+// first are named.
 std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
                                               std::int64_t now_ms);
 
-// Opens all certificates of all listeners, also those that a start leaves for their first use, and returns
+// Loads all certificates of all listeners, including those that are otherwise loaded lazily, and returns
 // the warnings.
 [[nodiscard]] Result<std::vector<std::string>> check_certificates(
     const std::shared_ptr<const SiteTable>& sites, std::int64_t now_ms);

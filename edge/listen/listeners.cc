@@ -8,15 +8,42 @@
 #include "edge/listen/listener_tls.h"
 
 namespace meridian::edge {
+namespace {
+
+void report_tls(const Listening& entry, std::int64_t now_ms, stats::Scrape& to) {
+  using stats::Sourced;
+  using State = ServerCertificate::State;
+  const TlsServerContext::Handshakes* const handshakes = entry.handshakes();
+  if (handshakes == nullptr) return;
+  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->full), {"full"});
+  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
+  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
+  if (const std::int64_t until_ms = entry.first_expiry().validity.not_after_ms; until_ms != 0) {
+    to.set(Sourced::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
+           {entry.sockets->front().address().to_string()});
+  }
+  if (!entry.offer) return;
+  const CertificateIndex& files = *entry.offer->files;
+  const auto count = [&](State state) {
+    return static_cast<double>(std::count_if(files.all().begin(), files.all().end(),
+                                             [state](const auto& each) { return each->state() == state; }));
+  };
+  to.set(Sourced::kCertificateFiles, count(State::kUnused), {"unused"});
+  to.set(Sourced::kCertificateFiles, count(State::kLoaded), {"loaded"});
+  to.set(Sourced::kCertificateFiles,
+         count(State::kBroken) + static_cast<double>(files.kept_troubles().size()), {"broken"});
+}
+
+}  // namespace
 
 const TlsServerContext::Handshakes* Listening::handshakes() const {
   return sni ? &sni->handshakes() : edge_tls ? &edge_tls->handshakes() : nullptr;
 }
 
-Listening::Ending Listening::first_ending() const {
+Listening::Expiry Listening::first_expiry() const {
   if (edge_tls) return {config.tls->certificate, edge_tls->certificate_validity()};
   const ServerCertificate* const first = offer ? first_to_end(*offer->files) : nullptr;
-  return first == nullptr ? Ending() : Ending{first->source(), first->summary().validity};
+  return first == nullptr ? Expiry() : Expiry{first->source(), first->summary().validity};
 }
 
 Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
@@ -26,7 +53,7 @@ Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> crede
       store_(std::move(store)),
       say_(std::move(say)) {}
 
-// Several listeners can want port 0 of one address. They follow each other in their order.
+// Several listeners can have the same address with port 0. They are matched by their position.
 const Listening* Listeners::predecessor_of(const Listening& entry, const std::vector<Listening>& next) const {
   const auto is_alike = [&](const Listening& other) { return other.wanted == entry.wanted; };
   auto earlier = std::count_if(next.data(), &entry, is_alike);
@@ -72,15 +99,15 @@ Result<void> Listeners::open_for_edges(Listening& entry, const config::PeersConf
   return {};
 }
 
-// Sockets for each address and worker: those that listen already (ours, or a predecessor's) are used again.
+// Existing sockets, of this process or of its predecessor, are reused.
 Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
                                           InheritedSockets& inherited) const {
   const config::EdgeConfig& config = sites->config();
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
   auto made = std::make_shared<std::vector<Listening>>();
-  // All of them before the first is opened: they may share a port with each other, or with the process
-  // before.
+  // All addresses are checked before the first is opened, because they may share a port with each other. The
+  // check is skipped if this process or its predecessor already listens.
   if (current_->empty() && inherited.empty()) {
     for (const config::ListenConfig& wanted : config.listen) {
       if (auto free = ListenSocket::check_free(wanted.address); !free) return Failure(free.error());
@@ -113,7 +140,7 @@ Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>
     }
     if (why_not && (!is_for_edges || config.peers->tls)) return Failure(*why_not);
     if (why_not) {
-      // The control plane has said where others find this edge. Clients can do without that.
+      // The control plane assigned this address. The edge can serve clients without it, so this is no error.
       say_("other edges cannot reach this one: " + why_not->context);
       made->pop_back();
       continue;
@@ -136,8 +163,8 @@ Listeners::Set Listeners::use(Opened next) {
     const Listening* const old = predecessor_of(entry, *next.set);
     if (old == nullptr) continue;
     entry.sockets = old->sockets;
-    // The old context goes on, so that its sessions can still be resumed. Its files were found good a moment
-    // ago.
+    // The old context is kept, so that its TLS sessions can still be resumed. open() has just validated its
+    // files.
     if (entry.edge_tls && old->edge_tls && entry.edge_tls != old->edge_tls &&
         files_of(*old) == files_of(entry) && old->edge_tls->reload())
       entry.edge_tls = old->edge_tls;
@@ -158,6 +185,10 @@ std::vector<SocketAddress> Listeners::addresses() const {
   std::vector<SocketAddress> all;
   for (const Listening& entry : *current_) all.push_back(entry.sockets->front().address());
   return all;
+}
+
+void Listeners::report(stats::Scrape& to, std::int64_t now_ms) const {
+  for (const Listening& entry : *current_) report_tls(entry, now_ms, to);
 }
 
 }  // namespace meridian::edge

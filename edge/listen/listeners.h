@@ -15,6 +15,7 @@
 #include "lib/net/listener.h"
 #include "lib/net/sni_context.h"
 #include "lib/net/tls.h"
+#include "lib/stats/registry.h"
 
 namespace meridian::edge {
 
@@ -33,12 +34,12 @@ struct Listening {
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
   // Returns nullptr if the listener has no TLS.
   const TlsServerContext::Handshakes* handshakes() const;
-  // The certificate that ends first, of those in files or from the cluster.
-  struct Ending {
+  // The certificate that expires first, among those from files or from the cluster.
+  struct Expiry {
     std::string file;
-    Validity validity;  // zeros: there is none
+    Validity validity;  // all zero if there is no certificate
   };
-  Ending first_ending() const;
+  Expiry first_expiry() const;
 };
 
 // The listening sockets of an edge: of its configuration's listeners, and of the one for other edges. On the
@@ -47,7 +48,7 @@ class Listeners {
  public:
   using Set = std::shared_ptr<std::vector<Listening>>;
   using Say = std::function<void(const std::string&)>;
-  // `credentials`: see PeerTable; `say`: prints messages for operators.
+  // `credentials` is nullptr unless the edge joins a cluster.
   Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
             std::shared_ptr<CertificateStore> store, Say say);
 
@@ -55,20 +56,24 @@ class Listeners {
     Set set;
     std::string ticket_secret;
   };
-  // Opens the listeners that `sites` configures, each address with a socket for each worker. Addresses that
-  // are in use already have none yet: use() hands them on.
+  // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
+  // is already in use gets no new sockets: use() transfers the existing ones.
   [[nodiscard]] Result<Opened> open(const std::shared_ptr<const SiteTable>& sites,
                                     InheritedSockets& inherited) const;
-  // Puts the set in the place of the current one, which is returned.
+  // Makes `next` the current set, and returns the previous one.
   Set use(Opened next);
-  // The same with an empty set. The store keeps its data on files, for the remaining connections.
-  Set give_up() { return std::exchange(current_, std::make_shared<std::vector<Listening>>()); }
+  // Empties the current set and returns it. The certificate store keeps its files for the remaining
+  // connections.
+  Set release() { return std::exchange(current_, std::make_shared<std::vector<Listening>>()); }
   const Set& current() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
   std::vector<SocketAddress> addresses() const;
+  // Reports TLS handshakes and the state of the certificate files.
+  void report(stats::Scrape& to, std::int64_t now_ms) const;
 
  private:
-  // The current listener whose sockets go to `entry`, an element of `next`; nullptr if there is none.
+  // Returns the current listener whose sockets go to `entry`, an element of `next`, or nullptr if there is
+  // none.
   const Listening* predecessor_of(const Listening& entry, const std::vector<Listening>& next) const;
   [[nodiscard]] Result<void> open_for_clients(Listening& entry, const Listening* old,
                                               const std::shared_ptr<const SiteTable>& sites) const;

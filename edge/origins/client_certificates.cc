@@ -6,7 +6,7 @@
 namespace meridian::edge {
 namespace {
 
-// Where two groups have read one file at different times, the certificate that ends first counts.
+// If two origin groups have read one file at different times, the earlier expiry counts.
 void add(const upstream::SharedGroup& origins, std::map<std::string, Validity>& to) {
   const std::string& file = origins.options().tls.certificate_file;
   if (file.empty() || origins.tls() == nullptr) return;

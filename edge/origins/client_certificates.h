@@ -10,12 +10,12 @@
 
 namespace meridian::edge {
 
-// The certificates that the edge shows origins (`upstream.tls.certificate`), as they are in use, by file.
+// Returns the validity of each loaded client certificate for origins (`upstream.tls.certificate`), by file.
 std::map<std::string, Validity> client_certificates(const SiteTable& sites);
 
-// A warning for operators about such a certificate (config::trouble_of()). Empty: no warning.
+// Returns a warning about such a certificate (see config::trouble_of()), or "" if there is no problem.
 std::string certificate_warning(const std::string& file, const Validity& validity, std::int64_t now_ms);
-// The warnings about all such certificates.
+// Returns the warnings about all such certificates.
 std::vector<std::string> client_certificate_warnings(const SiteTable& sites, std::int64_t now_ms);
 
 }  // namespace meridian::edge

@@ -16,7 +16,7 @@
 
 namespace meridian::edge {
 
-// Tells operators of names that cannot be looked up: the edge keeps using the old addresses, so the failure
+// Logs and counts failed DNS lookups: the edge keeps using the old addresses, so the failure
 // would otherwise go unnoticed. Any thread.
 class NameLookups {
  public:
@@ -34,7 +34,7 @@ class NameLookups {
   std::vector<Failing> failing(std::int64_t now_ms) const EXCLUDES(mutex_);
   void report(stats::Scrape& to, std::int64_t now_ms) const;
 
-  // Names that are remembered; the failures of others are only counted.
+  // The limit of remembered names. Failures of further names are only counted.
   static constexpr std::size_t kMostNames = 100;
   static constexpr std::int64_t kRememberMs = 300'000;
 
@@ -48,7 +48,7 @@ class NameLookups {
   const Say say_;
   Pacer pacer_;
   std::array<std::atomic<std::uint64_t>, 3> counts_{};  // by Resolver::Lookup::End, without kFound
-  // Guards what is remembered of each name. Held to note a lookup, or to copy the list.
+  // Guards the last failure of each name. Held to note a lookup, or to copy the list.
   mutable Mutex mutex_;
   std::map<std::string, Remembered, std::less<>> failures_ GUARDED_BY(mutex_);
 };

@@ -20,7 +20,7 @@ namespace meridian::edge {
 class OriginProber {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
-  // `lookups` outlives it.
+  // `lookups` must outlive the prober.
   OriginProber(NameLookups& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
   ~OriginProber() { stop(); }
   OriginProber(const OriginProber&) = delete;
@@ -28,7 +28,7 @@ class OriginProber {
 
   // The results of the probes, for the sites' groups of origins.
   const std::shared_ptr<upstream::HealthBoard>& board() const { return board_; }
-  // The configuration in force, once its groups have been made.
+  // Call it after the site table of this configuration has been built.
   void use(const config::EdgeConfig& config);
   void stop();
 

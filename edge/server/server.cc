@@ -1,50 +1,17 @@
 #include "edge/server/server.h"
 
-#include <malloc.h>
 #include <sys/resource.h>
 
-#include <algorithm>
+#include <utility>
 
-#include "config/check.h"
-#include "config/geo_sources.h"
-#include "config/memory_limit.h"
-#include "edge/fleet/control_report.h"
-#include "edge/origins/client_certificates.h"
-#include "edge/server/geo_warnings.h"
+#include "edge/server/edge_registry.h"
 #include "edge/server/version.h"
-#include "edge/sites/site_rules.h"
-#include "lib/net/send_cost.h"
+#include "edge/store/tier_report.h"
 
 namespace meridian::edge {
 namespace {
 
-// `ram` is where the tier will be.
-RamTier::Options ram_options(const config::CacheConfig& cache, const std::unique_ptr<RamTier>& ram,
-                             ColdTiers& cold) {
-  RamTier::Options options;
-  options.on_evict = [&ram, &cold](const RamTier::Evicted& evicted) { cold.take_evicted(*ram, evicted); };
-  options.capacity_bytes = cache.ram_bytes;
-  options.max_object_share = cache.max_object_share;
-  return options;
-}
-
-memcached::Options pool_options(const config::MemcachedConfig& from) {
-  memcached::Options options;
-  for (const config::WeightedServer& server : from.servers)
-    options.servers.push_back({server.host, server.port, server.weight});
-  options.max_object_bytes = from.max_object_bytes;
-  options.get_budget_ms = from.get_budget_ms;
-  options.timeout_ms = from.timeout_ms;
-  options.queue = from.queue;
-  options.write_queue_bytes = from.write_queue_bytes;
-  options.breaker_failures = from.breaker_failures;
-  options.breaker_open_ms = from.breaker_open_ms;
-  options.keep_stale_s = static_cast<std::uint32_t>(from.keep_stale_s);
-  options.stats_interval_ms = from.stats_interval_ms;
-  return options;
-}
-
-// As many descriptors as the system lets us have: each client and each origin connection takes one.
+// Each client and each origin connection needs a descriptor, so the soft limit is raised to the hard one.
 void raise_descriptor_limit() {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
@@ -54,253 +21,313 @@ void raise_descriptor_limit() {
 
 }  // namespace
 
+// --- start and shutdown
+
+Server::Server(EventLoop& main_loop, Load load, Say say)
+    : main_loop_(main_loop),
+      say_(std::move(say)),
+      registry_(create_edge_registry()),
+      sheet_(registry_->add_sheet()),
+      sites_(main_loop.clock(), say_),
+      loader_(std::move(load), sites_, sheet_, say_),
+      announcer_(main_loop, say_),
+      certificates_(certificate_store_, say_) {}
+
 Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, InheritedSockets inherited,
                                               Say say, Predecessor* predecessor) {
+  raise_descriptor_limit();
   auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(say)));
-  if (auto prepared = server->prepare(inherited, predecessor); !prepared) return Failure(prepared.error());
-  server->use_limits();
-  for (Thread& thread : server->threads_) {
-    thread.thread = std::thread([loop = thread.loop.get(), worker = thread.worker.get()] {
-      worker->store().use_ssd();
-      loop->run();
-    });
-    server->worker_load_.add(thread.thread);
-  }
-  server->give_back_memory();
-  server->tell_neighbours();
-  server->use_regions();
-  if (server->control_) server->control_->start();
-  if (server->observer_) server->observer_->use(observer_settings(server->config()));
-  server->origin_prober_.use(server->config());
+  if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
+  // Stored purges must be in force before a tier is opened.
+  if (auto joined = server->join_fleet(!inherited.empty()); !joined) return Failure(joined.error());
+  if (auto created = server->create_cache(); !created) return Failure(created.error());
+  // The predecessor's SSD tier is taken as late as possible, but before the first request can arrive.
+  const bool inherits_ssd =
+      server->cache_->ssd() != nullptr && predecessor != nullptr && predecessor->answers();
+  if (!inherits_ssd) server->cache_->open_ssd();
+  if (auto created = server->create_workers(); !created) return Failure(created.error());
+  if (inherits_ssd) server->cache_->take_ssd_from(*predecessor);
+  if (auto opened = server->open_listeners(inherited); !opened) return Failure(opened.error());
+  server->start_threads();
   return server;
 }
 
-unsigned Server::worker_count(const config::EdgeConfig& config) {
-  return config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency());
-}
-
-Result<config::EdgeConfig> Server::load() {
-  Result<config::EdgeConfig> config = fleet_.load();
-  if (!config) return config;
-  keys_.book().accept_bad_files(fleet_.is_binding());
-  if (const std::string notice = config::fit_to_memory(config->cache, config::available_memory());
-      !notice.empty())
-    say_(notice);
-  if (const std::string warning = config::warning_about_weights(*config); !warning.empty()) say_(warning);
-  return config;
-}
-
-Result<void> Server::prepare(InheritedSockets& inherited, Predecessor* predecessor) {
-  raise_descriptor_limit();
-  auto config = load();
-  if (!config) return Failure(config.error());
-  if (config::joins_cluster(*config)) {
-    auto credentials = PeerCredentials::create();
-    if (!credentials) return Failure(credentials.error());
-    credentials_ = *std::move(credentials);
-  }
-  auto table = SiteTable::make(*config, nullptr, table_parts());
-  if (!table) return Failure(table.error());
-  table_ = *std::move(table);
-  keys_.use(*config);
-  keys_.await_first_fetches();
-  began_with_ = *config;
-  began_with_.sites.clear();
-  for (const std::string& warning : client_certificate_warnings(*table_, system_clock().wall_ms()))
-    say_(warning);
-  site_metrics_.use(table_);
-  loaded_s_ = main_loop_.clock().wall_ms() / 1000;
-  auto log = AccessLog::open(config->access_log, edge_name(*config), config->region);
-  if (!log) return Failure(log.error());
-  log_ = *std::move(log);
-  if (config->tracing) {
-    auto tracing = Tracing::start(*config, log_->records(), kVersion, say_);
-    if (!tracing) return Failure(tracing.error());
-    tracing_ = *std::move(tracing);
-  }
-  purges_ = std::make_unique<PurgeIndex>(PurgeIndex::Options{config->cache.purge_records});
-  purges_->use_rules(std::make_shared<SiteRules>(table_));
-  cold_.use_purges(*purges_);
-  local_purges_ = std::make_unique<LocalPurges>(*purges_);
-  if (auto opened = open_control(worker_count(*config), !inherited.empty()); !opened) return opened;
-  // Until it is certain that this process stays, the one before it may go on.
-  set_successor_may_serve(!inherited.empty());
-  site_names_ =
-      std::make_unique<SiteNames>(config->control ? config->control->data_folder + "/sites" : std::string());
-  is_committed_ = inherited.empty();
-  name_sites(*table_);
-  ram_ = std::make_unique<RamTier>(ram_options(config->cache, ram_, cold_));
-  hot_list_ = std::make_unique<HotList>(main_loop_, *ram_, *purges_, [this] { return secret_sites(); });
-  form_maker_ = std::make_unique<FormMaker>(*ram_, *purges_, pages_);
-  if (auto opened = open_cold_tiers(); !opened) return opened;
-  const bool may_take_ssd = ssd_ && predecessor != nullptr && predecessor->answers();
-  if (ssd_ && !may_take_ssd) ssd_->open();
-  miss_ratio_ = std::make_unique<MissRatioCurve>(static_cast<std::size_t>(
-      config->cache.miss_ratio_share * static_cast<double>(config->cache.ram_bytes)));
-  registry_ = stats::Registry::create(stats::Program::kEdge, kVersion);
-  register_stats();
-  open_places();
-  rates_ = std::make_unique<limits::RateCounts>(config->rate_limit_keys);
-  overload_ = std::make_unique<limits::OverloadGauge>(
-      main_loop_, say_,
-      limits::OverloadGauge::Cache{[this] { return ram_->stats().bytes; },
-                                   [this](std::uint64_t bytes) {
-                                     ram_->set_capacity(std::min(bytes, this->config().cache.ram_bytes));
-                                   }});
-  const unsigned workers = worker_count(*config);
-  const std::size_t least_file_bytes = measure_least_file_bytes();
-  for (unsigned i = 0; i < workers; ++i) {
-    auto loop = EventLoop::create();
-    if (!loop) return Failure(loop.error());
-    (*loop)->batch_sends();
-    (*loop)->send_files_from(least_file_bytes);
-    Thread& thread = threads_.emplace_back();
-    stats::Sheet& sheet = registry_->add_sheet();
-    sheets_.push_back(&sheet);
-    thread.loop = *std::move(loop);
-    thread.worker = std::make_unique<Worker>(
-        *thread.loop,
-        Shared{*ram_, *purges_, *miss_ratio_, cold_, fills_, recalls_, fill_bytes_, pages_, *local_purges_,
-               control_.get(), [this](const Resolver::Lookup& lookup) { lookups_.take(lookup); },
-               hot_list_.get(), form_maker_.get(), &passwords_, &managed_.held()},
-        *log_, connections_, sheet, *config);
-    thread.worker->use(turned_away_);
-    thread.worker->use(*rates_, *overload_);
-    if (tracing_) thread.worker->use(*tracing_);
-    thread.worker->use(traffic_.emplace_back(map_sight_.has_map()));
-    thread.worker->use_sites(table_);
-    thread.worker->use_places(locator_);
-    live_.add(*thread.loop, *thread.worker);
-  }
-  if (may_take_ssd) take_ssd_from(*predecessor);
-  if (!inherited.empty()) announcer_.follow_predecessor();
-  if (auto prepared = announcer_.prepare(config->announce); !prepared) return prepared;
-  listeners_ = std::make_unique<Listeners>(workers, credentials_, certificates_, say_);
-  auto listening = listeners_->open(table_, inherited);
-  if (!listening) return Failure(listening.error());
-  listeners_->use(*std::move(listening));
-  if (auto prepared = managed_.prepare(*config, control_.get()); !prepared) return prepared;
-  managed_.use(*config);
-  for (std::size_t i = 0; i < threads_.size(); ++i) listen_on(threads_[i], i, *listeners_->current());
-  sweep_ = std::make_unique<PurgeSweep>(
-      main_loop_, *ram_, cold_, *purges_,
-      PurgeSweep::Options{config->cache.purge_sweep, config->cache.ssd.has_value()},
-      [this](std::function<void(std::uint64_t)> done) { ask_running(std::move(done)); });
+Result<void> Server::load_sites() {
+  const auto loaded = loader_.load();
+  if (!loaded) return Failure(loaded.error());
+  if (auto opened = sites_.open(*loaded); !opened) return opened;
+  restart_check_ = std::make_unique<RestartCheck>(config());
+  auto telemetry = RequestTelemetry::open(config(), sheet_, say_);
+  if (!telemetry) return Failure(telemetry.error());
+  telemetry_ = *std::move(telemetry);
   return {};
 }
 
-std::vector<EventLoop*> Server::worker_loops() const {
-  std::vector<EventLoop*> loops;
-  loops.reserve(threads_.size());
-  for (const Thread& thread : threads_) loops.push_back(thread.loop.get());
-  return loops;
-}
-
-// The least that any fetch which runs now may bring, as purges count; asked of every worker.
-void Server::ask_running(std::function<void(std::uint64_t)> done) {
-  struct Asked {
-    std::size_t left;
-    std::uint64_t least = UINT64_MAX;
-    std::function<void(std::uint64_t)> done;
+Result<void> Server::join_fleet(bool is_upgrade) {
+  const auto announce_or_log = [this] {
+    if (const auto announced = announce(); !announced) say_(announced.error().context);
   };
-  auto asked = std::make_shared<Asked>(Asked{threads_.size(), UINT64_MAX, std::move(done)});
-  for (Thread& thread : threads_) {
-    thread.loop->post([this, worker = thread.worker.get(), asked] {
-      main_loop_.post([asked, least = worker->least_running_seq()] {
-        asked->least = std::min(asked->least, least);
-        if (--asked->left == 0) asked->done(asked->least);
-      });
-    });
+  FleetSubscriptions::Callbacks callbacks{.on_config = [this] { apply_fleet_config(); },
+                                          .on_steering = [this] { steering_->update_redirects(config()); },
+                                          .on_news = announce_or_log,
+                                          .on_draining_regions = [this] { update_prefetch(); },
+                                          .on_credentials = [this] { renew_peer_connections(); }};
+  subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
+  counters_ = std::make_unique<WorkerCounters>(worker_count(config()), *registry_,
+                                               subscriptions_->has_steering_map());
+  purges_ = std::make_unique<PurgeState>(sites_.table(), is_upgrade, say_);
+  if (config().control) {
+    auto agent = FleetAgent::open(config(), is_upgrade,
+                                  {.purges = purges_->index(),
+                                   .subscriptions = *subscriptions_,
+                                   .lost_regions = sites_.lost_regions(),
+                                   .live_queries = live_queries_,
+                                   .credentials = sites_.credentials(),
+                                   .counters = *counters_,
+                                   .site_series = sites_.series(),
+                                   .fleet_config = loader_.fleet(),
+                                   .is_draining = [this] { return draining(); },
+                                   .version = kVersion,
+                                   .say = say_});
+    if (!agent) return Failure(agent.error());
+    agent_ = *std::move(agent);
   }
-}
-
-// Before there are workers: the first request finds what the files say.
-void Server::open_places() {
-  places_ = std::make_unique<geo::Keeper>(
-      main_loop_,
-      [this](std::shared_ptr<const geo::Locator> locator) {
-        locator_ = std::move(locator);
-        for (Thread& thread : threads_)
-          thread.loop->post([worker = thread.worker.get(), now = locator_] { worker->use_places(now); });
-      },
-      say_);
-  places_->begin(config::geo_sources(config().geo, config().places));
-  if (const std::string question = unanswered_question(config()); !question.empty()) say_(question);
-}
-
-// A wrong list of servers is a mistake; a disk that cannot be had is a misfortune, and requests go on
-// without.
-Result<void> Server::open_cold_tiers() {
-  const config::CacheConfig& cache = config().cache;
-  if (cache.memcached) {
-    memcached::Options options = pool_options(*cache.memcached);
-    options.say = say_;
-    auto pool = memcached::ServerPool::create(std::move(options));
-    if (!pool) return Failure(pool.error());
-    cold_.set_memcached(*std::move(pool), cache.memcached->after_hits);
-  }
-  if (!cache.ssd) return {};
-  ssd_ = std::make_unique<SsdKeeper>(main_loop_, cold_, *cache.ssd, [this] {
-    for (Thread& thread : threads_) thread.loop->post([&thread] { thread.worker->store().use_ssd(); });
-  });
-  copier_ = std::make_unique<SsdCopier>(
-      main_loop_, *ram_, cold_, SsdCopier::Options{cache.ssd->copy_bytes_per_s, cache.ssd->copy_every_ms});
-  handover_ = std::make_unique<SsdHandover>(main_loop_, cold_, *copier_);
+  purges_->record_key_rules(sites());
   return {};
 }
 
-// A worker takes its own socket of each address, and its share of any further ones.
-void Server::listen_on(Thread& thread, std::size_t index, const std::vector<Listening>& listening) {
-  for (const Listening& entry : listening) {
-    for (std::size_t i = index; i < entry.sockets->size(); i += threads_.size()) {
-      thread.worker->listen((*entry.sockets)[i],
-                            {entry.sni, entry.edge_tls, entry.offers_http2(), entry.config.proxy_protocol});
-    }
-  }
+Result<void> Server::create_cache() {
+  const CacheStack::Callbacks callbacks{
+      // Workers that do not exist yet find the tier when they start.
+      .on_ssd_open =
+          [this] {
+            if (workers_) workers_->use_ssd();
+          },
+      .find_oldest_fetch =
+          [this](std::function<void(std::uint64_t)> done) { workers_->find_oldest_fetch(std::move(done)); },
+      .region_bound_sites = [this] { return sites_.region_bound_sites(); }};
+  auto cache = CacheStack::create(main_loop_, config().cache, *purges_, callbacks, say_);
+  if (!cache) return Failure(cache.error());
+  cache_ = *std::move(cache);
+  return {};
 }
 
-// What many clients have taken stays with the allocator when they have left. Looking for it takes time, so it
-// is done only then.
-void Server::give_back_memory() {
-  constexpr std::uint64_t kManyConnections = 50;
-  constexpr std::int64_t kLookMs = 2'000;
-  // Other threads may have to wait for it, so that it must not be done all the time.
-  constexpr std::int64_t kTrimAgainMs = 60'000;
-  const std::uint64_t now = connections_.load(std::memory_order_relaxed);
-  most_connections_ = std::max(most_connections_, now);
-  const bool are_leaving = now < std::exchange(last_connections_, now);
-  const bool is_time = main_loop_.now_ms() >= next_trim_ms_;
-  if (is_time && !are_leaving && most_connections_ >= kManyConnections && now <= most_connections_ / 2) {
-    ::malloc_trim(0);
-    next_trim_ms_ = main_loop_.now_ms() + kTrimAgainMs;
-    most_connections_ = now;
-  }
-  if (SsdTier* const ssd = cold_.ssd()) ssd->give_back_memory();
-  memory_timer_.arm(kLookMs);
+Result<void> Server::create_workers() {
+  limits_ = std::make_unique<RequestLimits>(main_loop_, config(), *cache_, say_);
+  Shared shared = cache_->shared();
+  shared.control = agent_ ? &agent_->control() : nullptr;
+  shared.on_lookup = [&lookups = sites_.lookups()](const Resolver::Lookup& lookup) { lookups.take(lookup); };
+  shared.passwords = &passwords_;
+  shared.certificates = &certificates_.held();
+  auto workers = WorkerPool::create(main_loop_,
+                                    {.shared = std::move(shared),
+                                     .log = telemetry_->log(),
+                                     .tracing = telemetry_->tracing(),
+                                     .rates = limits_->rates(),
+                                     .overload = limits_->overload(),
+                                     .counters = *counters_,
+                                     .live_queries = live_queries_},
+                                    sites_.table(), say_);
+  if (!workers) return Failure(workers.error());
+  workers_ = *std::move(workers);
+  geo_ = std::make_unique<GeoDatabases>(
+      main_loop_, config(),
+      [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->use_locator(locator); }, say_);
+  steering_ = std::make_unique<SteeringRelay>(*subscriptions_, *workers_);
+  return {};
 }
 
-void Server::stop() {
-  for (Thread& thread : threads_) {
-    thread.loop->stop();
-    if (thread.thread.joinable()) thread.thread.join();
-  }
+Result<void> Server::open_listeners(InheritedSockets& inherited) {
+  // An announced address must be local before a socket can bind to it.
+  if (!inherited.empty()) announcer_.follow_predecessor();
+  if (auto prepared = announcer_.prepare(config().announce); !prepared) return prepared;
+  listeners_ =
+      std::make_unique<Listeners>(counters_->workers(), sites_.credentials(), certificate_store_, say_);
+  auto opened = listeners_->open(sites_.table(), inherited);
+  if (!opened) return Failure(opened.error());
+  listeners_->use(*std::move(opened));
+  if (auto prepared = certificates_.prepare(config(), control()); !prepared) return prepared;
+  certificates_.use(config());
+  return {};
 }
 
+void Server::start_threads() {
+  drain_ = std::make_unique<Drain>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
+  metrics_source_ = registry_->add_source([this](stats::Scrape& to) { report(to); });
+  update_peers();
+  workers_->start(*listeners_->current());
+  trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold());
+  steering_->update_redirects(config());
+  if (agent_) {
+    agent_->start();
+    agent_->configure_observer(config());
+  }
+  sites_.update_origin_probes();
+}
+
+// Threads stop before the objects that they use are destroyed. After a failed start, some components are
+// missing.
 Server::~Server() {
-  source_.reset();
-  sweep_.reset();
-  handover_.reset();
-  copier_.reset();
-  if (ssd_) ssd_->stop();
-  stop();
-  form_maker_.reset();
-  origin_prober_.stop();
-  // It asks for reports.
-  if (observer_) observer_->stop();
-  // Workers asked it until now.
-  control_.reset();
-  // Requests of one worker may follow fetches of another: all of them end before any worker does.
-  for (Thread& thread : threads_) thread.worker->clear();
+  // 1. Main-loop work that calls into the workers or writes to the SSD tier.
+  metrics_source_.reset();
+  if (cache_) cache_->stop_maintenance();
+  // 2. The workers, which call the control thread and queue work for the compression threads.
+  if (workers_) workers_->stop();
+  // 3. The threads that post to the workers' loops or read their counters.
+  if (cache_) cache_->stop_compression();
+  sites_.stop_origin_probes();
+  if (agent_) agent_->stop();
+  // 4. The remaining connections and requests, while everything that they refer to still exists.
+  if (workers_) workers_->clear();
+  // 5. The members, in reverse order of declaration.
+}
+
+// --- reload
+
+Result<std::string> Server::reload() {
+  Result<std::string> reloaded = reload_and_count();
+  // The new file may have removed the reason for refusing the fleet configuration.
+  if (reloaded && fleet().status().refused) apply_fleet_config();
+  return reloaded;
+}
+
+Result<std::string> Server::reload_and_count() {
+  // The log may have been rotated, so it is reopened even if the reload fails.
+  telemetry_->log().reopen();
+  if (draining()) return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "the edge is draining");
+  Result<std::string> reloaded = try_reload();
+  sheet_.add(stats::kReloads, reloaded ? stats::ReloadResult::kOk : stats::ReloadResult::kFailed);
+  return reloaded;
+}
+
+// Runs every step that can fail before any step that clients can notice.
+Result<std::string> Server::try_reload() {
+  const auto loaded = loader_.load();
+  if (!loaded) return Failure(loaded.error());
+  auto table = sites_.build(*loaded);
+  if (!table) return Failure(table.error());
+  if (auto prepared = announcer_.prepare(loaded->announce); !prepared) return Failure(prepared.error());
+  InheritedSockets none;
+  auto listeners = listeners_->open(*table, none);
+  if (!listeners) return Failure(listeners.error());
+  if (auto prepared = certificates_.prepare(*loaded, control()); !prepared) return Failure(prepared.error());
+  return commit_reload(*std::move(table), *std::move(listeners));
+}
+
+std::string Server::commit_reload(std::shared_ptr<const SiteTable> table, Listeners::Opened listeners) {
+  const Listeners::Set retired = listeners_->use(std::move(listeners));
+  // The purge index must know the new cache-key rules before a worker stores a response under them.
+  purges_->use_sites(table);
+  sites_.activate(std::move(table));
+  restart_check_->update(config(), certificates_.has_other_folder(config()));
+  certificates_.use(config());
+  cache_->reload(config().cache);
+  workers_->reload(sites_.table(), listeners_->current(), retired);
+  update_peers();
+  if (agent_) agent_->configure_observer(config());
+  sites_.update_origin_probes();
+  sites_.update_key_sources();
+  geo_->reload(config());
+  steering_->update_redirects(config());
+
+  std::string summary = "configuration " + config().version + " is in force";
+  for (const std::string& key : waits_for_restart())
+    summary.append("; `").append(key).append("` changes at the next restart");
+  if (const auto announced = announce(); !announced)
+    summary.append("; cannot announce all addresses: ").append(announced.error().context);
+  if (agent_) {
+    if (auto token = agent_->control().reload_token(); !token)
+      summary.append("; the old token for the control plane stays in use: ").append(token.error().context);
+  }
+  return summary;
+}
+
+// `config` may differ from the active configuration only in what its sites require.
+Result<void> Server::replace_sites(const config::EdgeConfig& config) {
+  auto table = sites_.build(config);
+  if (!table) return Failure(table.error());
+  sites_.replace(*std::move(table));
+  workers_->use_sites(sites_.table());
+  update_peers();
+  return {};
+}
+
+// Updates the components that have their own connections to the edges of this region.
+void Server::update_peers() {
+  if (agent_) agent_->use_peers(sites().peers().get());
+  limits_->use(sites());
+}
+
+// --- events of the control plane
+
+void Server::apply_fleet_config() {
+  const std::shared_ptr<const FleetOverlay>& overlay = subscriptions_->desired_config();
+  if (overlay == nullptr || !overlay->has_document() || draining()) return;
+  loader_.apply(
+      overlay,
+      {.reload = [this] { return reload_and_count(); },
+       .replace_sites = [this](const config::EdgeConfig& stricter) { return replace_sites(stricter); }});
+  update_prefetch();
+  agent_->control().report_soon();
+}
+
+void Server::update_prefetch() {
+  if (!draining()) steering_->update_prefetch(sites(), main_loop_.clock().wall_ms());
+}
+
+// A new table has new connection pools, so connections that were opened with the previous certificate close
+// long before it expires. Running requests finish on them.
+void Server::renew_peer_connections() {
+  if (draining()) return;
+  if (const auto replaced = replace_sites(config()); !replaced)
+    say_("cannot renew the connections to other edges: " + replaced.error().context);
+}
+
+Result<void> Server::announce() {
+  // An edge that still waits for its first fleet configuration has no sites to serve.
+  if (fleet().is_waiting()) return {};
+  return announcer_.announce(config().announce, wishes_of(config(), subscriptions_->news()));
+}
+
+// --- upgrade
+
+void Server::take_over() {
+  if (agent_) agent_->take_over();
+  purges_->take_over(sites());
+}
+
+void Server::hand_over() {
+  // This comes first, because Announcer::let_go() continues a drain that has already begun.
+  drain_->set_replaced();
+  announcer_.let_go();
+  certificates_.let_go();
+  if (agent_) agent_->control().let_go();
+  purges_->hand_over();
+}
+
+// --- admin listener
+
+std::shared_ptr<TlsServerContext> Server::admin_tls() const {
+  return config().admin.has_tls ? sites_.credentials()->admin() : nullptr;
+}
+
+void Server::set_admin_port(std::uint16_t port) {
+  if (agent_) agent_->set_admin_port(port);
+}
+
+void Server::report(stats::Scrape& to) {
+  certificates_.report(to);
+  cache_->report(to);
+  listeners_->report(to, main_loop_.clock().wall_ms());
+  sites_.report(to, main_loop_.now_ms());
+  telemetry_->report(to);
+  geo_->report(to);
+  if (agent_) agent_->report(to);
+  limits_->report(to);
+  announcer_.report(to);
+  report_purges(purges_->index(), agent_ ? agent_->control().status().era : 0, to);
+  to.set(stats::Sourced::kDraining, draining() ? 1 : 0);
+  workers_->report(to);
 }
 
 }  // namespace meridian::edge

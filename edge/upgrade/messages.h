@@ -5,10 +5,10 @@
 namespace meridian::edge {
 
 // The messages between a process and its successor during an upgrade (upgrade.h), each in a packet of its
-// own that begins with this byte. Programs of different releases talk like this, so a word never changes its
-// meaning, and a process ignores those that it does not know. The first releases know only kServes, and give
-// their successor a pipe, which cannot answer.
-enum class UpgradeWord : char {
+// own that begins with this byte. Different releases use this protocol with each other, so a value never
+// changes its meaning, and unknown values are ignored. The first releases know only kServes, and give their
+// successor a pipe, which cannot carry a reply.
+enum class UpgradeMessage : char {
   // From the successor.
   kServes = 'R',
   kAsksForSsd = 'S',    // answered by kSsdReleased or kSsdKept
@@ -19,9 +19,9 @@ enum class UpgradeWord : char {
   kSsdKept = 'K',
   kRemoved = 'X',  // a key follows
   kToldRemovals = 'T',
-  kMayWrite = 'W',  // answers kServes: from now on the tier is the successor's for good
+  kMayWrite = 'W',  // answers kServes: from now on the successor owns the tier
 };
-// The word, and the longest key.
+// The type byte and the longest key.
 inline constexpr std::size_t kMostPacketBytes = 1 + (64 << 10);
 
 }  // namespace meridian::edge

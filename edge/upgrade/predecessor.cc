@@ -48,13 +48,13 @@ void Predecessor::close() {
   if (fd_ >= 0) ::close(std::exchange(fd_, -1));
 }
 
-// One that has ended hears nothing, and needs not.
-void Predecessor::say(UpgradeWord word) {
-  const ssize_t ignored = ::write(fd_, &word, 1);
+// Write errors are ignored: a predecessor that has exited needs no message.
+void Predecessor::send_message(UpgradeMessage message) {
+  const ssize_t ignored = ::write(fd_, &message, 1);
   static_cast<void>(ignored);
 }
 
-bool Predecessor::wait_for(UpgradeWord expected, UpgradeWord other, const Removed& removed) {
+bool Predecessor::wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed) {
   const auto packet = std::make_unique<std::array<char, kMostPacketBytes>>();
   while (answers_) {
     pollfd ready{fd_, POLLIN, 0};
@@ -62,10 +62,11 @@ bool Predecessor::wait_for(UpgradeWord expected, UpgradeWord other, const Remove
     const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) continue;
     if (bytes <= 0) break;
-    const auto word = static_cast<UpgradeWord>(packet->front());
-    if (word == UpgradeWord::kRemoved) removed({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
-    if (word == expected) return true;
-    if (word == other) return false;
+    const auto message = static_cast<UpgradeMessage>(packet->front());
+    if (message == UpgradeMessage::kRemoved)
+      removed({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
+    if (message == expected) return true;
+    if (message == other) return false;
   }
   close();
   return false;
@@ -73,26 +74,26 @@ bool Predecessor::wait_for(UpgradeWord expected, UpgradeWord other, const Remove
 
 bool Predecessor::release_ssd() {
   if (!answers_) return false;
-  say(UpgradeWord::kAsksForSsd);
-  return wait_for(UpgradeWord::kSsdReleased, UpgradeWord::kSsdKept, [](std::string_view) {});
+  send_message(UpgradeMessage::kAsksForSsd);
+  return wait_for(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
-// What it removes while it is asked goes to its own tier too.
+// Removals are ignored here, because the predecessor applies them to the tier itself.
 void Predecessor::return_ssd() {
   if (!answers_) return;
-  say(UpgradeWord::kReturnsSsd);
-  wait_for(UpgradeWord::kSsdKept, UpgradeWord::kSsdKept, [](std::string_view) {});
+  send_message(UpgradeMessage::kReturnsSsd);
+  wait_for(UpgradeMessage::kSsdKept, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
 void Predecessor::take_removals(const Removed& removed) {
   if (!answers_) return;
-  say(UpgradeWord::kAsksRemovals);
-  wait_for(UpgradeWord::kToldRemovals, UpgradeWord::kToldRemovals, removed);
+  send_message(UpgradeMessage::kAsksRemovals);
+  wait_for(UpgradeMessage::kToldRemovals, UpgradeMessage::kToldRemovals, removed);
 }
 
 void Predecessor::announce_ready() {
   if (fd_ < 0) return;
-  say(UpgradeWord::kServes);
+  send_message(UpgradeMessage::kServes);
   if (!answers_) close();
 }
 
@@ -110,11 +111,12 @@ void Predecessor::on_fd(bool, bool) {
     const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
     if (bytes < 0 && errno == EINTR) continue;
     if (bytes < 0 && errno == EAGAIN) return;
-    const auto word = static_cast<UpgradeWord>(packet->front());
-    if (bytes > 0 && word == UpgradeWord::kRemoved)
+    const auto message = static_cast<UpgradeMessage>(packet->front());
+    if (bytes > 0 && message == UpgradeMessage::kRemoved)
       removed_({packet->data() + 1, static_cast<std::size_t>(bytes) - 1});
-    // One that has ended takes nothing back either.
-    if ((bytes <= 0 || word == UpgradeWord::kMayWrite) && may_write_) std::exchange(may_write_, nullptr)();
+    // A predecessor that has exited cannot take the tier back either.
+    if ((bytes <= 0 || message == UpgradeMessage::kMayWrite) && may_write_)
+      std::exchange(may_write_, nullptr)();
     if (bytes <= 0) return close();
   }
 }

@@ -12,43 +12,43 @@
 
 namespace meridian::edge {
 
-// The process that this one replaces, as this one talks to it (see upgrade.h). In a first process there is
-// none, and every call behaves as if the predecessor had ended. On the main thread.
+// The new process's side of an upgrade (see upgrade.h). After an ordinary start there is no predecessor, and
+// every call behaves as if the predecessor had ended. On the main thread.
 class Predecessor final : public FdHandler {
  public:
   using Removed = std::function<void(std::string_view key)>;
-  // Reads the environment, and takes out what is meant for this process.
+  // Reads and unsets the environment variables of an upgrade.
   Predecessor();
   ~Predecessor();
   Predecessor(const Predecessor&) = delete;
   Predecessor& operator=(const Predecessor&) = delete;
 
-  // The listening sockets that it has handed over.
+  // The listening sockets that the predecessor has handed over.
   InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
 
-  // Whether the predecessor answers requests: one of the first releases does not.
+  // Returns false if there is no predecessor, or if its release is too old to reply.
   bool answers() const { return answers_; }
 
-  // --- before the loop runs; these wait for the answer, or for the end of the other process ---
-  // Whether the predecessor has released its SSD tier. That process may take the tier back until follow()
-  // says that this process may write.
+  // --- Call these before the loop runs. They block until the predecessor replies or exits. ---
+  // Requests the SSD tier, and returns whether the predecessor has released it. That process may take the
+  // tier back until follow() says that this process may write.
   bool release_ssd();
-  // The predecessor keeps the tier. The tier must be closed here.
+  // Gives the tier back. This process must have closed it.
   void return_ssd();
   // Calls `removed` for each key that it has removed since it released the tier.
   void take_removals(const Removed& removed);
 
-  // This process serves: the other one drains.
+  // Notifies the predecessor that this process serves, so that it drains.
   void announce_ready();
-  // Calls `may_write` once, perhaps inside this call, when the SSD tier is this process's for good. Calls
+  // Calls `may_write` once, perhaps inside this call, when this process finally owns the SSD tier. Calls
   // `removed` on the loop for keys that the other process removes while it drains.
   void follow(EventLoop& loop, std::function<void()> may_write, Removed removed);
 
  private:
   void on_fd(bool readable, bool writable) override;
-  void say(UpgradeWord word);
-  // Waits for one of the two words. False: the other process has ended.
-  bool wait_for(UpgradeWord expected, UpgradeWord other, const Removed& removed);
+  void send_message(UpgradeMessage message);
+  // Waits for one of the two messages. Returns false for `other`, or if the predecessor has exited.
+  bool wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed);
   void close();
 
   std::string sockets_;

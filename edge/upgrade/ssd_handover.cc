@@ -5,8 +5,8 @@
 namespace meridian::edge {
 namespace {
 
-// A disk that needs longer keeps the new process from serving: that one goes without the tier then.
-constexpr std::int64_t kDiskPatienceMs = 10'000;
+// The successor cannot serve while it waits for the disk, so after this time it starts without the tier.
+constexpr std::int64_t kDiskFlushTimeoutMs = 10'000;
 constexpr std::int64_t kSsdRetryMs = 25;
 
 }  // namespace
@@ -15,7 +15,7 @@ SsdHandover::SsdHandover(EventLoop& loop, ColdTiers& cold, SsdCopier& copier)
     : loop_(loop),
       cold_(cold),
       copier_(copier),
-      patience_(loop, [this] { answer(false); }),
+      timeout_(loop, [this] { answer(false); }),
       retry_(loop, [this] { try_to_take_back(); }) {}
 
 SsdHandover::~SsdHandover() {
@@ -39,21 +39,22 @@ void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) 
     return;
   }
   state_ = State::kCopying;
-  copier_.drain(copy_ms, [this] { write_out(); });
+  copier_.drain(copy_ms, [this] { flush(); });
 }
 
-// Tells the other process what becomes of the tier, unless that is known.
+// Replies to the successor's request, at most once.
 void SsdHandover::answer(bool is_released) {
-  patience_.cancel();
+  timeout_.cancel();
   is_wanted_ = is_released;
   if (released_) std::exchange(released_, nullptr)(is_released);
 }
 
-void SsdHandover::write_out() {
-  if (!is_wanted_) return go_on();
+void SsdHandover::flush() {
+  if (!is_wanted_) return resume();
   state_ = State::kReleasing;
-  patience_.arm(kDiskPatienceMs);
-  // Before the log ends: what is removed from here on reaches the log, or the other process, or both.
+  timeout_.arm(kDiskFlushTimeoutMs);
+  // The feed starts before the log is closed, so that every later removal reaches the log, the successor, or
+  // both.
   removals().begin([&loop = loop_, self = self_] {
     loop.post([self] {
       if (*self != nullptr && (*self)->removed_) (*self)->removed_();
@@ -69,7 +70,7 @@ void SsdHandover::write_out() {
 void SsdHandover::on_written(bool is_written) {
   writer_.join();
   if (!is_written) {
-    go_on();
+    resume();
     return answer(false);
   }
   state_ = State::kReleased;
@@ -79,20 +80,20 @@ void SsdHandover::on_written(bool is_written) {
 }
 
 void SsdHandover::take_back(std::function<void()> done) {
-  patience_.cancel();
+  timeout_.cancel();
   released_ = nullptr;
   is_wanted_ = false;
   taken_back_ = std::move(done);
   if (state_ == State::kReleased) return try_to_take_back();
-  if (state_ == State::kOurs) go_on();
+  if (state_ == State::kOurs) resume();
 }
 
 void SsdHandover::try_to_take_back() {
   if (!cold_.ssd()->take_back()) return retry_.arm(kSsdRetryMs);
-  go_on();
+  resume();
 }
 
-void SsdHandover::go_on() {
+void SsdHandover::resume() {
   if (std::exchange(state_, State::kOurs) != State::kOurs) copier_.resume();
   removals().end();
   if (taken_back_) std::exchange(taken_back_, nullptr)();

@@ -12,8 +12,8 @@
 namespace meridian::edge {
 
 // Hands the SSD tier to the process that replaces this one (see upgrade.h), and takes it back if that process
-// does not get ready. This process still reads what its running responses need. On the main thread's loop.
-// Destroy it before the copier and the tiers; that waits for the disk.
+// does not get ready. Running responses can still read from the tier. On the main thread's loop.
+// Destroy it before the copier and the tiers; the destructor waits for pending writes.
 class SsdHandover {
  public:
   SsdHandover(EventLoop& loop, ColdTiers& cold, SsdCopier& copier);
@@ -21,24 +21,24 @@ class SsdHandover {
   SsdHandover(const SsdHandover&) = delete;
   SsdHandover& operator=(const SsdHandover&) = delete;
 
-  // Whether this process writes the tier, and need not give it to anybody.
+  // Returns true if this process owns the tier and no handover is in progress.
   bool is_ours() const { return state_ == State::kOurs; }
   // Copies memory to the tier, for no longer than `copy_ms`, and releases the tier. Calls `done` once, never
-  // inside this call, unless take_back() comes first. False: the tier stays with this process.
+  // inside this call, unless take_back() comes first. The argument is false if this process keeps the tier.
   void release(std::int64_t copy_ms, std::function<void(bool)> done);
   // Calls `done`, perhaps inside this call, when the tier is this process's again.
   void take_back(std::function<void()> done);
-  // `removed` is called on the loop when the feed of removals has something for the other process.
+  // `removed` is called on the loop when the removal feed has keys for the successor.
   void on_removals(std::function<void()> removed) { removed_ = std::move(removed); }
   RemovalFeed& removals() { return cold_.removal_feed(); }
 
  private:
   enum class State : std::uint8_t { kOurs, kCopying, kReleasing, kReleased };
-  void write_out();
+  void flush();
   void on_written(bool is_written);
   void answer(bool is_released);
   void try_to_take_back();
-  void go_on();
+  void resume();
 
   EventLoop& loop_;
   ColdTiers& cold_;
@@ -48,8 +48,8 @@ class SsdHandover {
   std::function<void(bool)> released_;
   std::function<void()> taken_back_;
   std::function<void()> removed_;
-  Timer patience_;  // with the disk
-  Timer retry_;     // while the kernel has not closed the other process's file
+  Timer timeout_;  // for flushing the tier to disk
+  Timer retry_;    // while the kernel has not closed the other process's file
   std::thread writer_;
   const std::shared_ptr<SsdHandover*> self_ = std::make_shared<SsdHandover*>(this);
 };

@@ -19,8 +19,8 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kPatienceMs = 60'000;
-// While the successor has not read so many packets, removed keys stay in their feed, which has a limit.
+constexpr std::int64_t kSuccessorTimeoutMs = 60'000;
+// While this many packets are unsent, removed keys stay in the removal feed, which is bounded.
 constexpr std::size_t kMostUnsent = 4096;
 
 std::vector<char*> pointers_to(std::vector<std::string>& strings) {
@@ -39,7 +39,7 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
   std::vector<std::string> variables = added;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text(*variable);
-    // The watchdog is to wait for the successor, whose number nobody knows yet.
+    // WATCHDOG_PID is dropped, because the successor's PID is not known yet.
     if (!text.starts_with(Upgrade::kSocketsVariable) && !text.starts_with(Upgrade::kReadyVariable) &&
         !text.starts_with("WATCHDOG_PID="))
       variables.emplace_back(text);
@@ -48,9 +48,9 @@ std::vector<std::string> environment_with(const std::vector<std::string>& added)
 }
 
 // As fork(), but the new process is a child of this one's parent. When systemd stops a service, it waits only
-// for its own children, and kills others at once. Nor does it hear of a crash of others before their parent
-// has ended. `end` becomes a descriptor that is readable when the new process has ended.
-pid_t fork_beside(int& end) {
+// for its own children, and kills others at once. It also cannot notice the crash of a process whose parent
+// still runs. `end` becomes a pidfd, which is readable when the new process has exited.
+pid_t fork_sibling(int& end) {
   constexpr unsigned long kFlags = CLONE_PARENT | CLONE_PIDFD | SIGCHLD;
   return static_cast<pid_t>(::syscall(SYS_clone, kFlags, nullptr, &end, nullptr, nullptr));
 }
@@ -69,8 +69,8 @@ Upgrade::Upgrade(EventLoop& loop, std::string program, std::vector<std::string> 
       program_(std::move(program)),
       arguments_(std::move(arguments)),
       ssd_(ssd),
-      patience_(loop, [this] { finish(false); }) {
-  if (ssd_ != nullptr) ssd_->on_removals([this] { tell_removals(); });
+      timeout_(loop, [this] { finish(false); }) {
+  if (ssd_ != nullptr) ssd_->on_removals([this] { send_removals(); });
 }
 
 Upgrade::~Upgrade() {
@@ -109,7 +109,7 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
 
   // Between fork and exec only async-signal-safe calls: other threads hold locks that the child will never
   // see released.
-  const pid_t child = fork_beside(child_end_);
+  const pid_t child = fork_sibling(child_end_);
   if (child == 0) {
     for (const ListenSocket* socket : sockets) ::fcntl(socket->fd(), F_SETFD, 0);
     ::fcntl(ends[1], F_SETFD, 0);
@@ -127,7 +127,7 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
   socket_ = ends[0];
   child_ = child;
   copy_ms_ = copy_ms;
-  patience_.arm(kPatienceMs);
+  timeout_.arm(kSuccessorTimeoutMs);
   ended_ = std::move(ended);
   watch_ = std::make_unique<FdWatch>(loop_, socket_, *this);
   watch_->want(true, false);
@@ -137,12 +137,12 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
 void Upgrade::on_fd(bool readable, bool writable) {
   if (writable) send();
   while (readable && socket_ >= 0) {
-    auto word = UpgradeWord{};
-    const ssize_t bytes = ::recv(socket_, &word, 1, 0);
+    auto message = UpgradeMessage{};
+    const ssize_t bytes = ::recv(socket_, &message, 1, 0);
     if (bytes < 0 && errno == EINTR) continue;
     if (bytes < 0 && errno == EAGAIN) return;
     if (bytes > 0) {
-      take(word);
+      handle(message);
     } else if (running()) {
       finish(false);
     } else {
@@ -151,46 +151,46 @@ void Upgrade::on_fd(bool readable, bool writable) {
   }
 }
 
-void Upgrade::take(UpgradeWord word) {
-  if (word == UpgradeWord::kServes && running()) return finish(true);
-  if (word == UpgradeWord::kAsksForSsd) return release_ssd();
-  if (word == UpgradeWord::kReturnsSsd && ssd_ != nullptr)
-    return ssd_->take_back([this] { say(UpgradeWord::kSsdKept); });
-  if (word != UpgradeWord::kAsksRemovals) return;
-  tell_all_removals();
-  say(UpgradeWord::kToldRemovals);
+void Upgrade::handle(UpgradeMessage message) {
+  if (message == UpgradeMessage::kServes && running()) return finish(true);
+  if (message == UpgradeMessage::kAsksForSsd) return release_ssd();
+  if (message == UpgradeMessage::kReturnsSsd && ssd_ != nullptr)
+    return ssd_->take_back([this] { send_message(UpgradeMessage::kSsdKept); });
+  if (message != UpgradeMessage::kAsksRemovals) return;
+  send_all_removals();
+  send_message(UpgradeMessage::kToldRemovals);
 }
 
-// The successor is as good as ready, and waits for as long as this takes.
+// The successor blocks until the reply arrives, so its timeout is suspended meanwhile.
 void Upgrade::release_ssd() {
-  if (ssd_ == nullptr) return say(UpgradeWord::kSsdKept);
-  patience_.cancel();
+  if (ssd_ == nullptr) return send_message(UpgradeMessage::kSsdKept);
+  timeout_.cancel();
   ssd_->release(copy_ms_, [this](bool is_released) {
     if (!running()) return;
-    patience_.arm(kPatienceMs);
-    say(is_released ? UpgradeWord::kSsdReleased : UpgradeWord::kSsdKept);
+    timeout_.arm(kSuccessorTimeoutMs);
+    send_message(is_released ? UpgradeMessage::kSsdReleased : UpgradeMessage::kSsdKept);
   });
 }
 
-void Upgrade::tell_removals() {
-  if (unsent_.size() < kMostUnsent) tell_all_removals();
+void Upgrade::send_removals() {
+  if (unsent_.size() < kMostUnsent) send_all_removals();
 }
 
-void Upgrade::tell_all_removals() {
+void Upgrade::send_all_removals() {
   if (socket_ < 0 || ssd_ == nullptr) return;
   const std::optional<std::vector<std::string>> keys = ssd_->removals().take();
-  // It would serve what is out of date.
+  // The feed has overflowed, so the successor would serve outdated responses.
   if (!keys) return running() ? finish(false) : close();
-  for (const std::string& key : *keys) say(UpgradeWord::kRemoved, key);
+  for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
 }
 
-void Upgrade::say(UpgradeWord word, std::string_view key) {
+void Upgrade::send_message(UpgradeMessage message, std::string_view key) {
   if (socket_ < 0) return;
-  unsent_.push_back(static_cast<char>(word) + std::string(key));
+  unsent_.push_back(static_cast<char>(message) + std::string(key));
   if (unsent_.size() == 1) send();
 }
 
-// One that has ended is noticed by its silence.
+// Send errors are ignored: on_fd() detects a successor that has exited.
 void Upgrade::send() {
   const bool was_full = unsent_.size() >= kMostUnsent;
   while (!unsent_.empty()) {
@@ -199,32 +199,31 @@ void Upgrade::send() {
     unsent_.pop_front();
   }
   watch_->want(true, !unsent_.empty());
-  if (was_full) tell_removals();
+  if (was_full) send_removals();
 }
 
 void Upgrade::finish(bool serves) {
-  patience_.cancel();
+  timeout_.cancel();
   if (serves) {
-    // Without that systemd takes the end of this process for the end of the service. An upgrade that failed
-    // before is no longer news.
+    // Without MAINPID, systemd treats the exit of this process as the end of the service. The empty STATUS
+    // clears the message of an earlier failed upgrade.
     tell_systemd("MAINPID=" + std::to_string(child_) + "\nSTATUS=");
-    say(UpgradeWord::kMayWrite);
+    send_message(UpgradeMessage::kMayWrite);
   } else {
-    end_successor();
+    kill_successor();
   }
   std::exchange(ended_, nullptr)(serves);
 }
 
 void Upgrade::abandon() {
   if (!running()) return;
-  patience_.cancel();
+  timeout_.cancel();
   ended_ = nullptr;
-  end_successor();
+  kill_successor();
 }
 
-// It is ending, or hangs, or is not wanted. It was not told that it may write, so the SSD tier is as this
-// process knows it.
-void Upgrade::end_successor() {
+// The successor never received kMayWrite, so the SSD tier is unchanged and can be taken back.
+void Upgrade::kill_successor() {
   kill_and_wait(child_end_);
   close();
   if (ssd_ != nullptr) ssd_->take_back({});

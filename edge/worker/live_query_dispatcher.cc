@@ -15,7 +15,7 @@ struct Gathered {
   live::Source::Done done;
 };
 
-// A worker may have begun a question that another one has not heard of yet.
+// Results are matched by ID, because a query may not have reached every worker yet.
 void join(std::vector<live::PartialAnswer> parts, std::vector<live::PartialAnswer>& to) {
   for (live::PartialAnswer& part : parts) {
     const auto same = std::find_if(to.begin(), to.end(),
@@ -33,15 +33,15 @@ void join(std::vector<live::PartialAnswer> parts, std::vector<live::PartialAnswe
 
 }  // namespace
 
-void LiveBoard::use(const live::OpenQuestions& questions) {
-  for (const Place& place : workers_)
-    place.loop->post([worker = place.worker, questions] { worker->answer(questions); });
+void LiveQueryDispatcher::use(const live::OpenQuestions& questions) {
+  for (const Target& target : workers_)
+    target.loop->post([worker = target.worker, questions] { worker->answer(questions); });
 }
 
-void LiveBoard::collect(EventLoop& loop, Done done) {
+void LiveQueryDispatcher::collect(EventLoop& loop, Done done) {
   const auto gathered = std::make_shared<Gathered>(Gathered{workers_.size(), {}, std::move(done)});
-  for (const Place& place : workers_) {
-    place.loop->post([worker = place.worker, &loop, gathered] {
+  for (const Target& target : workers_) {
+    target.loop->post([worker = target.worker, &loop, gathered] {
       loop.post([gathered, parts = worker->take_answers()]() mutable {
         join(std::move(parts), gathered->parts);
         if (--gathered->left == 0) gathered->done(std::move(gathered->parts));

@@ -8,22 +8,22 @@
 
 namespace meridian::edge {
 
-// Puts operators' questions about live requests to all workers, and merges their answers. Used by one thread,
-// which ends after the workers have stopped and before they are destroyed.
-class LiveBoard final : public live::Source {
+// Sends operators' queries about live requests to all workers, and merges the results. Used by the control
+// thread, which stops after the workers have stopped and before they are destroyed.
+class LiveQueryDispatcher final : public live::Source {
  public:
-  // Call this before the first question.
+  // Call this before the first query.
   void add(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
 
   void use(const live::OpenQuestions& questions) override;
   void collect(EventLoop& loop, Done done) override;
 
  private:
-  struct Place {
+  struct Target {
     EventLoop* loop;
     Worker* worker;
   };
-  std::vector<Place> workers_;
+  std::vector<Target> workers_;
 };
 
 }  // namespace meridian::edge

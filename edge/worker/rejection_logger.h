@@ -9,13 +9,13 @@
 
 namespace meridian::edge {
 
-// Tells operators that clients are turned away. Any thread.
-class TurnedAway {
+// Logs, at a limited rate, how many connections were rejected. Any thread.
+class RejectionLogger {
  public:
   using Say = std::function<void(const std::string&)>;
-  explicit TurnedAway(Say say) : say_(std::move(say)) {}
+  explicit RejectionLogger(Say say) : say_(std::move(say)) {}
 
-  // `why`: what to do about it.
+  // `why` names the limit that was reached.
   void count(std::int64_t now_ms, const std::string& why) {
     count_.fetch_add(1, std::memory_order_relaxed);
     if (!pacer_.may_tell(now_ms)) return;
@@ -24,7 +24,7 @@ class TurnedAway {
 
  private:
   const Say say_;
-  std::atomic<std::uint64_t> count_{0};  // since it was last told
+  std::atomic<std::uint64_t> count_{0};  // since the last message
   Pacer pacer_;
 };
 

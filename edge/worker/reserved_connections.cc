@@ -3,30 +3,30 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kLaneStayMs = 2000;
+constexpr std::int64_t kReservedLifetimeMs = 2000;
 
 }  // namespace
 
-std::uint64_t SideLane::add(http::ServerConnection& connection) {
-  entries_.emplace(++last_number_, Entry{&connection, loop_.now_ms()});
-  if (!timer_.armed()) timer_.arm(kLaneStayMs);
-  return last_number_;
+std::uint64_t ReservedConnections::add(http::ServerConnection& connection) {
+  entries_.emplace(++last_id_, Entry{&connection, loop_.now_ms()});
+  if (!timer_.armed()) timer_.arm(kReservedLifetimeMs);
+  return last_id_;
 }
 
-// A client of HTTP/2 would else stay here, and be refused, when the worker has room again. Each connection is
-// told once, as every call begins its grace anew.
-void SideLane::end_old() {
+// Without this, an HTTP/2 client would keep getting 503 after descriptors have become free. Each connection
+// is drained only once, because every call restarts its grace period.
+void ReservedConnections::drain_expired() {
   for (auto next = entries_.upper_bound(last_drained_);
-       next != entries_.end() && loop_.now_ms() - next->second.since_ms >= kLaneStayMs;
+       next != entries_.end() && loop_.now_ms() - next->second.since_ms >= kReservedLifetimeMs;
        next = entries_.upper_bound(last_drained_)) {
     last_drained_ = next->first;
     next->second.connection->drain();
   }
-  if (!entries_.empty()) timer_.arm(kLaneStayMs / 2);
+  if (!entries_.empty()) timer_.arm(kReservedLifetimeMs / 2);
 }
 
-// A request meets the pressure on hits before it first waits, so within this call.
-void SideLane::on_request(http::Exchange& exchange) {
+// A request checks the pressure before it first suspends, so the override is needed only during this call.
+void ReservedConnections::on_request(http::Exchange& exchange) {
   exchange.close_after();
   const limits::Pressure usual = pressure_;
   pressure_.hits = 1;

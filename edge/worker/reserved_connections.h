@@ -11,22 +11,22 @@
 
 namespace meridian::edge {
 
-// Hosts the connections that a worker accepts while it has no descriptors for further clients. Health checks
-// and purges get their answers here, and all other requests 503. A connection ends after its request, or
-// after a few seconds. The worker owns the connections. On its loop.
-class SideLane final : public http::ConnectionHost {
+// Hosts the connections that a worker accepts with descriptors from the reserve. Health checks and purges are
+// answered, and all other requests get 503. A connection closes after one request, or after a few seconds.
+// The worker owns the connections. Runs on the worker's loop.
+class ReservedConnections final : public http::ConnectionHost {
  public:
-  // `pressure`: the one that applies to the worker's requests.
-  SideLane(EventLoop& loop, http::ConnectionHost& worker, limits::Pressure& pressure)
-      : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { end_old(); }) {}
+  // `pressure` is the load-shedding state that the worker's requests read.
+  ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::Pressure& pressure)
+      : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { drain_expired(); }) {}
 
-  // Returns the connection's number in the lane, which is never 0.
+  // Returns the connection's ID, which is never 0.
   std::uint64_t add(http::ServerConnection& connection);
-  void replace(std::uint64_t number, http::ServerConnection& by) { entries_.at(number).connection = &by; }
-  void remove(std::uint64_t number) { entries_.erase(number); }
+  void replace(std::uint64_t id, http::ServerConnection& by) { entries_.at(id).connection = &by; }
+  void remove(std::uint64_t id) { entries_.erase(id); }
   void clear() { entries_.clear(); }
   std::size_t size() const { return entries_.size(); }
-  // The lane is not empty.
+  // Requires size() > 0.
   http::ServerConnection& oldest() const { return *entries_.begin()->second.connection; }
 
  private:
@@ -34,7 +34,7 @@ class SideLane final : public http::ConnectionHost {
     http::ServerConnection* connection;
     std::int64_t since_ms;
   };
-  void end_old();
+  void drain_expired();
   // http::ConnectionHost
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override {
@@ -50,7 +50,7 @@ class SideLane final : public http::ConnectionHost {
   http::ConnectionHost& worker_;
   limits::Pressure& pressure_;
   std::map<std::uint64_t, Entry> entries_;
-  std::uint64_t last_number_ = 0;
+  std::uint64_t last_id_ = 0;
   std::uint64_t last_drained_ = 0;
   Timer timer_;
 };

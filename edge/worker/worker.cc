@@ -26,6 +26,10 @@ http::h2::Limits http2_limits(const config::Http2Config& config) {
 
 }  // namespace
 
+unsigned worker_count(const config::EdgeConfig& config) {
+  return config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency());
+}
+
 Worker::Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomic<std::uint64_t>& connections,
                stats::Sheet& sheet, const config::EdgeConfig& config)
     : loop_(loop),
@@ -34,10 +38,10 @@ Worker::Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomi
       context_(loop, shared, sheet, config.resolver, [this] { check_drained(); }),
       tunnels_(loop, sheet, connections, [this] { check_drained(); }),
       requests_(context_, log, tunnels_),
-      lane_(loop, *this, context_.pressure()),
+      reserved_(loop, *this, context_.pressure()),
       descriptor_limit_(descriptor_limit()),
-      workers_(config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency())),
-      patience_(loop, [this] { drain_connections(); }) {}
+      workers_(worker_count(config)),
+      grace_timer_(loop, [this] { drain_connections(); }) {}
 
 Worker::~Worker() { clear(); }
 
@@ -46,10 +50,10 @@ void Worker::clear() {
   prefetches_.clear();
   tunnels_.clear();
   proxied_.clear();
-  lane_.clear();
+  reserved_.clear();
   connections_.clear();
   context_.fetches().clear();
-  // What was cut has its lines too.
+  // Aborted requests are logged too.
   requests_.flush_log();
 }
 
@@ -60,7 +64,7 @@ void Worker::listen(const ListenSocket& socket, Protocols protocols) {
     if (fd >= first_kept()) {
       on_turned_away();
       // The admin listener needs descriptors too.
-      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 || proxied_.size() >= lane_places()) {
+      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 || proxied_.size() >= max_reserved()) {
         ::close(fd);
         return true;
       }
@@ -89,7 +93,7 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
                                std::shared_ptr<const Protocols> protocols) {
   const std::uint64_t limit = context_.view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    turn_away(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    reject(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
     ::close(fd);
     return;
   }
@@ -101,8 +105,8 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
         if (its_fd >= 0) begin_stream(its_fd, client, *protocols, true);
-        // The others have been told, or will be when the patience ends.
-        if (drained_ && !patience_.armed()) drain_connections();
+        // The other connections are draining already, or will be when the grace period ends.
+        if (drained_ && !grace_timer_.armed()) drain_connections();
         check_drained();
       });
   ProxyReader* const key = reader.get();
@@ -130,7 +134,8 @@ void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPre
   const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainedPlace& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
-  // What the new one was to get of edges that drained before it is to come here now.
+  // When another edge drains, part of the keys that it inherited from earlier ones moves here, so their
+  // prefetches restart.
   std::erase_if(prefetches_, [&](const auto& each) {
     return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
   });
@@ -141,44 +146,44 @@ void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPre
 }
 
 void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2, bool is_proxied,
-                    bool takes_lane) {
+                    bool is_reserved) {
   const stats::Transport transport = is_tls ? stats::Transport::kTls : stats::Transport::kPlain;
   const std::uint64_t limit = context_.view()->table->config().limits.connections;
   if (limit > 0 && open_connections_.load(std::memory_order_relaxed) >= limit) {
-    turn_away(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
+    reject(stats::Limit::kConnections, "limits.connections is " + std::to_string(limit));
     stream->reset_on_close();
     return;
   }
-  // Silent connections must not be able to hold the lane.
-  if (takes_lane && lane_.size() >= lane_places()) forget(lane_.oldest());
+  // The oldest one is evicted, so that idle clients cannot occupy all reserved connections.
+  if (is_reserved && reserved_.size() >= max_reserved()) forget(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
   sheet_.add(stats::kAccepted, transport);
   sheet_.change(stats::kConnections, +1, transport);
-  // The handshake has measured it.
+  // The TCP handshake has provided a first RTT sample.
   if (traffic_ != nullptr && !is_proxied && traffic_->takes_connection())
     traffic_->add_round_trip(context_.places().find(stream->peer()), round_trip_us(stream->fd()));
   const http::ServerLimits& limits = context_.view()->limits;
-  http::ConnectionHost& host = takes_lane ? static_cast<http::ConnectionHost&>(lane_) : *this;
+  http::ConnectionHost& host = is_reserved ? static_cast<http::ConnectionHost&>(reserved_) : *this;
   auto server = offers_http2 ? http::h2::choose_version(
                                    loop_, std::move(stream), limits,
                                    http2_limits(context_.view()->table->config().http2), host,
                                    [this](auto& old, auto chosen) { replace(old, std::move(chosen)); })
                              : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   http::ServerConnection* key = server.get();
-  connections_.emplace(key, Connection{std::move(server), is_tls, takes_lane ? lane_.add(*key) : 0});
+  connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0});
 }
 
-// The client has shown which version of HTTP it speaks.
+// Called when the client's HTTP version is known.
 void Worker::replace(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
   auto entry = connections_.extract(&old);
   CHECK(!entry.empty());
   entry.key() = chosen.get();
-  if (entry.mapped().lane_number != 0) lane_.replace(entry.mapped().lane_number, *chosen);
+  if (entry.mapped().reserved_id != 0) reserved_.replace(entry.mapped().reserved_id, *chosen);
   entry.mapped().server = std::move(chosen);
   connections_.insert(std::move(entry));
 }
 
-// Takes it out of those that are open.
+// Removes the connection from the open ones, and returns its ownership.
 std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
@@ -187,23 +192,23 @@ std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& c
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
   sheet_.add_n(stats::kBytesIn, connection.take_bytes_received());
   std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
-  if (found->second.lane_number != 0) lane_.remove(found->second.lane_number);
+  if (found->second.reserved_id != 0) reserved_.remove(found->second.reserved_id);
   connections_.erase(found);
   return server;
 }
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
-  // The connection is still on the stack: it goes at the end of the turn.
+  // The connection is still on the call stack, so it is destroyed at the end of the loop iteration.
   loop_.at_end_of_turn(
       [this, dead = std::shared_ptr<http::ServerConnection>(forget(connection))] { check_drained(); });
 }
 
-// --- more clients than there is room for
+// --- connection and descriptor limits
 
-void Worker::turn_away(stats::Limit limit, const std::string& why) {
+void Worker::reject(stats::Limit limit, const std::string& why) {
   sheet_.add(stats::kConnectionsRefused);
   sheet_.add(stats::kLimits, limit);
-  if (turned_away_ != nullptr) turned_away_->count(loop_.now_ms(), why);
+  if (rejections_ != nullptr) rejections_->count(loop_.now_ms(), why);
 }
 
 int Worker::first_kept() const {
@@ -211,24 +216,25 @@ int Worker::first_kept() const {
   return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
 }
 
-// The lanes of all workers together take an eighth of the reserve.
-std::size_t Worker::lane_places() const {
+// The reserved connections of all workers together use an eighth of the descriptor reserve.
+std::size_t Worker::max_reserved() const {
   return std::max<std::size_t>(static_cast<std::size_t>(descriptor_limit_ - first_kept()) / 8 / workers_, 1);
 }
 
 void Worker::on_turned_away() {
-  turn_away(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
-                                        std::to_string(descriptor_limit_) +
-                                        ": raise the limit on open files (ulimit -n, LimitNOFILE)");
+  reject(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
+                                     std::to_string(descriptor_limit_) +
+                                     ": raise the limit on open files (ulimit -n, LimitNOFILE)");
 }
 
-// Several at once, as more clients are likely to come. If there are none, the side lane has room.
+// Closes the connections that have been idle longest, several at once because more clients are likely to
+// arrive. If none is idle, the new client gets a reserved connection.
 void Worker::make_room() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
   if (now_ms < look_for_idle_ms_) return;
-  // Whoever came just now has its request on the way.
+  // A recent connection is spared, because its first request may be in flight.
   const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
   for (const auto& [connection, owned] : connections_) {
@@ -243,7 +249,7 @@ void Worker::make_room() {
   sheet_.add_n(stats::kLimits, count, stats::Limit::kReserve);
 }
 
-// Refusals keep new bodies out, but those of running streams may still grow.
+// Load shedding rejects new requests, but the buffers of running streams can still grow.
 void Worker::close_largest() {
   constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
   std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
@@ -312,19 +318,19 @@ void Worker::count_limit(std::string_view refusal) {
   }
 }
 
-void Worker::drain(std::int64_t patience_ms, std::function<void()> empty) {
+void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
   listeners_.clear();
   prefetches_.clear();
   drained_ = std::move(empty);
   const std::int64_t left_ms = context_.view()->table->config().drain_timeout_ms;
   for (const auto& [connection, owned] : connections_) connection->announce_end(left_ms);
-  if (patience_ms == 0) return drain_connections();
-  patience_.arm(patience_ms);
+  if (grace_ms == 0) return drain_connections();
+  grace_timer_.arm(grace_ms);
   check_drained();
 }
 
 void Worker::drain_connections() {
-  // drain() may close a connection inside the call, which takes it from the map.
+  // drain() may close a connection inside the call, which removes it from the map.
   std::vector<http::ServerConnection*> open;
   for (const auto& [connection, owned] : connections_) open.push_back(connection);
   for (http::ServerConnection* connection : open) {

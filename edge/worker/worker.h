@@ -27,18 +27,20 @@
 
 namespace meridian::edge {
 
-// One thread's part of the edge: its loop, its client connections and the requests on them. Nothing in it is
-// shared.
+// Returns `workers`, or the number of processors if that is not set.
+unsigned worker_count(const config::EdgeConfig& config);
+
+// The client connections of one event loop, and the requests on them. Use it only on that loop's thread, or
+// before the loop runs.
 class Worker final : public http::ConnectionHost, private DescriptorKeeper, private RefusalWatcher {
  public:
-  // `connections`: open now, in all workers, tunnels included.
+  // `connections` counts the open connections of all workers, including tunnels.
   Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomic<std::uint64_t>& connections,
          stats::Sheet& sheet, const config::EdgeConfig& config);
   ~Worker();
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  // On the worker's loop, or before it runs.
   void use_sites(std::shared_ptr<const SiteTable> table) { context_.sites().use(std::move(table)); }
   void use_places(std::shared_ptr<const geo::Locator> locator) { context_.places().use(std::move(locator)); }
   void use_regions(std::shared_ptr<const SteeredRegions> regions) { context_.use(std::move(regions)); }
@@ -50,8 +52,8 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
     std::vector<Cidr> proxy_protocol;
   };
   void listen(const ListenSocket& socket, Protocols protocols);
-  // Call this before the worker runs: sets what tells operators of refused clients.
-  void use(TurnedAway& turned_away) { turned_away_ = &turned_away; }
+  // Call this before the worker runs: sets the logger of rejected connections.
+  void use(RejectionLogger& rejections) { rejections_ = &rejections; }
   // Call this before the worker runs: sets the counter of client locations.
   void use(ClientTraffic& traffic);
   // Call this before the worker runs: enables tracing.
@@ -63,18 +65,18 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   // Answers these queries of operators about the worker's requests from now on.
   void answer(const live::OpenQuestions& questions) { requests_.answer(questions); }
   std::vector<live::PartialAnswer> take_answers() { return requests_.take_answers(); }
-  // A client has come. `is_proxied`: the connection itself ends at a load balancer. `takes_lane`: its
-  // descriptor is one of the reserve.
+  // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer, and
+  // `is_reserved` if its descriptor belongs to the reserve.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
-              bool takes_lane = false);
+              bool is_reserved = false);
   void stop_listening() { listeners_.clear(); }
-  // Finishes running requests and closes idle connections; `empty` is called when nothing is left. For
-  // `patience_ms` requests on connections that clients have kept are still answered, and the answers say that
-  // it closes. Clients of HTTP/2 are told at once.
-  void drain(std::int64_t patience_ms, std::function<void()> empty);
-  // Cuts the remaining connections.
+  // Finishes running requests and closes idle connections; `empty` is called when none is left. For
+  // `grace_ms`, new requests on keep-alive connections are still answered, with `Connection: close`. HTTP/2
+  // clients are notified at once.
+  void drain(std::int64_t grace_ms, std::function<void()> empty);
+  // Aborts the tunnels and flushes the access log when a drain has timed out.
   void cut();
-  // Ends everything at once; with the loop stopped.
+  // Destroys all connections, requests and fetches. The loop must be stopped.
   void clear();
 
   Store& store() { return context_.store(); }
@@ -85,12 +87,12 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   bool begin_stream(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
   void count_limit(std::string_view refusal);
-  void turn_away(stats::Limit limit, const std::string& why);
+  void reject(stats::Limit limit, const std::string& why);
   void replace(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
   std::unique_ptr<http::ServerConnection> forget(http::ServerConnection& connection);
   bool takes_counts(http::Exchange& exchange);
   void close_largest();
-  std::size_t lane_places() const;
+  std::size_t max_reserved() const;
   // RefusalWatcher
   void on_refused(std::string_view reason, const SocketAddress& peer) override;
   // DescriptorKeeper
@@ -109,7 +111,7 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   struct Connection {
     std::unique_ptr<http::ServerConnection> server;
     bool is_tls = false;
-    std::uint64_t lane_number = 0;  // 0: it is not in the side lane
+    std::uint64_t reserved_id = 0;  // 0 unless the connection is a reserved one
   };
 
   EventLoop& loop_;
@@ -122,19 +124,19 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   std::unique_ptr<limits::CountInbox> inbox_;
   std::unique_ptr<limits::OverloadWatch> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;
-  SideLane lane_;
+  ReservedConnections reserved_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
-  // Connections whose PROXY header has not come yet. They count among the open ones.
+  // Connections that wait for their PROXY header. They count as open.
   std::unordered_map<ProxyReader*, std::unique_ptr<ProxyReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
-  std::int64_t look_for_idle_ms_ = 0;  // not before
+  std::int64_t look_for_idle_ms_ = 0;  // the earliest time of the next search
   std::map<DrainedPlace, std::unique_ptr<RegionPrefetch>> prefetches_;
-  TurnedAway* turned_away_ = nullptr;
+  RejectionLogger* rejections_ = nullptr;
   ClientTraffic* traffic_ = nullptr;
   std::string bad_request_page_;
   std::function<void()> drained_;
-  Timer patience_;
+  Timer grace_timer_;
 };
 
 }  // namespace meridian::edge

@@ -11,27 +11,27 @@ void WorkerLoad::add(std::thread& worker) {
   clockid_t clock{};
   if (pthread_getcpuclockid(worker.native_handle(), &clock) != 0) return;
   clocks_.push_back(clock);
-  looks_.clear();
-  look();
+  samples_.clear();
+  sample();
 }
 
-void WorkerLoad::look() {
+void WorkerLoad::sample() {
   timer_.arm(kStepMs);
-  Look now{loop_.clock().mono_ns(), {}};
+  Sample now{loop_.clock().mono_ns(), {}};
   for (const clockid_t clock : clocks_) {
     timespec used{};
     // A thread that has ended has no clock any more.
-    if (clock_gettime(clock, &used) != 0) return looks_.clear();
+    if (clock_gettime(clock, &used) != 0) return samples_.clear();
     now.used_ns.push_back(used.tv_sec * 1'000'000'000 + used.tv_nsec);
   }
-  looks_.push_back(std::move(now));
-  if (looks_.size() > kSteps + 1) looks_.pop_front();
+  samples_.push_back(std::move(now));
+  if (samples_.size() > kSteps + 1) samples_.pop_front();
 }
 
 std::optional<double> WorkerLoad::busiest() const {
-  if (looks_.size() < 2) return std::nullopt;
-  const Look& first = looks_.front();
-  const Look& last = looks_.back();
+  if (samples_.size() < 2) return std::nullopt;
+  const Sample& first = samples_.front();
+  const Sample& last = samples_.back();
   std::int64_t most_ns = 0;
   for (std::size_t i = 0; i < last.used_ns.size(); ++i)
     most_ns = std::max(most_ns, last.used_ns[i] - first.used_ns[i]);

@@ -10,30 +10,30 @@
 
 namespace meridian::edge {
 
-// How busy the workers are, by the processor time that their threads use. On the main thread's loop.
+// Measures the CPU utilization of the worker threads. On the main thread's loop.
 class WorkerLoad {
  public:
   static constexpr std::int64_t kStepMs = 1000;
   static constexpr std::size_t kSteps = 10;
 
-  explicit WorkerLoad(EventLoop& loop) : loop_(loop), timer_(loop, [this] { look(); }) {}
+  explicit WorkerLoad(EventLoop& loop) : loop_(loop), timer_(loop, [this] { sample(); }) {}
 
-  // A worker's thread, which runs.
+  // The thread must be running.
   void add(std::thread& worker);
-  // The share of the last ten seconds in which the busiest worker used the processor; nothing: it is not
-  // known yet.
+  // Returns the utilization of the busiest worker over the last ten seconds, from 0 to 1, or nullopt before
+  // the second sample.
   std::optional<double> busiest() const;
 
  private:
-  struct Look {
+  struct Sample {
     std::int64_t at_ns = 0;
     std::vector<std::int64_t> used_ns;  // by worker
   };
-  void look();
+  void sample();
 
   EventLoop& loop_;
   std::vector<clockid_t> clocks_;  // of the threads
-  std::deque<Look> looks_;
+  std::deque<Sample> samples_;
   Timer timer_;
 };
 

@@ -198,7 +198,7 @@ class Edge {
   }
   Server& server() { return *server_; }
   EventLoop& loop() { return *loop_; }
-  SocketAddress address() const { return server_->addresses().front(); }
+  SocketAddress address() const { return server_->listeners().addresses().front(); }
   Got get(const std::string& path, const std::string& fields = "", const std::string& method = "GET") {
     return Client(address(), path, fields, method).get();
   }

@@ -10,11 +10,11 @@
 namespace meridian::edge {
 namespace {
 
-class RunningMarkTest : public ::testing::Test {
+class PidFileTest : public ::testing::Test {
  protected:
-  using Mark = std::optional<RunningMark>;
-  ~RunningMarkTest() override { std::filesystem::remove(file); }
-  bool next_finds_crash() const { return RunningMark(file, false).follows_crash(); }
+  using Mark = std::optional<PidFile>;
+  ~PidFileTest() override { std::filesystem::remove(file); }
+  bool next_finds_crash() const { return PidFile(file, false).follows_crash(); }
   // Another process has done so when it is killed; what it has not ended itself stays.
   static void run_and_kill(const std::function<void(Mark&)>& run) {
     const pid_t child = ::fork();
@@ -28,7 +28,7 @@ class RunningMarkTest : public ::testing::Test {
   const std::string file = ::testing::TempDir() + "running-" + std::to_string(getpid());
 };
 
-TEST_F(RunningMarkTest, OnlyWhoIsKilledLeavesIt) {
+TEST_F(PidFileTest, OnlyAKilledProcessLeavesTheFile) {
   EXPECT_FALSE(next_finds_crash());
   EXPECT_FALSE(next_finds_crash());
   run_and_kill([this](Mark& mark) { mark.emplace(file, false); });
@@ -36,13 +36,13 @@ TEST_F(RunningMarkTest, OnlyWhoIsKilledLeavesIt) {
   EXPECT_FALSE(next_finds_crash());
 }
 
-TEST_F(RunningMarkTest, AnUpgradeThatFailsChangesNothing) {
+TEST_F(PidFileTest, AnUpgradeThatFailsChangesNothing) {
   const auto end_by_itself = [this](Mark& mark) { mark.emplace(file, true), mark.reset(); };
   const auto be_killed = [this](Mark& mark) { mark.emplace(file, true); };
   for (const std::function<void(Mark&)>& fail :
        {std::function<void(Mark&)>(end_by_itself), std::function<void(Mark&)>(be_killed)}) {
     {
-      const RunningMark running(file, false);
+      const PidFile running(file, false);
       run_and_kill(fail);
     }
     EXPECT_FALSE(next_finds_crash()) << "it has ended as it should";
@@ -54,10 +54,10 @@ TEST_F(RunningMarkTest, AnUpgradeThatFailsChangesNothing) {
   }
 }
 
-TEST_F(RunningMarkTest, ASuccessorThatServesIsWhoRuns) {
+TEST_F(PidFileTest, ASuccessorThatClaimedTheFileOwnsIt) {
   {
-    const RunningMark running(file, false);
-    run_and_kill([this](Mark& mark) { mark.emplace(file, true), mark->take(); });
+    const PidFile running(file, false);
+    run_and_kill([this](Mark& mark) { mark.emplace(file, true), mark->claim(); });
   }
   EXPECT_TRUE(next_finds_crash());
 }

@@ -75,14 +75,16 @@ inline const std::vector<Room> kRooms = {
       "edge/forms", "lib/signing", "edge/access", "edge/limits", "edge/certificates"}},
     {"edge/origins",
      {"lib/base", "lib/stats", "lib/wire", "lib/net", "config", "origin/upstream", "edge/sites"}},
-    {"edge/listen", {"lib/base", "lib/stats", "lib/wire", "lib/net", "config", "edge/control", "edge/sites"}},
+    {"edge/listen",
+     {"lib/base", "lib/stats", "lib/wire", "lib/net", "config", "edge/control", "edge/certificates",
+      "edge/sites"}},
     {"edge/upgrade", {"lib/base", "lib/net", "edge/store", "edge/listen"}},
     {"edge/worker",
      {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/http", "lib/live", "config", "edge/health",
       "edge/limits", "edge/sites", "edge/telemetry", "edge/fill", "edge/request", "edge/listen"}},
     {"edge/fleet",
-     {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/probe", "config", "edge/purge", "edge/control",
-      "edge/health", "edge/announce", "edge/peers", "edge/sites", "edge/worker"}},
+     {"lib/base", "lib/stats", "lib/wire", "lib/net", "lib/geo", "lib/probe", "config", "edge/purge",
+      "edge/control", "edge/health", "edge/announce", "edge/peers", "edge/sites", "edge/worker"}},
     {"edge/server",
      {"lib/base",     "lib/stats",      "lib/wire",   "lib/net",       "lib/geo",      "lib/http",
       "lib/probe",    "config",         "edge/tiers", "edge/purge",    "edge/control", "edge/certificates",
@@ -172,6 +174,27 @@ inline const std::vector<std::string_view> kSystemHeaders = {
     "unistd.h",    "fcntl.h",     "dirent.h", "signal.h", "poll.h",    "netdb.h", "malloc.h",
     "pthread.h",   "sched.h",     "stdlib.h", "string.h", "strings.h", "time.h",  "spawn.h",
     "emmintrin.h", "immintrin.h", "errno.h",  "getopt.h", "ifaddrs.h", "dlfcn.h"};
+
+// Classes, by folder and name, whose member functions are still defined in more than one source file. Remove
+// an entry when its class has been split, and add none.
+inline const std::vector<std::string_view> kClassesInSeveralFiles = {
+    "config/MappingReader",
+    "control-plane/Program",
+    "control-plane/api/EdgeRoutes",
+    "control-plane/log/Membership",
+    "control-plane/log/State",
+    "control-plane/store/EtcdStore",
+    "edge/request/ResponseBody",
+    "edge/store/Store",
+    "edge/tiers/Object",
+    "edge/tiers/ssd/Index",
+    "edge/tiers/ssd/Log",
+    "edge/tiers/ssd/SsdReader",
+    "edge/tiers/ssd/SsdTier",
+    "lib/http/H1Connection",
+    "lib/http/h2/ServerExchange",
+    "lib/wire/Json",
+};
 
 inline constexpr std::size_t kMostLines = 500;
 inline constexpr std::size_t kMostColumns = 110;

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "config/edge_config.h"
+#include "edge/control/control_thread.h"
+#include "edge/fleet/fleet_subscriptions.h"
+#include "edge/fleet/pid_file.h"
+#include "edge/fleet/report_builder.h"
+#include "edge/health/region_follower.h"
+#include "edge/peers/lost_regions.h"
+#include "edge/peers/peer_table.h"
+#include "edge/sites/site_series.h"
+#include "edge/worker/live_query_dispatcher.h"
+#include "lib/probe/observer_thread.h"
+
+namespace meridian::edge {
+
+// The threads of an edge with `control`: the control thread, which follows the control plane and reports to
+// it, and the observer, which probes other regions for those reports. Main thread only.
+class FleetAgent {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // Everything referenced here outlives the agent.
+  struct Parts {
+    PurgeIndex& purges;
+    FleetSubscriptions& subscriptions;
+    LostRegions& lost_regions;
+    LiveQueryDispatcher& live_queries;
+    std::shared_ptr<PeerCredentials> credentials;  // nullptr unless the edge joins a cluster
+    // The sources of the reports, which are read on the control thread.
+    const WorkerCounters& counters;
+    const SeriesBook& site_series;
+    const FleetSource& fleet_config;
+    std::function<bool()> is_draining;
+    std::string version;
+    Say say;
+  };
+  // Replays the journal into the purge index, so call it before any stored response can be looked up.
+  // `config` must have `control`. `is_upgrade` is true if the previous process still runs.
+  [[nodiscard]] static Result<std::unique_ptr<FleetAgent>> open(const config::EdgeConfig& config,
+                                                                bool is_upgrade, const Parts& parts);
+  ~FleetAgent() { stop(); }
+  FleetAgent(const FleetAgent&) = delete;
+  FleetAgent& operator=(const FleetAgent&) = delete;
+
+  // Starts the control thread.
+  void start() { control_->start(); }
+  // Joins both threads and destroys the ControlThread, so stop the workers first. No other method may be
+  // called afterwards.
+  void stop();
+
+  // Sets the edges of this region as the source of purges while the control plane is unreachable. `peers` may
+  // be nullptr.
+  void use_peers(const PeerTable* peers);
+  // Starts, reconfigures or stops the probes of other regions.
+  void configure_observer(const config::EdgeConfig& config);
+  void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
+  // Claims the PID file once this process is certain to serve.
+  void take_over() { pid_file_.claim(); }
+
+  ControlThread& control() { return *control_; }
+  void report(stats::Scrape& to) const;
+
+ private:
+  FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Parts& parts);
+  probe::ObserverThread::Parts observer_parts(const config::EdgeConfig& config, const Parts& parts);
+  void fill_report(wire::Report& report, const LinkStatus& link);
+
+  LostRegions& lost_regions_;
+  PidFile pid_file_;
+  probe::ObserverThread observer_;
+  RegionFollower observed_edges_;
+  ReportBuilder reports_;
+  std::unique_ptr<ControlThread> control_;
+};
+
+}  // namespace meridian::edge

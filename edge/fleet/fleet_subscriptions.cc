@@ -1,0 +1,47 @@
+#include "edge/fleet/fleet_subscriptions.h"
+
+#include <utility>
+
+#include "edge/fleet/control_report.h"
+
+namespace meridian::edge {
+
+FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeConfig& config,
+                                       Callbacks callbacks)
+    : main_loop_(main_loop),
+      callbacks_(std::move(callbacks)),
+      config_follower_(edge_name(config), config.region,
+                       [this](std::shared_ptr<const FleetOverlay> overlay) {
+                         post([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
+                       }),
+      map_([this] { post(callbacks_.on_steering); }),
+      news_(edge_name(config), config.region, [this] { post(callbacks_.on_news); }),
+      drain_follower_([this](const std::set<std::string>& regions) {
+        post([this, regions] {
+          draining_regions_ = regions;
+          callbacks_.on_draining_regions();
+        });
+      }) {}
+
+std::vector<ControlSubscriber*> FleetSubscriptions::subscribers() {
+  return {&config_follower_, &map_, &news_, &drain_follower_};
+}
+
+void FleetSubscriptions::post(std::function<void()> work) {
+  main_loop_.post([alive = std::weak_ptr<bool>(alive_), work = std::move(work)] {
+    if (!alive.expired()) work();
+  });
+}
+
+// Replaying the journal, at the start or after an upgrade, delivers many versions at once. The callback is
+// deferred so that only the last one is applied.
+void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetOverlay> overlay) {
+  desired_config_ = std::move(overlay);
+  if (std::exchange(is_config_callback_pending_, true)) return;
+  post([this] {
+    is_config_callback_pending_ = false;
+    callbacks_.on_config();
+  });
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+#include "edge/announce/news_follower.h"
+#include "edge/control/fleet_follower.h"
+#include "edge/control/map_sight.h"
+#include "edge/peers/drained_regions.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Carries the control plane's events from the control thread to the main loop, and keeps the latest state. An
+// edge without a control plane gets no events and keeps the empty initial state. Main thread only, unless
+// noted. Outlives the control thread.
+class FleetSubscriptions {
+ public:
+  // All are called on the main loop, and never after this object is destroyed.
+  struct Callbacks {
+    std::function<void()> on_config;            // desired_config() has changed
+    std::function<void()> on_steering;          // steered_regions() may have changed
+    std::function<void()> on_news;              // news() has changed
+    std::function<void()> on_draining_regions;  // draining_regions() has changed
+    std::function<void()> on_credentials;       // the certificate for other edges was replaced
+  };
+  FleetSubscriptions(EventLoop& main_loop, const config::EdgeConfig& config, Callbacks callbacks);
+  FleetSubscriptions(const FleetSubscriptions&) = delete;
+  FleetSubscriptions& operator=(const FleetSubscriptions&) = delete;
+
+  // The subscribers to register with the control thread.
+  std::vector<ControlSubscriber*> subscribers();
+  // Any thread.
+  void notify_credentials_changed() { post(callbacks_.on_credentials); }
+
+  // The fleet configuration that the control plane has assigned to this edge. Returns nullptr if none has
+  // arrived.
+  const std::shared_ptr<const FleetOverlay>& desired_config() const { return desired_config_; }
+  // Returns nullptr if there is no steering map.
+  std::shared_ptr<const SteeredRegions> steered_regions() { return map_.regions(); }
+  // Any thread may read the flag.
+  const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
+  FleetNews news() const { return news_.news(); }
+  const std::set<std::string>& draining_regions() const { return draining_regions_; }
+
+ private:
+  void post(std::function<void()> work);
+  void set_desired_config(std::shared_ptr<const FleetOverlay> overlay);
+
+  EventLoop& main_loop_;
+  const Callbacks callbacks_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  FleetFollower config_follower_;
+  MapSight map_;
+  NewsFollower news_;
+  DrainedRegions drain_follower_;
+  std::shared_ptr<const FleetOverlay> desired_config_;
+  bool is_config_callback_pending_ = false;
+  std::set<std::string> draining_regions_;
+};
+
+}  // namespace meridian::edge

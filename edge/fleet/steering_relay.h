@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+
+#include "edge/fleet/fleet_subscriptions.h"
+#include "edge/sites/site_table.h"
+#include "edge/worker/worker_pool.h"
+
+namespace meridian::edge {
+
+// Passes the fleet's steering decisions on to the workers: where clients belong, and which regions and edges
+// are draining. Main thread only.
+class SteeringRelay {
+ public:
+  SteeringRelay(FleetSubscriptions& subscriptions, WorkerPool& workers)
+      : subscriptions_(subscriptions), workers_(workers) {}
+
+  // Gives the workers the steering map if a site redirects clients to their regions.
+  void update_redirects(const config::EdgeConfig& config);
+  // Warms the cache for the clients that draining regions and edges are about to send here.
+  void update_prefetch(const SiteTable& sites, std::int64_t wall_ms);
+
+ private:
+  FleetSubscriptions& subscriptions_;
+  WorkerPool& workers_;
+  std::shared_ptr<const SteeredRegions> regions_;  // as last sent to the workers
+};
+
+}  // namespace meridian::edge

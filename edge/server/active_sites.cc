@@ -1,0 +1,70 @@
+#include "edge/server/active_sites.h"
+
+#include <utility>
+
+#include "config/check.h"
+#include "config/site_settings.h"
+#include "edge/origins/client_certificates.h"
+
+namespace meridian::edge {
+
+ActiveSites::ActiveSites(const Clock& clock, Say say)
+    : clock_(clock),
+      say_(std::move(say)),
+      lookups_(say_),
+      origin_prober_(lookups_, say_),
+      keys_(say_),
+      lost_regions_(clock) {}
+
+Result<void> ActiveSites::open(const config::EdgeConfig& config) {
+  if (config::joins_cluster(config)) {
+    auto credentials = PeerCredentials::create();
+    if (!credentials) return Failure(credentials.error());
+    credentials_ = *std::move(credentials);
+  }
+  auto table = build(config);
+  if (!table) return Failure(table.error());
+  activate(*std::move(table));
+  update_key_sources();
+  keys_.await_first_fetches();
+  return {};
+}
+
+Result<std::shared_ptr<const SiteTable>> ActiveSites::build(const config::EdgeConfig& config) {
+  return SiteTable::make(config, table_.get(),
+                         {credentials_, origin_prober_.board(), &lost_regions_, &series_, &keys_.book()});
+}
+
+void ActiveSites::activate(std::shared_ptr<const SiteTable> table) {
+  replace(std::move(table));
+  loaded_s_ = clock_.wall_ms() / 1000;
+  for (const std::string& warning : client_certificate_warnings(*table_, clock_.wall_ms())) say_(warning);
+}
+
+void ActiveSites::replace(std::shared_ptr<const SiteTable> table) {
+  table_ = std::move(table);
+  metrics_.use(table_);
+}
+
+std::set<std::uint32_t> ActiveSites::region_bound_sites() const {
+  std::set<std::uint32_t> ids;
+  for (std::size_t i = 0; i < table_->size(); ++i) {
+    if (!config::may_leave_regions(table_->at(i).config)) ids.insert(table_->at(i).id);
+  }
+  return ids;
+}
+
+void ActiveSites::report(stats::Scrape& to, std::int64_t now_ms) {
+  using stats::Sourced;
+  to.set(Sourced::kAccessSourcesFailing, static_cast<double>(keys_.failing()));
+  metrics_.report(to);
+  for (const auto& [file, validity] : client_certificates(*table_))
+    to.set(Sourced::kCertificateLeft, static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000,
+           {file});
+  lookups_.report(to, now_ms);
+  if (table_->peers()) table_->peers()->report(to, now_ms);
+  to.set(Sourced::kConfigInfo, 1, {config().version, config().source});
+  to.set(Sourced::kConfigLoaded, static_cast<double>(loaded_s_));
+}
+
+}  // namespace meridian::edge

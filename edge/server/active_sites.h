@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "edge/access/key_keeper.h"
+#include "edge/control/peer_credentials.h"
+#include "edge/origins/name_lookups.h"
+#include "edge/origins/origin_prober.h"
+#include "edge/peers/lost_regions.h"
+#include "edge/sites/site_metrics.h"
+#include "edge/sites/site_table.h"
+#include "lib/base/result.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// The site table in force, and the state that carries over from one table to the next: origin health, access
+// keys, metric series and peer credentials. Main thread only. Outlives every holder of a table.
+class ActiveSites {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  ActiveSites(const Clock& clock, Say say);
+
+  // Builds and activates the first table. Blocks for a few seconds at most while key sets are fetched.
+  [[nodiscard]] Result<void> open(const config::EdgeConfig& config);
+  // Builds a table without activating it. Unchanged origins share their state with the active table.
+  [[nodiscard]] Result<std::shared_ptr<const SiteTable>> build(const config::EdgeConfig& config);
+  // Activates the table of a newly loaded configuration, and warns of expiring client certificates.
+  void activate(std::shared_ptr<const SiteTable> table);
+  // Activates a table that was rebuilt without loading a configuration.
+  void replace(std::shared_ptr<const SiteTable> table);
+
+  // Each of these makes a background thread follow the active table.
+  void update_origin_probes() { origin_prober_.use(config()); }
+  void update_key_sources() { keys_.use(config()); }
+  void stop_origin_probes() { origin_prober_.stop(); }
+  // Sets whether build() succeeds although a file of keys or users is unreadable.
+  void accept_bad_key_files(bool accept) { keys_.book().accept_bad_files(accept); }
+
+  const std::shared_ptr<const SiteTable>& table() const { return table_; }
+  const config::EdgeConfig& config() const { return table_->config(); }
+  // Returns the IDs of the sites whose content must not leave their regions.
+  std::set<std::uint32_t> region_bound_sites() const;
+  // Returns nullptr unless the edge joins a cluster.
+  const std::shared_ptr<PeerCredentials>& credentials() const { return credentials_; }
+  NameLookups& lookups() { return lookups_; }
+  const NameLookups& lookups() const { return lookups_; }
+  LostRegions& lost_regions() { return lost_regions_; }
+  const SeriesBook& series() const { return series_; }
+  void report(stats::Scrape& to, std::int64_t now_ms);
+
+ private:
+  const Clock& clock_;
+  const Say say_;
+  NameLookups lookups_;
+  OriginProber origin_prober_;
+  KeyKeeper keys_;
+  LostRegions lost_regions_;
+  SeriesBook series_;
+  std::shared_ptr<PeerCredentials> credentials_;
+  // Tables point to the members above, so their holders come last.
+  SiteMetrics metrics_;
+  std::shared_ptr<const SiteTable> table_;
+  std::int64_t loaded_s_ = 0;  // Unix time of the last activate()
+};
+
+}  // namespace meridian::edge

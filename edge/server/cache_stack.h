@@ -1,0 +1,108 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "config/edge_config.h"
+#include "edge/fill/loop_context.h"
+#include "edge/forms/form_maker.h"
+#include "edge/server/purge_state.h"
+#include "edge/store/cold_tiers.h"
+#include "edge/store/hot_list.h"
+#include "edge/store/purge_sweep.h"
+#include "edge/store/ssd_copier.h"
+#include "edge/store/ssd_keeper.h"
+#include "edge/tiers/miss_ratio_curve.h"
+#include "edge/tiers/ram_tier.h"
+#include "edge/upgrade/predecessor.h"
+#include "edge/upgrade/ssd_handover.h"
+#include "lib/base/page_file.h"
+#include "lib/base/result.h"
+
+namespace meridian::edge {
+
+// The cache that all workers share: the RAM, SSD and memcached tiers, the running fills, and the background
+// work on them. Main thread only; the workers use the parts in shared(). Outlives the workers.
+class CacheStack {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // All are called on the main thread.
+  struct Callbacks {
+    std::function<void()> on_ssd_open;
+    PurgeSweep::AskRunning find_oldest_fetch;
+    HotList::SecretSites region_bound_sites;
+  };
+  // Fails if the list of memcached servers is invalid. The SSD tier stays closed until open_ssd() or
+  // take_ssd_from(); a disk that is unavailable is no error, and requests are served without it.
+  [[nodiscard]] static Result<std::unique_ptr<CacheStack>> create(EventLoop& main_loop,
+                                                                  const config::CacheConfig& config,
+                                                                  PurgeState& purges,
+                                                                  const Callbacks& callbacks, Say say);
+  CacheStack(const CacheStack&) = delete;
+  CacheStack& operator=(const CacheStack&) = delete;
+
+  // Returns the workers' shared state with the cache's members set.
+  Shared shared();
+  // Applies the settings that a reload can change: the capacity of RAM and the write budget of the SSD.
+  void reload(const config::CacheConfig& config);
+  // Shrinks the RAM tier under memory pressure. The tier never exceeds its configured capacity.
+  void limit_ram(std::uint64_t bytes);
+
+  // Opens the SSD tier, if there is one, in the background.
+  void open_ssd();
+  // Blocks until the predecessor has released its SSD tier and this process has opened it. If that fails, the
+  // tier is opened after the predecessor has exited. Requires a configured SSD tier.
+  void take_ssd_from(Predecessor& predecessor);
+  // Applies the removals that the predecessor reports while it drains.
+  void follow(Predecessor& predecessor);
+  // Stops the attempts to open the SSD tier.
+  void stop_opening_ssd();
+  // Copies RAM to the SSD tier for at most `limit_ms`, and then calls `done`. Calls it at once if there is no
+  // tier or a successor has it.
+  void flush_to_ssd(std::int64_t limit_ms, std::function<void()> done);
+
+  // The two steps of a shutdown. Call the first before the workers stop. Call the second after they have
+  // stopped and before their loops are destroyed, because the compression threads post to those loops.
+  void stop_maintenance();
+  void stop_compression() { form_maker_.reset(); }
+
+  const RamTier& ram() const { return ram_; }
+  const ColdTiers& cold() const { return cold_; }
+  const MissRatioCurve& miss_ratio() const { return miss_ratio_; }
+  // Both return nullptr unless an SSD tier is configured.
+  SsdKeeper* ssd() const { return ssd_.get(); }
+  SsdHandover* ssd_handover() const { return handover_.get(); }
+  void report(stats::Scrape& to);
+
+ private:
+  CacheStack(EventLoop& main_loop, const config::CacheConfig& config, PurgeState& purges,
+             const Callbacks& callbacks, Say say);
+  RamTier::Options ram_options(const config::CacheConfig& config);
+  void apply_removal(std::string_view key);
+
+  EventLoop& main_loop_;
+  PurgeState& purges_;
+  const Say say_;
+  std::uint64_t configured_ram_bytes_;
+  bool has_write_budget_;
+  // Each member may use the ones above it.
+  const std::shared_ptr<PageFile> pages_ = PageFile::create();
+  std::atomic<std::uint64_t> fill_bytes_{0};
+  ColdTiers cold_;
+  RamTier ram_;
+  HotList hot_list_;
+  MissRatioCurve miss_ratio_;
+  FillTable fills_;
+  RecallTable recalls_;
+  std::unique_ptr<FormMaker> form_maker_;
+  std::unique_ptr<SsdKeeper> ssd_;
+  std::unique_ptr<SsdCopier> copier_;
+  std::unique_ptr<SsdHandover> handover_;
+  std::unique_ptr<PurgeSweep> sweep_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,54 @@
+#include "edge/server/config_loader.h"
+
+#include <utility>
+
+#include "config/check.h"
+#include "config/memory_limit.h"
+
+namespace meridian::edge {
+
+ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::Sheet& sheet, Say say)
+    : fleet_(ssd::system_disk(), std::move(load_file)), sites_(sites), sheet_(sheet), say_(std::move(say)) {}
+
+Result<config::EdgeConfig> ConfigLoader::load() {
+  Result<config::EdgeConfig> config = fleet_.load();
+  if (!config) return config;
+  sites_.accept_bad_key_files(fleet_.is_binding());
+  if (const std::string notice = config::fit_to_memory(config->cache, config::available_memory());
+      !notice.empty())
+    say_(notice);
+  if (const std::string warning = config::warning_about_weights(*config); !warning.empty()) say_(warning);
+  return config;
+}
+
+void ConfigLoader::apply(const std::shared_ptr<const FleetOverlay>& overlay, const Actions& actions) {
+  const std::string subject =
+      "version " + std::to_string(overlay->document.version) + " of the fleet's configuration ";
+  std::string summary;
+  bool has_reloaded = false;
+  const Result<void> applied = fleet_.apply(overlay, [&]() -> Result<void> {
+    has_reloaded = true;
+    Result<std::string> reloaded = actions.reload();
+    if (!reloaded) return Failure(reloaded.error());
+    summary = *std::move(reloaded);
+    return {};
+  });
+  say_(applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
+  // A reload counts its own result.
+  if (!has_reloaded) sheet_.add(stats::kReloads, stats::ReloadResult::kFailed);
+  if (!applied) enforce_refused_requirements(subject, actions);
+}
+
+// This avoids a reload, because the edge's own file may be the reason for the refusal.
+void ConfigLoader::enforce_refused_requirements(const std::string& subject, const Actions& actions) {
+  config::EdgeConfig stricter = sites_.config();
+  if (!fleet_.add_refused_requirements(stricter)) return;
+  sites_.accept_bad_key_files(true);
+  const Result<void> replaced = actions.replace_sites(stricter);
+  if (!replaced)
+    return say_(subject + "protects paths, but this edge cannot enforce that: " + replaced.error().context);
+  sites_.update_key_sources();
+  say_(subject + "protects further paths; its `require` holds here although the version is refused");
+}
+
+}  // namespace meridian::edge

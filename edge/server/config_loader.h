@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "config/edge_config.h"
+#include "edge/control/fleet_source.h"
+#include "edge/server/active_sites.h"
+#include "lib/base/result.h"
+#include "lib/stats/metrics.h"
+
+namespace meridian::edge {
+
+// Produces the configuration of an edge from its own file and from the fleet configuration, and decides which
+// version of the latter applies. Main thread only.
+class ConfigLoader {
+ public:
+  using Load = FleetSource::Load;
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // The ways to put a configuration in force.
+  struct Actions {
+    // Calls load() and applies the result. Returns a summary for operators.
+    std::function<Result<std::string>()> reload;
+    // Applies a configuration that differs from the active one only in what its sites require.
+    std::function<Result<void>(const config::EdgeConfig&)> replace_sites;
+  };
+  // `load_file` reads the edge's own file. `sheet` holds the main thread's counters.
+  ConfigLoader(Load load_file, ActiveSites& sites, stats::Sheet& sheet, Say say);
+
+  // Reads the file again, and combines it with the accepted version of the fleet configuration.
+  [[nodiscard]] Result<config::EdgeConfig> load();
+  // Tries a version of the fleet configuration, and logs the result. If the version is refused, the previous
+  // one stays in force, together with the `require` rules of the refused one.
+  void apply(const std::shared_ptr<const FleetOverlay>& overlay, const Actions& actions);
+  const FleetSource& fleet() const { return fleet_; }
+
+ private:
+  void enforce_refused_requirements(const std::string& subject, const Actions& actions);
+
+  FleetSource fleet_;
+  ActiveSites& sites_;
+  stats::Sheet& sheet_;
+  const Say say_;
+};
+
+}  // namespace meridian::edge

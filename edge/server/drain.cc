@@ -1,0 +1,59 @@
+#include "edge/server/drain.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+namespace {
+
+// How long a replaced process still accepts requests on its keep-alive connections.
+constexpr std::int64_t kUpgradeGraceMs = 5000;
+
+}  // namespace
+
+Drain::Drain(EventLoop& main_loop, const ActiveSites& sites, Announcer& announcer, Listeners& listeners,
+             WorkerPool& workers, CacheStack& cache)
+    : sites_(sites),
+      announcer_(announcer),
+      listeners_(listeners),
+      workers_(workers),
+      cache_(cache),
+      timeout_(main_loop, [this] { on_timeout(); }) {}
+
+void Drain::begin(std::function<void()> done) {
+  if (has_begun_.exchange(true)) return;
+  done_ = std::move(done);
+  announcer_.retreat([this] { close_listeners(); });
+}
+
+void Drain::close_listeners() {
+  const config::EdgeConfig& config = sites_.config();
+  cache_.stop_opening_ssd();
+  timeout_.arm(config.drain_timeout_ms);
+  // Load balancers are not told about an upgrade. They keep sending requests on their open connections, and
+  // some do not retry a request that is lost when such a connection closes.
+  const std::int64_t grace_ms =
+      is_replaced_ ? std::min<std::int64_t>(kUpgradeGraceMs, config.drain_timeout_ms / 4) : 0;
+  pending_tasks_ = 2;
+  // The sockets close as soon as the last worker has released them, so that new clients are refused instead
+  // of waiting in the backlog.
+  workers_.drain(listeners_.release(), grace_ms, [this] { on_task_done(); });
+  cache_.flush_to_ssd(ssd_copy_limit_ms(config), [this] { on_task_done(); });
+}
+
+void Drain::on_task_done() {
+  if (--pending_tasks_ > 0) return;
+  timeout_.cancel();
+  finish();
+}
+
+void Drain::on_timeout() {
+  workers_.abort_drain();
+  finish();
+}
+
+void Drain::finish() {
+  if (done_) std::exchange(done_, nullptr)();
+}
+
+}  // namespace meridian::edge

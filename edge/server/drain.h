@@ -1,0 +1,57 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+
+#include "edge/announce/announcer.h"
+#include "edge/listen/listeners.h"
+#include "edge/server/active_sites.h"
+#include "edge/server/cache_stack.h"
+#include "edge/worker/worker_pool.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Returns how long a drain or an upgrade may copy RAM to the SSD tier. The rest of the drain timeout is left
+// for the disk to complete its writes.
+inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
+  return config.drain_timeout_ms / 4 * 3;
+}
+
+// The graceful end of an edge, in this order:
+//  1. Withdraw the announced addresses, and wait for routers to follow.
+//  2. Close the listeners.
+//  3. Finish the running requests, and meanwhile copy RAM to the SSD tier, within `drain_timeout`.
+// Main thread only, unless noted.
+class Drain {
+ public:
+  Drain(EventLoop& main_loop, const ActiveSites& sites, Announcer& announcer, Listeners& listeners,
+        WorkerPool& workers, CacheStack& cache);
+
+  // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
+  void begin(std::function<void()> done);
+  // Notes that a successor serves on the same sockets.
+  void set_replaced() { is_replaced_ = true; }
+  // Any thread.
+  bool has_begun() const { return has_begun_; }
+
+ private:
+  void close_listeners();
+  void on_task_done();
+  void on_timeout();
+  void finish();
+
+  const ActiveSites& sites_;
+  Announcer& announcer_;
+  Listeners& listeners_;
+  WorkerPool& workers_;
+  CacheStack& cache_;
+  std::atomic<bool> has_begun_{false};
+  bool is_replaced_ = false;
+  int pending_tasks_ = 0;
+  std::function<void()> done_;
+  Timer timeout_;
+};
+
+}  // namespace meridian::edge

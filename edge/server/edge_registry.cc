@@ -1,0 +1,42 @@
+#include "edge/server/edge_registry.h"
+
+#include <string_view>
+
+#include "edge/server/version.h"
+
+namespace meridian::edge {
+namespace {
+
+#define NOT_STORED(id, token, explanation) token,
+constexpr std::string_view kNotStoredTokens[] = {
+#include "lib/http/not_stored.def"
+};
+#undef NOT_STORED
+#define BAD(id, token, status, explanation) token,
+constexpr std::string_view kBadMessageTokens[] = {
+#include "lib/http/bad_message.def"
+};
+#undef BAD
+#define MISS(id, token, fwd, explanation) token,
+constexpr std::string_view kMissTokens[] = {
+#include "lib/http/miss_reason.def"
+};
+#undef MISS
+#define REFUSAL(id, token, status, explanation) token,
+constexpr std::string_view kAccessTokens[] = {
+#include "edge/access/refusal.def"
+};
+#undef REFUSAL
+
+}  // namespace
+
+std::unique_ptr<stats::Registry> create_edge_registry() {
+  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, kVersion);
+  registry->register_labels(stats::LabelSet::kBadRequestReason, kBadMessageTokens);
+  registry->register_labels(stats::LabelSet::kNotStoredReason, kNotStoredTokens);
+  registry->register_labels(stats::LabelSet::kMissReason, kMissTokens);
+  registry->register_labels(stats::LabelSet::kAccessRefusal, kAccessTokens);
+  return registry;
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <memory>
+
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// Returns the metrics registry of an edge, with the label values that other modules declare.
+[[nodiscard]] std::unique_ptr<stats::Registry> create_edge_registry();
+
+}  // namespace meridian::edge

@@ -1,0 +1,34 @@
+#include "edge/server/memory_trimmer.h"
+
+#include <malloc.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace meridian::edge {
+
+MemoryTrimmer::MemoryTrimmer(EventLoop& main_loop, const WorkerPool& workers, const ColdTiers& cold)
+    : main_loop_(main_loop), workers_(workers), cold_(cold), timer_(main_loop, [this] { check(); }) {
+  check();
+}
+
+// The allocator keeps the memory of closed connections. malloc_trim() is slow and blocks other threads'
+// allocations, so it runs only when the connections have settled at half of their peak or less.
+void MemoryTrimmer::check() {
+  constexpr std::uint64_t kMinPeak = 50;
+  constexpr std::int64_t kCheckIntervalMs = 2'000;
+  constexpr std::int64_t kMinTrimIntervalMs = 60'000;
+  const std::uint64_t connections = workers_.connections();
+  peak_connections_ = std::max(peak_connections_, connections);
+  const bool is_falling = connections < std::exchange(last_connections_, connections);
+  const bool is_due = main_loop_.now_ms() >= next_trim_ms_;
+  if (is_due && !is_falling && peak_connections_ >= kMinPeak && connections <= peak_connections_ / 2) {
+    ::malloc_trim(0);
+    next_trim_ms_ = main_loop_.now_ms() + kMinTrimIntervalMs;
+    peak_connections_ = connections;
+  }
+  if (SsdTier* const ssd = cold_.ssd()) ssd->give_back_memory();
+  timer_.arm(kCheckIntervalMs);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,55 @@
+#include "edge/server/purge_state.h"
+
+#include <utility>
+
+#include "edge/sites/site_rules.h"
+
+namespace meridian::edge {
+
+PurgeState::PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Say say)
+    : say_(std::move(say)),
+      has_control_(sites->config().control.has_value()),
+      owns_files_(!is_upgrade),
+      index_(PurgeIndex::Options{sites->config().cache.purge_records}),
+      key_rules_(has_control_ ? sites->config().control->data_folder + "/sites" : std::string()) {
+  index_.use_rules(std::make_shared<SiteRules>(sites));
+  set_overlapping(is_upgrade, *sites);
+}
+
+void PurgeState::record_key_rules(const SiteTable& sites) {
+  index_.forget_sites(key_rules_.take(sites, index_.newest_purge()));
+  save_key_rules();
+}
+
+void PurgeState::use_sites(const std::shared_ptr<const SiteTable>& sites) {
+  index_.use_rules(std::make_shared<SiteRules>(sites));
+  record_key_rules(*sites);
+}
+
+// If the upgrade fails, the previous process continues with the old rules, and the file must still hold them.
+void PurgeState::save_key_rules() {
+  if (!owns_files_) return;
+  if (const auto saved = key_rules_.save(); !saved)
+    say_("cannot save the cache-key rules of the sites: " + saved.error().context);
+}
+
+// Without `control`, neither process learns of the other's purges, so both revalidate every response. That is
+// unnecessary if no site allows purging.
+void PurgeState::set_overlapping(bool overlaps, const SiteTable& sites) {
+  if (has_control_) return;
+  bool may_purge = false;
+  for (std::size_t i = 0; i < sites.size(); ++i) may_purge = may_purge || sites.at(i).config.purge;
+  local_purges_.share(overlaps && may_purge);
+}
+
+void PurgeState::take_over(const SiteTable& sites) {
+  owns_files_ = true;
+  save_key_rules();
+  set_overlapping(false, sites);
+}
+
+void PurgeState::hand_over() {
+  if (!has_control_) local_purges_.share(true);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "edge/purge/local_purges.h"
+#include "edge/purge/purge_index.h"
+#include "edge/sites/site_names.h"
+#include "edge/sites/site_table.h"
+
+namespace meridian::edge {
+
+// Owns the purge index, and keeps it correct when sites change their cache-key rules and while two processes
+// overlap in an upgrade. Main thread only; the index and the local purges are safe on any thread.
+class PurgeState {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // `is_upgrade` is true if the previous process still runs.
+  PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_upgrade, Say say);
+
+  // Compares the sites' cache-key rules with the previous ones. Where they differ, earlier purges may have
+  // missed stored responses, and the index is marked accordingly. At the start, call it after the journal has
+  // been replayed.
+  void record_key_rules(const SiteTable& sites);
+  // Switches to the sites of a reload.
+  void use_sites(const std::shared_ptr<const SiteTable>& sites);
+
+  // Sets whether another process of this edge serves, or may begin to at any moment.
+  void set_overlapping(bool overlaps, const SiteTable& sites);
+  // Call it once this process is certain to serve.
+  void take_over(const SiteTable& sites);
+  // Call it once the successor serves.
+  void hand_over();
+
+  PurgeIndex& index() { return index_; }
+  LocalPurges& local_purges() { return local_purges_; }
+
+ private:
+  void save_key_rules();
+
+  const Say say_;
+  const bool has_control_;
+  bool owns_files_;  // false while an upgrade to this process can still fail
+  PurgeIndex index_;
+  LocalPurges local_purges_{index_};
+  SiteNames key_rules_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,48 @@
+#include "edge/server/request_limits.h"
+
+#include <utility>
+#include <vector>
+
+#include "edge/limits/rate_limit.h"
+#include "lib/wire/hop.h"
+
+namespace meridian::edge {
+
+RequestLimits::RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache,
+                             Say say)
+    : say_(std::move(say)),
+      rates_(config.rate_limit_keys),
+      overload_(main_loop, say_,
+                {.held_bytes = [&cache] { return cache.ram().stats().bytes; },
+                 .bound = [&cache](std::uint64_t bytes) { cache.limit_ram(bytes); }}) {}
+
+// Counts travel to the same addresses as fills, but on separate connections, so that they neither occupy a
+// fill's connection nor affect the circuit breaker.
+void RequestLimits::use(const SiteTable& sites) {
+  overload_.use(sites.config());
+  std::vector<limits::RateCounts::Peer> others;
+  std::string hop;
+  const PeerTable* const peers = sites.peers().get();
+  if (peers != nullptr && limits::has_regional_limits(sites.config())) {
+    hop = wire::serialize(wire::HopAsk{.edge = peers->self(), .region = peers->region()}).value_or("");
+    for (const OtherEdge& edge : peers->edges()) {
+      if (edge.region != peers->region()) continue;
+      const upstream::GroupOptions& options = edge.group->options();
+      others.push_back({{edge.name, edge.until_ms != 0},
+                        {.host = edge.address.ip(),
+                         .port = edge.address.port(),
+                         .tls = edge.group->tls(),
+                         .server_name = options.tls_server_name,
+                         .source = options.source}});
+    }
+  }
+  if (const auto used = rates_.use(std::move(others), std::move(hop)); !used)
+    say_("cannot send the counts of rate limits to other edges: " + used.error().context);
+}
+
+void RequestLimits::report(stats::Scrape& to) const {
+  rates_.report(to);
+  overload_.report(to);
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "edge/limits/overload_gauge.h"
+#include "edge/limits/rate_counts.h"
+#include "edge/server/cache_stack.h"
+#include "edge/sites/site_table.h"
+
+namespace meridian::edge {
+
+// The process-wide state that decides whether requests are admitted: rate-limit counts and the overload
+// gauge. Main thread only; the workers use rates() and overload(). Outlives the workers.
+class RequestLimits {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // The RAM tier of `cache` shrinks when the process is short of memory.
+  RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Say say);
+
+  // Applies the overload settings, and exchanges counts with the region's edges if a limit is regional.
+  void use(const SiteTable& sites);
+
+  limits::RateCounts& rates() { return rates_; }
+  limits::OverloadGauge& overload() { return overload_; }
+  void report(stats::Scrape& to) const;
+
+ private:
+  const Say say_;
+  limits::RateCounts rates_;
+  limits::OverloadGauge overload_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,30 @@
+#include "edge/server/request_telemetry.h"
+
+#include <utility>
+
+#include "edge/fleet/control_report.h"
+#include "edge/server/version.h"
+
+namespace meridian::edge {
+
+Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::EdgeConfig& config,
+                                                                 stats::Sheet& sheet, Tracing::Say say) {
+  auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(sheet));
+  auto log = AccessLog::open(config.access_log, edge_name(config), config.region);
+  if (!log) return Failure(log.error());
+  telemetry->log_ = *std::move(log);
+  if (!config.tracing) return telemetry;
+  auto tracing = Tracing::start(config, telemetry->log_->records(), kVersion, std::move(say));
+  if (!tracing) return Failure(tracing.error());
+  telemetry->tracing_ = *std::move(tracing);
+  return telemetry;
+}
+
+void RequestTelemetry::report(stats::Scrape& to) {
+  sheet_.add_n(stats::kLogDropped, log_->take_lost_lines());
+  if (!tracing_) return;
+  to.set(stats::Sourced::kSpans, static_cast<double>(tracing_->spans().sent()), {"sent"});
+  to.set(stats::Sourced::kSpans, static_cast<double>(tracing_->spans().lost()), {"lost"});
+}
+
+}  // namespace meridian::edge

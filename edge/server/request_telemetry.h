@@ -1,0 +1,34 @@
+#pragma once
+
+#include <memory>
+
+#include "config/edge_config.h"
+#include "edge/telemetry/access_log.h"
+#include "edge/telemetry/tracing.h"
+#include "lib/base/result.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// The destinations of the workers' per-request records: the access log and the trace collector. Main thread
+// only. Outlives the workers.
+class RequestTelemetry {
+ public:
+  // `sheet` holds the main thread's counters.
+  [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> open(const config::EdgeConfig& config,
+                                                                      stats::Sheet& sheet, Tracing::Say say);
+
+  AccessLog& log() { return *log_; }
+  // Returns nullptr if tracing is off.
+  Tracing* tracing() { return tracing_.get(); }
+  void report(stats::Scrape& to);
+
+ private:
+  explicit RequestTelemetry(stats::Sheet& sheet) : sheet_(sheet) {}
+
+  stats::Sheet& sheet_;
+  std::unique_ptr<AccessLog> log_;
+  std::unique_ptr<Tracing> tracing_;  // uses the log's record writer
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "config/edge_config.h"
+
+namespace meridian::edge {
+
+// Finds the settings that a reload has changed but that take effect only at a restart.
+class RestartCheck {
+ public:
+  explicit RestartCheck(config::EdgeConfig at_start);
+
+  // Compares a reloaded configuration with the one at the start. `has_other_acme_folder` is true if it names
+  // another certificate folder than the one in use.
+  void update(const config::EdgeConfig& config, bool has_other_acme_folder);
+  // The keys that differ, as of the last update().
+  const std::vector<std::string>& pending_keys() const { return pending_keys_; }
+
+ private:
+  config::EdgeConfig at_start_;  // without its sites
+  const unsigned workers_;
+  std::vector<std::string> pending_keys_;
+};
+
+}  // namespace meridian::edge

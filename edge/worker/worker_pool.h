@@ -1,0 +1,103 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "edge/listen/listeners.h"
+#include "edge/worker/live_query_dispatcher.h"
+#include "edge/worker/rejection_logger.h"
+#include "edge/worker/worker.h"
+#include "edge/worker/worker_counters.h"
+#include "edge/worker/worker_load.h"
+#include "lib/base/result.h"
+#include "lib/net/event_loop.h"
+#include "lib/stats/registry.h"
+
+namespace meridian::edge {
+
+// The worker threads, each with its event loop and its Worker. Call it on the main thread: it posts every
+// update to the workers' loops, and its callbacks run on the main loop.
+class WorkerPool {
+ public:
+  using Say = std::function<void(const std::string&)>;  // any thread
+  // Everything referenced here outlives the pool.
+  struct Parts {
+    Shared shared;
+    AccessLog& log;
+    Tracing* tracing;  // nullptr if tracing is off
+    limits::RateCounts& rates;
+    limits::OverloadGauge& overload;
+    WorkerCounters& counters;  // determines the number of workers
+    LiveQueryDispatcher& live_queries;
+  };
+  // Creates the workers. They run after start().
+  [[nodiscard]] static Result<std::unique_ptr<WorkerPool>> create(
+      EventLoop& main_loop, const Parts& parts, const std::shared_ptr<const SiteTable>& sites, Say say);
+  ~WorkerPool();
+  WorkerPool(const WorkerPool&) = delete;
+  WorkerPool& operator=(const WorkerPool&) = delete;
+
+  // Starts the threads, which accept clients on `listeners`.
+  void start(const std::vector<Listening>& listeners);
+  // Stops and joins the threads. Their loops still accept posted work, but never run it.
+  void stop();
+  // Destroys all connections, requests and fetches. Call it after stop().
+  void clear();
+
+  void use_sites(const std::shared_ptr<const SiteTable>& sites);
+  // Each worker switches to the new sites and listeners in one step. The sockets of `retired` stay open until
+  // every worker has switched.
+  void reload(const std::shared_ptr<const SiteTable>& sites, const Listeners::Set& listeners,
+              const Listeners::Set& retired);
+  // Before start() this takes effect at once, so that the first request can be located.
+  void use_locator(const std::shared_ptr<const geo::Locator>& locator);
+  void use_regions(const std::shared_ptr<const SteeredRegions>& regions);
+  // Notifies the workers that the SSD tier has been opened.
+  void use_ssd();
+  // One worker prefetches for the whole edge.
+  void prefetch_from(std::set<DrainedPlace> places);
+  // Calls `done` with the lowest purge number at which a running fetch began, or UINT64_MAX if none runs.
+  void find_oldest_fetch(std::function<void(std::uint64_t)> done);
+
+  // Calls `done` when no worker accepts connections any more.
+  void stop_listening(std::function<void()> done);
+  // Calls `done` when all workers have drained; see Worker::drain(). The sockets of `retired` stay open until
+  // every worker has stopped listening.
+  void drain(const Listeners::Set& retired, std::int64_t grace_ms, std::function<void()> done);
+  // Aborts the tunnels and flushes the access log when the drain has timed out.
+  void abort_drain();
+
+  std::vector<EventLoop*> loops() const;
+  // Open client connections of all workers, including tunnels.
+  std::uint64_t connections() const { return connections_.load(std::memory_order_relaxed); }
+  void report(stats::Scrape& to) const;
+
+ private:
+  struct Thread {
+    std::unique_ptr<EventLoop> loop;
+    std::unique_ptr<Worker> worker;
+    std::thread thread;
+  };
+
+  WorkerPool(EventLoop& main_loop, Say say);
+  void post_to_all(const std::function<void(Worker&)>& work);
+  // Returns a function that each worker calls once. After the last call, `done` runs on the main loop.
+  std::function<void()> countdown(std::function<void()> done);
+  void listen(std::size_t index, const std::vector<Listening>& listeners);
+
+  EventLoop& main_loop_;
+  const Say say_;
+  RejectionLogger rejections_;
+  std::atomic<std::uint64_t> connections_{0};
+  std::vector<Thread> threads_;  // not resized after create(), so the workers may read it
+  bool is_started_ = false;
+  WorkerLoad load_;
+};
+
+}  // namespace meridian::edge
