@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "lib/base/bytes.h"
@@ -13,7 +14,8 @@ namespace meridian::edge {
 
 // Two streams joined after a 101: bytes go both ways as they come (RFC 9110 section 7.8), half-closes passed
 // on. Each direction holds what the other side does not take, at most one read of it, and otherwise no
-// memory. On one loop; owned by its worker.
+// memory. When one side fails, the other side first receives everything that the failed side had sent. On one
+// loop; owned by its worker.
 class Tunnel {
  public:
   struct Options {
@@ -37,12 +39,15 @@ class Tunnel {
     Slice waiting;  // was read from `from` and not yet taken by `to`
     bool eof = false;
     bool shut = false;
+    bool read_failed = false;
+    bool write_failed = false;
     std::uint64_t bytes = 0;
   };
   class Side;
   void pump();
   enum class Moved : std::uint8_t { kAll, kPart, kFailed };
-  bool move(Way& way);
+  void move(Way& way);
+  void drain(Way& last, Way& dead);
   Moved send(Way& way, std::string_view bytes);
   void arrange(Stream& stream, const Way& out, const Way& in);
   void end();
@@ -53,6 +58,8 @@ class Tunnel {
   std::unique_ptr<Stream> client_, origin_;
   Way up_, down_;
   Timer idle_;
+  Timer drain_poll_;
+  std::optional<std::uint64_t> delivered_bytes_;  // by the last call of drain()
   Ended ended_;
   bool over_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

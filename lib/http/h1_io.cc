@@ -60,7 +60,12 @@ bool H1Connection::read_once() {
   if (room.empty()) return false;
   const IoResult result = stream_->read(room.data(), room.size());
   if (result.kind == IoResult::Kind::kEof) client_ended_ = true;
-  if (result.kind == IoResult::Kind::kError) failed_ = true;
+  if (result.kind == IoResult::Kind::kError) {
+    // A request that has arrived completely is delivered, however the connection ends behind it.
+    const bool has_unparsed_request =
+        phase_ == Phase::kHead ? !in_.empty() : phase_ == Phase::kExchange && !body_.done() && body_is_here();
+    (has_unparsed_request ? client_ended_ : failed_) = true;
+  }
   if (result.kind != IoResult::Kind::kOk) return false;
   in_.commit(result.bytes);
   received_bytes_ += result.bytes;

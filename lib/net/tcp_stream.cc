@@ -89,9 +89,16 @@ IoResult TcpSocket::read(char* to, std::size_t size) {
   for (;;) {
     const ssize_t got = ::recv(fd_, to, size, 0);
     if (got > 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(got), 0};
+    if (got == 0 && size != 0 && was_reset_) return {IoResult::Kind::kError, 0, ECONNRESET};
     if (got == 0) return {size == 0 ? IoResult::Kind::kOk : IoResult::Kind::kEof, 0, 0};
     if (errno != EINTR) return from_errno();
   }
+}
+
+// The kernel reports a reset only once. A read after that would take it for a clean end of the stream.
+IoResult TcpSocket::write_failure() {
+  was_reset_ = was_reset_ || errno == ECONNRESET;
+  return from_errno();
 }
 
 IoResult TcpSocket::write(const iovec* parts, int count) {
@@ -99,7 +106,7 @@ IoResult TcpSocket::write(const iovec* parts, int count) {
     const ssize_t sent = count == 1 ? ::send(fd_, parts->iov_base, parts->iov_len, MSG_NOSIGNAL)
                                     : ::writev(fd_, parts, std::min(count, IOV_MAX));
     if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
-    if (errno != EINTR) return from_errno();
+    if (errno != EINTR) return write_failure();
   }
 }
 
@@ -116,7 +123,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FilePlace& p
     do {
       sent = ::sendmsg(fd_, &message, MSG_NOSIGNAL | MSG_MORE);
     } while (sent < 0 && errno == EINTR);
-    if (sent < 0) return from_errno();
+    if (sent < 0) return write_failure();
     before = static_cast<std::size_t>(sent);
     if (before < offered) return {IoResult::Kind::kOk, before, 0};
   }
@@ -126,7 +133,8 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FilePlace& p
     if (sent >= 0) return {IoResult::Kind::kOk, before + static_cast<std::size_t>(sent), 0};
     if (errno == EINTR) continue;
     // An error of the file part shows again at the next write.
-    return before > 0 ? IoResult{IoResult::Kind::kOk, before, 0} : from_errno();
+    const IoResult failure = write_failure();
+    return before > 0 ? IoResult{IoResult::Kind::kOk, before, 0} : failure;
   }
 }
 

@@ -31,8 +31,11 @@ class TcpSocket {
   bool readable() const;
 
  private:
+  IoResult write_failure();
+
   int fd_;
   bool reset_on_close_ = false;
+  bool was_reset_ = false;  // a write has reported ECONNRESET
   SocketAddress peer_;
   mutable SocketAddress local_;
 };

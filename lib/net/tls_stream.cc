@@ -150,6 +150,13 @@ IoResult TlsStream::shortfall(int result, bool writing) {
     ended_ = true;
     return {IoResult::Kind::kEof, 0, 0};
   }
+  // The peer has closed, but what it sent before can still be read: an early response, for example.
+  if (writing && (system_error == EPIPE || system_error == ECONNRESET) && cause != SSL_ERROR_SSL) {
+    ERR_clear_error();
+    write_ended_ = true;
+    failure_ = std::strerror(system_error);
+    return {IoResult::Kind::kError, 0, system_error};
+  }
   if (cause == SSL_ERROR_SYSCALL && ERR_peek_error() == 0 && system_error != 0) {
     fail_with(system_error, std::strerror(system_error));
   } else if (const long verdict = SSL_get_verify_result(ssl_.get());

@@ -83,7 +83,7 @@ class TlsStream final : public Stream, private FdHandler {
   bool starved_ = false;      // OpenSSL holds less than a record
   bool ended_ = false;        // close_notify came
   bool ending_ = false;       // our close_notify is to be sent, then FIN
-  bool write_ended_ = false;  // FIN has been sent
+  bool write_ended_ = false;  // FIN has been sent, or the peer accepts no more
   int error_ = 0;
   const std::int64_t began_us_ = loop_.now_us();
   std::size_t record_bytes_ = 0;  // of a record that is encrypted and not wholly sent; 0: there is none

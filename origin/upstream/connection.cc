@@ -136,6 +136,9 @@ void Connection::on_readable() {
     if (idle_owner_ != nullptr) idle_owner_->on_unfit(*this);
     return;
   }
+  // The socket may become readable before on_resumed() runs. Buffered bytes precede anything that a read
+  // reports, including the end of the stream.
+  if (run() == Flow::kStop) return;
   for (int i = 0; i < kReadsPerTurn && !paused_; ++i) {
     make_room();
     const std::size_t asked = room_.left();

@@ -117,6 +117,23 @@ TEST_F(TunnelTest, AHalfCloseIsPassedOnAndTheOtherWayGoesOn) {
   EXPECT_EQ(ended->second, 6U);
 }
 
+TEST_F(TunnelTest, LastBytesArriveAlthoughAWriteToTheirSenderFails) {
+  open();
+  client.stream->want(false, false);
+  const std::string last(20'000, 'd');
+  origin.to_send = last;
+  origin.send();
+  turn();
+  ASSERT_TRUE(origin.to_send.empty());
+  origin.stream.reset();
+  client.to_send = "too late";
+  client.send();
+  turn();
+  EXPECT_TRUE(client.got == last);
+  EXPECT_TRUE(client.eof);
+  EXPECT_TRUE(ended);
+}
+
 TEST_F(TunnelTest, CutEndsBothSides) {
   open();
   tunnel->cut();

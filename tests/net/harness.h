@@ -94,6 +94,16 @@ class Peer : public StreamHandler {
   IoResult last_;
 };
 
+// Writes without running the loop. Returns false if no write fails.
+inline bool write_until_failure(Stream& stream) {
+  char byte = 'x';
+  const iovec part{&byte, 1};
+  for (int i = 0; i < 1'000'000; ++i) {
+    if (stream.write(&part, 1).kind == IoResult::Kind::kError) return true;
+  }
+  return false;
+}
+
 // Bytes without a short period, so that a lost or doubled piece shows.
 inline std::string pattern(std::size_t size) {
   std::string bytes(size, '\0');

@@ -47,6 +47,17 @@ class TcpTest : public testing::Test {
   Peer client_;
 };
 
+TEST_F(TcpTest, AResetSeenByAWriteIsNotReadAsEof) {
+  open();
+  server_.send("last bytes");
+  server_.stream().reset_on_close();
+  server_.drop();
+  ASSERT_TRUE(test::write_until_failure(client_.stream()));
+  ASSERT_TRUE(drive(*loop_, [&] { return client_.failed() || client_.ended(); }));
+  EXPECT_EQ(client_.received(), "last bytes");
+  EXPECT_TRUE(client_.failed());
+}
+
 TEST_F(TcpTest, CarriesBothWaysAndKnowsItsAddresses) {
   open();
   client_.send("question");

@@ -168,6 +168,19 @@ TEST_F(TlsStreamTest, ResetOnCloseIsAnError) {
   EXPECT_EQ(client_.last().error, ECONNRESET);
 }
 
+TEST_F(TlsStreamTest, ReceivedBytesAreReadableAfterAFailedWrite) {
+  open();
+  exchange();
+  const std::string before = client_.received();
+  server_.send("early response");
+  server_.stream().reset_on_close();
+  server_.drop();
+  ASSERT_TRUE(test::write_until_failure(client_.stream()));
+  ASSERT_TRUE(drive(*loop_, [&] { return client_.failed() || client_.ended(); }));
+  EXPECT_EQ(client_.received(), before + "early response");
+  EXPECT_TRUE(client_.failed());
+}
+
 TEST_F(TlsStreamTest, ATamperedRecordIsAnError) {
   open();
   exchange();

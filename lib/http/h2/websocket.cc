@@ -65,6 +65,9 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return local_; }
+  std::size_t unconfirmed_bytes() const override {
+    return exchange_ == nullptr ? 0 : exchange_->queued_bytes();
+  }
   bool stale() const override { return is_readable(); }
   int fd() const override { return -1; }
 
