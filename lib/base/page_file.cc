@@ -2,11 +2,14 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <fstream>
 #include <iterator>
+#include <string>
 #include <utility>
 
 #include "lib/base/check.h"
@@ -17,15 +20,39 @@ namespace {
 // Room for a body of unknown length.
 constexpr std::size_t kUnknownRunBytes = std::size_t{256} << 10U;
 
-std::size_t whole_pages(std::size_t bytes) {
-  return (bytes + PageFile::kPageBytes - 1) / PageFile::kPageBytes * PageFile::kPageBytes;
+// Returns SIZE_MAX if the size is unknown.
+std::size_t block_bytes_of(int fd) {
+  struct stat info {};
+  return ::fstat(fd, &info) == 0 ? static_cast<std::size_t>(info.st_blksize) : SIZE_MAX;
+}
+
+// Since Linux 6.11 shared memory can have huge pages of several sizes, which st_blksize does not report.
+// Returns the largest enabled size, or 0.
+std::size_t largest_shmem_page_bytes(const std::string& settings) {
+  constexpr std::size_t kLargestKib = std::size_t{1} << 20U;
+  for (std::size_t kib = kLargestKib; kib >= 8; kib /= 2) {
+    std::ifstream file(settings + "/hugepages-" + std::to_string(kib) + "kB/shmem_enabled");
+    for (std::string word; file >> word;) {
+      if (word == "[always]" || word == "[within_size]") return kib << 10U;
+    }
+  }
+  return 0;
 }
 
 }  // namespace
 
-std::shared_ptr<PageFile> PageFile::create() {
+std::shared_ptr<PageFile> PageFile::create(const char* huge_page_settings) {
   const int fd = ::memfd_create("meridian-pages", MFD_CLOEXEC);
-  return fd < 0 ? nullptr : std::shared_ptr<PageFile>(new PageFile(fd));
+  if (fd < 0) return nullptr;
+  // With huge=within_size an empty file still reports small pages.
+  if (::ftruncate(fd, static_cast<off_t>(kWindowBytes)) == 0) {
+    const std::size_t page_bytes =
+        std::max({static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)), block_bytes_of(fd),
+                  largest_shmem_page_bytes(huge_page_settings)});
+    if (page_bytes <= kPageMaxBytes) return std::shared_ptr<PageFile>(new PageFile(fd, page_bytes));
+  }
+  ::close(fd);
+  return nullptr;
 }
 
 PageFile::~PageFile() {
@@ -38,6 +65,8 @@ bool PageFile::open_window() {
   if (::ftruncate(fd_, end) != 0) return false;
   void* memory = ::mmap(nullptr, kWindowBytes, PROT_READ, MAP_SHARED, fd_, static_cast<off_t>(end_));
   if (memory == MAP_FAILED) return false;
+  // Keeps khugepaged from merging the pages of several runs. Fails only where there are no huge pages.
+  static_cast<void>(::madvise(memory, kWindowBytes, MADV_NOHUGEPAGE));
   windows_.emplace(end_, static_cast<char*>(memory));
   add_free(end_, kWindowBytes);
   end_ += kWindowBytes;
@@ -60,6 +89,7 @@ std::size_t PageFile::take_free(std::uint64_t offset) {
 // The smallest free room that is enough: large room stays whole for large bodies, and an empty window is the
 // last choice.
 Ref<PageRun> PageFile::reserve(std::size_t bytes) {
+  if (block_bytes_of(fd_) > page_bytes_) return {};
   bytes = whole_pages(std::clamp(bytes, std::size_t{1}, kRunMaxBytes));
   MutexLock lock(mutex_);
   auto found = free_by_size_.lower_bound({bytes, 0});
@@ -110,26 +140,28 @@ Slice PageRun::append(std::string_view bytes) {
   return {Ref<const RefCounted>::share(this), at, done};
 }
 
-std::size_t PageRun::footprint_bytes() const noexcept { return whole_pages(size_) + allocated_bytes(this); }
+std::size_t PageRun::footprint_bytes() const noexcept {
+  return file_->whole_pages(size_) + allocated_bytes(this);
+}
 
 FilePlace PageRun::file_place(const char* data) const noexcept {
   return {file_->fd_, offset_ + static_cast<std::uint64_t>(data - memory_)};
 }
 
 void PageRun::close() {
-  const std::size_t used = whole_pages(size_);
-  const std::size_t room = whole_pages(std::exchange(capacity_, size_));
+  const std::size_t used = file_->whole_pages(size_);
+  const std::size_t room = file_->whole_pages(std::exchange(capacity_, size_));
   file_->give_back(offset_ + used, room - used);
 }
 
 void PageRun::destroy() const noexcept {
   // Room whose pages cannot be given up is not written again: a socket may still hold them.
-  const std::size_t written = whole_pages(size_);
+  const std::size_t written = file_->whole_pages(size_);
   const bool is_free =
       written == 0 || ::fallocate(file_->fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                                   static_cast<off_t>(offset_), static_cast<off_t>(written)) == 0;
   if (is_free)
-    file_->give_back(offset_, whole_pages(capacity_));
+    file_->give_back(offset_, file_->whole_pages(capacity_));
   else
     BUG_COUNT();
   delete this;

@@ -24,24 +24,35 @@ class PageRun;
 // written. Thread-safe.
 class PageFile : public std::enable_shared_from_this<PageFile> {
  public:
-  // Returns nullptr if the kernel does not support such files.
-  static std::shared_ptr<PageFile> create();
+  // Returns nullptr if the kernel does not support such files, or gives them pages above kPageMaxBytes.
+  // `huge_page_settings` is the kernel's directory of settings for transparent huge pages.
+  static std::shared_ptr<PageFile> create(
+      const char* huge_page_settings = "/sys/kernel/mm/transparent_hugepage");
   ~PageFile();
   PageFile(const PageFile&) = delete;
   PageFile& operator=(const PageFile&) = delete;
 
-  static constexpr std::size_t kPageBytes = 4096;
+  // Each run occupies whole pages, so larger pages would waste most of the memory.
+  static constexpr std::size_t kPageMaxBytes = std::size_t{64} << 10U;
   static constexpr std::size_t kRunMaxBytes = std::size_t{16} << 20U;
 
+  // The largest page that the kernel may use for this file. Runs never share one: a hole in part of a page
+  // is zeroed in place and then overwritten, even while a socket still holds that page.
+  std::size_t page_bytes() const { return page_bytes_; }
+
   // Reserves room for this many bytes (at most kRunMaxBytes). The room takes no memory until it is written.
-  // Returns an empty reference when the address space or the limits of the process are used up.
+  // Returns an empty reference when the address space or the limits of the process are used up, or when
+  // huge pages have been enabled since the file was created.
   Ref<PageRun> reserve(std::size_t bytes);
 
  private:
   friend class PageRun;
   static constexpr std::size_t kWindowBytes = std::size_t{256} << 20U;
 
-  explicit PageFile(int fd) : fd_(fd) {}
+  PageFile(int fd, std::size_t page_bytes) : fd_(fd), page_bytes_(page_bytes) {}
+  std::size_t whole_pages(std::size_t bytes) const {
+    return (bytes + page_bytes_ - 1) / page_bytes_ * page_bytes_;
+  }
   bool open_window() REQUIRES(mutex_);
   void add_free(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
   std::size_t take_free(std::uint64_t offset) REQUIRES(mutex_);
@@ -49,6 +60,7 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   void give_back(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;
+  const std::size_t page_bytes_;
   // Guards which room of the file is free. Held while room is handed out or given back; now and then while a
   // window is mapped or unmapped.
   Mutex mutex_;

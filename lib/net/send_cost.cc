@@ -120,9 +120,9 @@ std::size_t measure_least_file_bytes() {
   // A page that is read for the first time costs a fault, which a body that is served again and again does
   // not pay.
   unsigned pages_read = 0;
-  for (std::size_t at = 0; at < bodies.size; at += PageFile::kPageBytes)
+  for (std::size_t at = 0; at < bodies.size; at += pages->page_bytes())
     pages_read += static_cast<const volatile char*>(bodies.data)[at] == 'b' ? 1U : 0U;
-  CHECK(pages_read == kBodiesBytes / PageFile::kPageBytes);
+  CHECK(pages_read == kBodiesBytes / pages->page_bytes());
   for (const std::size_t size : kSizes) {
     std::vector<std::int64_t> copied;
     std::vector<std::int64_t> by_file;

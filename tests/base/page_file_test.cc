@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <fstream>
 #include <random>
 #include <string>
@@ -39,7 +40,7 @@ std::size_t memory_of(int fd) {
 class PageFileTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    if (!file_) GTEST_SKIP() << "memfd_create() is refused here";
+    if (!file_) GTEST_SKIP() << "memfd_create() is refused here, or gives huge pages";
   }
   std::shared_ptr<PageFile> file_ = PageFile::create();
   std::mt19937_64 random_{7};
@@ -48,7 +49,7 @@ class PageFileTest : public ::testing::Test {
 TEST_F(PageFileTest, WhatWasAppendedIsReadByAddressAndFromTheFile) {
   const Ref<PageRun> run = file_->reserve(10'000);
   ASSERT_TRUE(run);
-  EXPECT_EQ(run->left(), 3 * PageFile::kPageBytes) << "whole pages";
+  EXPECT_EQ(run->left() % file_->page_bytes(), 0U) << "whole pages";
   std::string all;
   std::vector<Slice> slices;
   for (const std::size_t size : {std::size_t{1}, std::size_t{5000}, std::size_t{4096}, std::size_t{77}}) {
@@ -65,9 +66,9 @@ TEST_F(PageFileTest, WhatWasAppendedIsReadByAddressAndFromTheFile) {
 
 TEST_F(PageFileTest, TakesOnlyWhatThereIsRoomFor) {
   const Ref<PageRun> run = file_->reserve(1);
-  const std::string bytes = some_bytes(random_, PageFile::kPageBytes + 1);
+  const std::string bytes = some_bytes(random_, file_->page_bytes() + 1);
   const Slice taken = run->append(bytes);
-  EXPECT_EQ(taken.view(), std::string_view(bytes).substr(0, PageFile::kPageBytes));
+  EXPECT_EQ(taken.view(), std::string_view(bytes).substr(0, file_->page_bytes()));
   EXPECT_EQ(run->left(), 0U);
   EXPECT_EQ(run->append("x").size, 0U);
 }
@@ -78,8 +79,8 @@ TEST_F(PageFileTest, MemoryIsTakenByWritingAndGivenBackByTheLastSlice) {
   const int fd = slice.owner->file_place(slice.data).fd;
   EXPECT_GE(memory_of(fd), 100'000U);
   EXPECT_LT(memory_of(fd), 1'000'000U) << "room that is not written takes no memory";
-  EXPECT_GE(run->footprint_bytes(), 25 * PageFile::kPageBytes);
-  EXPECT_LT(run->footprint_bytes(), 26 * PageFile::kPageBytes);
+  EXPECT_GE(run->footprint_bytes(), memory_of(fd));
+  EXPECT_LT(run->footprint_bytes(), memory_of(fd) + file_->page_bytes());
   run->close();
   run.reset();
   EXPECT_GE(memory_of(fd), 100'000U);
@@ -109,7 +110,7 @@ TEST_F(PageFileTest, MappingsFollowWhatIsKeptAndNotWhatCame) {
     for (int j = 0; j < 16; ++j) {
       PageWriter broken(file_, PageFile::kRunMaxBytes);
       Slice bytes = Slice::copy_of("x");
-      EXPECT_GE(broken.take(bytes).owner->footprint_bytes(), PageFile::kPageBytes);
+      EXPECT_GE(broken.take(bytes).owner->footprint_bytes(), file_->page_bytes());
     }
     PageWriter writer(file_, 40'000);
     Slice bytes = Slice::copy_of(std::string(40'000, 'k'));
@@ -130,7 +131,7 @@ TEST_F(PageFileTest, WindowsAreUnmappedWhenNothingIsLeftInThem) {
 TEST_F(PageFileTest, ASocketKeepsThePageThatItWasGiven) {
   int sockets[2];
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, sockets), 0);
-  const std::string first = some_bytes(random_, PageFile::kPageBytes);
+  const std::string first = some_bytes(random_, file_->page_bytes());
   FilePlace place;
   {
     const Ref<PageRun> run = file_->reserve(first.size());
@@ -149,6 +150,32 @@ TEST_F(PageFileTest, ASocketKeepsThePageThatItWasGiven) {
   ::close(sockets[0]);
   ::close(sockets[1]);
 }
+
+// Creates a file as on a kernel that gives shared memory pages of this size.
+std::shared_ptr<PageFile> page_file_with_pages_of(const std::string& size) {
+  const std::string settings = testing::TempDir() + "huge-pages-" + std::to_string(::getpid());
+  std::filesystem::create_directories(settings + "/hugepages-" + size);
+  std::ofstream(settings + "/hugepages-" + size + "/shmem_enabled") << "[always] inherit never\n";
+  std::shared_ptr<PageFile> file = PageFile::create(settings.c_str());
+  std::filesystem::remove_all(settings);
+  return file;
+}
+
+TEST_F(PageFileTest, RunsNeverShareALargePage) {
+  constexpr std::size_t kLargeBytes = 65'536;
+  const std::shared_ptr<PageFile> file = page_file_with_pages_of("64kB");
+  ASSERT_TRUE(file);
+  std::vector<Slice> kept;
+  for (int i = 0; i < 20; ++i) {
+    PageWriter writer(file, i % 2 == 0 ? 0 : 40'000);
+    Slice bytes = Slice::copy_of(std::string(40'000, 'x'));
+    const Slice& copy = kept.emplace_back(writer.take(bytes));
+    EXPECT_EQ(copy.owner->file_place(copy.data).offset % kLargeBytes, 0U);
+    EXPECT_GE(copy.owner->footprint_bytes(), kLargeBytes);
+  }
+}
+
+TEST_F(PageFileTest, HugePagesDisableTheFile) { EXPECT_FALSE(page_file_with_pages_of("2048kB")); }
 
 // Whatever is freed in whatever order, what is left stays as it was, across many windows.
 TEST_F(PageFileTest, LivingSlicesAreUntouchedByThoseThatGo) {
