@@ -75,6 +75,8 @@ struct FetchScope {
   const std::uint32_t generation;              // of the key when the fetch began
   const HopFetch::Answer* peer = nullptr;      // from the head on, when another edge has answered
   std::optional<EdgeFields> edge_fields = {};  // from the head on; has the tags that purges match
+  // Why the response's range forbids storing and sharing it; see http::RangeCheck.
+  http::NotStored range_fault = http::NotStored::kNone;
 
   const SiteUse& use() const { return *view->sites[site_index]; }
   const Site& site() const { return *use().site; }

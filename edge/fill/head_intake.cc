@@ -70,6 +70,7 @@ bool HeadIntake::take(const http::ResponseHead& head, std::optional<std::uint64_
     scope_.count_not_stored(http::NotStored::kTierRefused);
     mark_not_shareable(head.status, http::NotStored::kTierRefused);
   }
+  if (scope_.range_fault != http::NotStored::kNone) return false;
   // One that has no validator is known by its beginning alone, and its end may be for who asked.
   return shareable || (scope_.plan.is_rest && (may_keep || head.status == 206));
 }

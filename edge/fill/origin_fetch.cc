@@ -30,6 +30,11 @@ void invalidate_for(const FetchScope& scope, const OriginRequest& request, const
     remove_all(context.store(), scope.plan.spelled);
 }
 
+Error content_range_error() {
+  return {ErrorCode::kInvalid, ErrorSource::kOrigin, false,
+          "the origin sent a Content-Range that contradicts the request or the length of the body"};
+}
+
 }  // namespace
 
 OriginFetch::OriginFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
@@ -103,7 +108,22 @@ void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<St
   end();
 }
 
-void OriginFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) {
+// Returns false if the response must not be used.
+bool OriginFetch::check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length) {
+  using Result = http::RangeCheck::Result;
+  const http::Method method = request_.head().method;
+  // Upload protocols use Content-Range to report their progress.
+  if (method != http::Method::kGet && method != http::Method::kHead) return true;
+  const Result result = range_check_.check_head(head, request_.sent_range(), length);
+  if (result == Result::kUnrequested) scope_.range_fault = http::NotStored::kPartial;
+  if (result == Result::kInconsistent) scope_.range_fault = http::NotStored::kContentRange;
+  return result != Result::kInvalid;
+}
+
+void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std::uint64_t> length,
+                          bool no_body) {
+  if (!check_range(received, length)) return on_error(content_range_error());
+  const http::ResponseHead& head = range_check_.corrected(received);
   stats::Sheet& sheet = scope_.context.sheet();
   scope_.peer = request_.peer_answer();
   tell_phases();
@@ -159,6 +179,7 @@ void OriginFetch::note_failure() {
 void OriginFetch::on_body(Slice bytes) {
   scope_.context.sheet().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                bytes.size);
+  if (!range_check_.add_body(bytes.size)) return on_error(content_range_error());
   keeper_.append(std::move(bytes));
   // Readers have run inside append(), and the last one may have gone.
   if (phase_ == Phase::kEnded || !fetch_) return;
@@ -214,6 +235,7 @@ void OriginFetch::on_disk_room() {
 
 void OriginFetch::on_done(const http::FieldList& trailers) {
   if (phase_ == Phase::kSettled) return end();
+  if (!no_body_ && !range_check_.is_complete()) return on_error(content_range_error());
   for (const http::Field& field : trailers) http::append_field(trailer_block_, field.name, field.value);
   has_all_ = true;
   finish();

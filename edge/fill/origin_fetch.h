@@ -18,6 +18,7 @@
 #include "edge/fill/running_fetches.h"
 #include "lib/base/recycled.h"
 #include "lib/http/message.h"
+#include "lib/http/range_check.h"
 #include "origin/upstream/upstream.h"
 
 namespace meridian::edge {
@@ -84,6 +85,7 @@ class OriginFetch final : public RunningFetch,
   void on_readers_changed() override;
 
   void tell_phases();
+  bool check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
   void take_not_modified(const http::ResponseHead& head);
   void note_failure();
   bool is_worth_finishing() const;
@@ -97,6 +99,7 @@ class OriginFetch final : public RunningFetch,
   const ResponseRules rules_;
   Revalidation revalidation_;
   BodyKeeper keeper_;
+  http::RangeCheck range_check_;
   std::unique_ptr<HintLearner> hints_;  // nullptr: the response teaches none
   FetchAsker* asker_ = nullptr;
   Phase phase_ = Phase::kAsking;

@@ -158,6 +158,11 @@ upstream::Request OriginRequest::to_origin(http::RequestHead& head, std::string_
   lines.clear();
   append_fields(Receiver::kOrigin, lines);
   if (!conditions.empty()) lines.append(conditions);
+  if (plan.own_range || request_.head->fields.has(http::FieldId::kRange)) {
+    http::FieldList sent;
+    http::parse_block(lines, sent);
+    sent_range_ = http::range_unit_of(sent);
+  }
   head.method = request_.head->method;
   head.method_name = request_.head->method_name;
   head.path = plan.validate ? plan.target() : request_.head->path;
@@ -256,7 +261,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::ask_peers(const upstream::Reques
   asking.key_hash = plan.hash;
   asking.hop.least_seq = scope_.fill->began_seq();
   asking.is_usable = [this](const http::ResponseHead& head, const wire::HopFill& fill) {
-    return is_usable(head, fill);
+    // An edge of an earlier release may have stored a part as the whole.
+    return !http::is_mislabelled_part(head.status, head.fields) && is_usable(head, fill);
   };
   asking.hop.edge = table.self();
   asking.hop.region = table.region();

@@ -11,6 +11,7 @@
 #include "edge/fill/fetch_scope.h"
 #include "edge/peers/hop_fetch.h"
 #include "lib/http/message.h"
+#include "lib/http/range_check.h"
 #include "lib/wire/hop.h"
 #include "origin/upstream/upstream.h"
 
@@ -34,6 +35,8 @@ class OriginRequest {
   // With the scheme and authority that made the key: an unsafe request invalidates what is stored under them.
   http::RequestHead head_by_key() const;
   bool has_body() const { return request_.has_body; }
+  // The Range that was sent, which may be the edge's own or the client's.
+  http::RangeUnit sent_range() const { return sent_range_; }
 
   // Asks other edges first, where there are any and the response may be for others too; else the origin.
   // `conditions` are header fields besides those of the client: our validators, or our range.
@@ -65,6 +68,7 @@ class OriginRequest {
   std::string kept_id_;
   HopFetch* hops_ = nullptr;  // the running fetch, when it asks other edges
   std::int64_t sent_ms_ = 0;
+  http::RangeUnit sent_range_ = http::RangeUnit::kNone;
 };
 
 }  // namespace meridian::edge

@@ -48,6 +48,7 @@ http::StoreDecision ResponseRules::decide(const http::ResponseHead& head, bool i
   const http::StoreInput input{request_.head(),       head,     request_.has_body(), scope_.context.now_s(),
                                request_.elapsed_ms(), is_update};
   http::StoreDecision decision = http::decide_store(input, scope_.use().store_policy);
+  if (decision.store()) decision.reason = scope_.range_fault;
   if (scope_.peer != nullptr) apply_peer(decision);
   return decision;
 }

@@ -8,8 +8,19 @@
 #include "edge/store/stored_object.h"
 #include "lib/http/conditional.h"
 #include "lib/http/merge.h"
+#include "lib/http/range_check.h"
 
 namespace meridian::edge {
+namespace {
+
+bool holds_mislabelled_part(const Object& object, std::string_view edge_name) {
+  http::FieldList fields;
+  std::string text;
+  http::parse_block(whole_head(object, edge_name, text), fields);
+  return http::is_mislabelled_part(object.meta().status, fields);
+}
+
+}  // namespace
 
 Judgement Revalidation::note_purges() {
   const Judged judged = scope_.context.store().judge(*scope_.plan.stale);
@@ -31,6 +42,8 @@ void Revalidation::check_purges() {
 void Revalidation::append_validators(std::string& lines) {
   if (!scope_.plan.stale) return;
   const Object& stale = *scope_.plan.stale;
+  // An earlier release may have stored a part as the whole, and a 304 would keep it for ever.
+  if (holds_mislabelled_part(stale, scope_.context.name())) return;
   http::FieldList stored;
   std::string text;
   http::parse_block(whole_head(stale, scope_.context.name(), text), stored);

@@ -6,6 +6,7 @@
 
 #include "edge/store/stored_head.h"
 #include "lib/base/check.h"
+#include "lib/http/range_check.h"
 
 namespace meridian::edge {
 
@@ -46,7 +47,10 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
   if (scope_.peer == nullptr)
     scope_.context.sheet().observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
   Revalidation::SliceUse use = Revalidation::SliceUse::kForAll;
-  const SliceAnswer answer = judge(head, length, use);
+  http::RangeCheck check;
+  const bool is_consistent =
+      check.check_head(head, http::RangeUnit::kBytes, length) == http::RangeCheck::Result::kConsistent;
+  const SliceAnswer answer = judge(is_consistent ? check.corrected(head) : head, length, use);
   if (answer != SliceAnswer::kGood) return refuse(answer);
   // Otherwise it goes on where it had broken off.
   if (!headed_) publish_head(use == Revalidation::SliceUse::kForAll);

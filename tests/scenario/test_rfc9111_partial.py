@@ -2,8 +2,8 @@
 
 Rules deliberately not kept: a multipart answer of the origin is passed on and never stored (3.3 allows it). A part is used
 only for a range that lies within it; nothing is asked for to complete a request for the whole (an optimisation that 3.4
-allows where both parts have the same strong validator). A 206 whose body has another length than its Content-Range is
-passed on and never stored.
+allows where both parts have the same strong validator). A 206 whose body is shorter than its Content-Range is passed on
+with the shorter range and never stored.
 """
 
 import pytest

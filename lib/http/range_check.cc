@@ -1,0 +1,110 @@
+#include "lib/http/range_check.h"
+
+#include "lib/http/chars.h"
+
+namespace meridian::http {
+namespace {
+
+bool has_prefix_ignoring_case(std::string_view text, std::string_view prefix) {
+  return equals_ignoring_case(text.substr(0, prefix.size()), prefix);
+}
+
+std::optional<ContentRange> sole_content_range(const FieldList& fields) {
+  if (fields.count(FieldId::kContentRange) != 1) return std::nullopt;
+  return parse_content_range(fields.value(FieldId::kContentRange));
+}
+
+bool spans_representation(const ContentRange& range) {
+  return range.has_range && range.complete_length == range.range.size();
+}
+
+}  // namespace
+
+RangeUnit range_unit_of(const FieldList& request) {
+  if (!request.has(FieldId::kRange)) return RangeUnit::kNone;
+  return has_prefix_ignoring_case(request.value(FieldId::kRange), "bytes") ? RangeUnit::kBytes
+                                                                           : RangeUnit::kOther;
+}
+
+bool is_mislabelled_part(int status, const FieldList& fields) {
+  if (status != 200 || !fields.has(FieldId::kContentRange)) return false;
+  const std::optional<ContentRange> range = sole_content_range(fields);
+  return range && range->has_range && !spans_representation(*range);
+}
+
+RangeCheck::Result RangeCheck::check_head(const ResponseHead& head, RangeUnit requested,
+                                          std::optional<std::uint64_t> length) {
+  // A 203 is a 200 that a proxy has transformed (RFC 9110 section 15.3.4).
+  if (head.status != 200 && head.status != 203 && head.status != 206) return Result::kConsistent;
+  if (head.status != 206 && requested == RangeUnit::kNone && !head.fields.has(FieldId::kContentRange))
+    return Result::kConsistent;
+  const std::optional<ContentRange> range = sole_content_range(head.fields);
+  if (head.status != 206) {
+    if (range && !range->has_range && range->complete_length == length) return Result::kConsistent;
+    if (!range || !range->has_range) return check_unparsed(head, requested);
+    return check_200(head, *range, requested, length);
+  }
+  const Result result = range && range->has_range ? check_length(head, *range, length) : Result::kConsistent;
+  // The client may have asked in another way, such as x-ms-range, and the status says what the body is.
+  return result == Result::kConsistent && requested == RangeUnit::kNone ? Result::kUnrequested : result;
+}
+
+// Handles a 200 without a usable byte range. APIs paginate with values such as "items 0-24/319".
+RangeCheck::Result RangeCheck::check_unparsed(const ResponseHead& head, RangeUnit requested) {
+  if (requested == RangeUnit::kNone) return Result::kConsistent;
+  if (!head.fields.has(FieldId::kContentRange)) {
+    if (has_prefix_ignoring_case(head.fields.value(FieldId::kContentType), "multipart/byteranges"))
+      correct(head, 206);
+    return Result::kConsistent;
+  }
+  const std::string_view value = head.fields.value(FieldId::kContentRange);
+  const bool may_count_bytes =
+      has_prefix_ignoring_case(value, "bytes") || (!value.empty() && value[0] >= '0' && value[0] <= '9');
+  return requested == RangeUnit::kBytes && may_count_bytes ? Result::kInvalid : Result::kInconsistent;
+}
+
+RangeCheck::Result RangeCheck::check_200(const ResponseHead& head, const ContentRange& range,
+                                         RangeUnit requested, std::optional<std::uint64_t> length) {
+  const bool has_other_length = length && *length != range.range.size();
+  if (spans_representation(range) && !has_other_length) return check_length(head, range, length);
+  // The server has echoed the range and sent everything.
+  if (has_other_length && length == range.complete_length) {
+    correct(head, head.status).head.fields.remove(FieldId::kContentRange);
+    return Result::kInconsistent;
+  }
+  if (requested == RangeUnit::kNone) {
+    const bool may_be_whole = has_other_length || (range.range.first == 0 && !range.complete_length);
+    return may_be_whole ? Result::kInconsistent : Result::kInvalid;
+  }
+  correct(head, 206);
+  return check_length(head, range, length);
+}
+
+RangeCheck::Result RangeCheck::check_length(const ResponseHead& head, const ContentRange& range,
+                                            std::optional<std::uint64_t> length) {
+  if (length == range.range.size()) return Result::kConsistent;
+  // A proxy that compresses on the fly leaves the range of the uncompressed bytes in place.
+  if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
+  if (!length) {
+    expected_bytes_ = range.range.size();
+    return Result::kConsistent;
+  }
+  if (*length == 0 || *length > range.range.size() || !range.complete_length) return Result::kInvalid;
+  // The client learns which bytes it still lacks.
+  Correction& correction = correct(head, 206);
+  const ByteRange sent{range.range.first, range.range.first + *length - 1};
+  correction.head.fields.remove(FieldId::kContentRange);
+  correction.head.fields.add(FieldId::kContentRange,
+                             format_content_range(sent, *range.complete_length, correction.content_range));
+  return Result::kInconsistent;
+}
+
+RangeCheck::Correction& RangeCheck::correct(const ResponseHead& head, int status) {
+  correction_ = std::make_unique<Correction>();
+  correction_->head = head;
+  if (status != head.status) correction_->head.reason = reason_phrase(status);
+  correction_->head.status = status;
+  return *correction_;
+}
+
+}  // namespace meridian::http
