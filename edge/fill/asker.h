@@ -35,8 +35,9 @@ struct ClientRequest {
   // Follows the attempts of the fetch for a trace; nullptr: there is none.
   std::shared_ptr<upstream::AttemptWatcher> watcher = {};
   std::optional<upstream::Call> call = {};
-  std::uint64_t client_connection = 0;  // see upstream::Request
-  std::string identity_lines = {};      // for the origin: who the client is
+  std::uint64_t client_connection = 0;                // see upstream::Request
+  std::shared_ptr<upstream::PinnedPool> pinned = {};  // the same
+  std::string identity_lines = {};                    // for the origin: who the client is
 };
 
 // The request that has started a fetch, and receives its events. Called on the loop of both.

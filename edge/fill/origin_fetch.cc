@@ -59,6 +59,7 @@ void OriginFetch::start(ClientRequest&& request, FetchAsker* asker) {
     request_.take_for_refresh(std::move(request));
   else
     request_.take(std::move(request));
+  if (request_.is_pinned()) hints_.reset();
   revalidation_.check_purges();
   std::string validators;
   revalidation_.append_validators(validators);

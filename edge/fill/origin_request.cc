@@ -178,6 +178,7 @@ upstream::Request OriginRequest::to_origin(http::RequestHead& head, std::string_
       !plan.validate && http::list_has(request_.head->fields.value(http::FieldId::kTe), "trailers");
   asked.call = request_.call;
   asked.client_connection = request_.client_connection;
+  asked.pinned = request_.pinned;
   asked.hash = plan.hash;
   asked.watcher = request_.watcher;
   return asked;

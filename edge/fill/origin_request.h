@@ -35,6 +35,8 @@ class OriginRequest {
   // With the scheme and authority that made the key: an unsafe request invalidates what is stored under them.
   http::RequestHead head_by_key() const;
   bool has_body() const { return request_.has_body; }
+  // Whether the request uses an origin connection that its client has authenticated.
+  bool is_pinned() const { return request_.pinned != nullptr; }
   // The Range that was sent, which may be the edge's own or the client's.
   http::RangeUnit sent_range() const { return sent_range_; }
 

@@ -49,6 +49,7 @@ http::StoreDecision ResponseRules::decide(const http::ResponseHead& head, bool i
                                request_.elapsed_ms(), is_update};
   http::StoreDecision decision = http::decide_store(input, scope_.use().store_policy);
   if (decision.store()) decision.reason = scope_.range_fault;
+  if (decision.store() && request_.is_pinned()) decision.reason = http::NotStored::kAuthorization;
   if (scope_.peer != nullptr) apply_peer(decision);
   return decision;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "edge/request/connection_login.h"
 #include "edge/telemetry/tracer.h"
 #include "lib/base/hash.h"
 #include "lib/http/http1.h"
@@ -130,6 +131,11 @@ ClientRequest Caller::for_fetch() {
   request.trusts_client = is_trusted();
   if (state_.view->peers || !state_.site->config.forwarding.request_id_header.empty())
     request.request_id = ensure_request_id();
+  if (state_.bypasses_cache && uses_connection_login(*state_.exchange, state_.use().group)) {
+    const std::string client = client_address();
+    request.pinned =
+        pinned_pool_for(*state_.exchange, state_.use().group, request.trusts_client ? &client : nullptr);
+  }
   request.has_body = state_.exchange->has_request_body();
   request.body_length = state_.exchange->request_length();
   if (edge_) request.hop_role = edge_->role;

@@ -9,6 +9,7 @@
 #include "edge/certificates/held_certificates.h"
 #include "edge/request/client_geo.h"
 #include "edge/request/connection_check.h"
+#include "edge/request/connection_login.h"
 #include "edge/request/request_pool.h"
 #include "lib/base/check.h"
 #include "lib/http/conditional.h"
@@ -45,7 +46,8 @@ http::MissReason why_bypass(const RequestState& state) {
   if (request.method != http::Method::kGet && request.method != http::Method::kHead)
     return http::MissReason::kMethod;
   if (!state.cache().enabled || !state.identity_lines.empty()) return http::MissReason::kBypass;
-  if (state.is_identified) return http::MissReason::kIdentity;
+  if (state.is_identified || uses_connection_login(*state.exchange, state.use().group))
+    return http::MissReason::kIdentity;
   if (request.fields.has(http::FieldId::kCookie) &&
       http::has_cookie(request.fields, state.cache().cookies.personal))
     return http::MissReason::kPersonalCookie;

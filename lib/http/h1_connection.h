@@ -55,6 +55,7 @@ class H1Connection final : public ServerConnection,
     return stream_ != nullptr ? stream_->local() : former_->local;
   }
   const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls() : nullptr; }
+  std::unique_ptr<ConnectionData>& connection_data() override { return data_; }
   bool has_request_body() const override { return body_.present(); }
   std::optional<std::uint64_t> request_length() const override;
   void read_body() override;
@@ -172,6 +173,7 @@ class H1Connection final : public ServerConnection,
   const ServerLimits limits_;
   ConnectionHost& host_;
   Guard* guard_ = nullptr;
+  std::unique_ptr<ConnectionData> data_;
 
   InputBuffer in_;
   OutputQueue out_;

@@ -49,6 +49,12 @@ struct ResponseStart {
 
 class Exchange;
 
+// Base of the state that a program attaches to a client connection.
+class ConnectionData {
+ public:
+  virtual ~ConnectionData() = default;
+};
+
 // The program's code that answers requests. One handler for each exchange, on the exchange's loop.
 class ExchangeHandler {
  public:
@@ -79,6 +85,8 @@ class Exchange {
   virtual const SocketAddress& peer() const = 0;
   virtual const SocketAddress& local() const = 0;
   virtual const TlsInfo* tls() const = 0;
+  // Shared by all exchanges of the connection and destroyed with it. Empty until the program sets it.
+  virtual std::unique_ptr<ConnectionData>& connection_data() = 0;
 
   // Request body. Nothing is read before read_body(); each call allows one more on_request_body() (that is
   // the back-pressure). The first call answers an Expect: 100-continue with 100. A body that is never read is

@@ -19,10 +19,13 @@ GroupCore::GroupCore(EventLoop& loop, Resolver& resolver, std::shared_ptr<Shared
       random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     pools_.push_back(std::make_unique<IdlePool>(options().idle_connections, options().idle_timeout_ms));
-    if (!options().http2) continue;
-    const H2Connection::Setting setting{loop, blocks_, options(), shared_->target(i)};
-    h2_pools_.push_back(std::make_unique<H2Pool>(setting, resolver, shared_->tls()));
+    if (options().http2) h2_pools_.push_back(make_h2_pool(i));
   }
+}
+
+std::unique_ptr<H2Pool> GroupCore::make_h2_pool(std::size_t target) {
+  const H2Connection::Setting setting{loop_, blocks_, options(), shared_->target(target)};
+  return std::make_unique<H2Pool>(setting, resolver_, shared_->tls());
 }
 
 void GroupCore::gather(Rank rank, Health health, const std::vector<std::size_t>& tried, std::uint64_t path) {
@@ -133,8 +136,11 @@ bool GroupCore::has_other(const std::vector<std::size_t>& tried, std::size_t cur
 }
 
 void GroupCore::keep_idle(std::size_t target, std::unique_ptr<Connection> connection) {
-  const bool is_short = connection->stream().fd() > most_idle_fd_;
-  if (!closed_ && !is_short) pools_[target]->put(std::move(connection));
+  if (may_keep(*connection)) pools_[target]->put(std::move(connection));
+}
+
+bool GroupCore::may_keep(Connection& connection) const {
+  return !closed_ && connection.stream().fd() <= most_idle_fd_;
 }
 
 void GroupCore::close() {

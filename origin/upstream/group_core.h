@@ -56,7 +56,10 @@ class GroupCore {
   std::unique_ptr<Connection> take_idle(std::size_t target) { return pools_[target]->take(); }
   // Keeps a connection whose response is complete, or closes it: also when descriptors run short.
   void keep_idle(std::size_t target, std::unique_ptr<Connection> connection);
+  // Returns false if the group is closed or descriptors run short.
+  bool may_keep(Connection& connection) const;
   // Only for a group with `http2`.
+  std::unique_ptr<H2Pool> make_h2_pool(std::size_t target);
   H2Pool& h2_pool(std::size_t target) { return *h2_pools_[target]; }
   // Call this when the group is destroyed. Closes the idle connections now, and the others after their
   // exchange.

@@ -32,6 +32,7 @@ bool must_gather(const Request& request, const GroupOptions& options) {
 
 RunningFetch::RunningFetch(std::shared_ptr<GroupCore> core, const Request& request, FetchHandler& handler)
     : core_(std::move(core)),
+      pinned_(request.pinned),
       handler_(handler),
       share_(core_->shares(), request.client_connection),
       outgoing_(request, core_->take_head_memory()),
@@ -46,6 +47,7 @@ RunningFetch::RunningFetch(std::shared_ptr<GroupCore> core, const Request& reque
       timer_(core_->loop(), [this] { on_timer(); }),
       total_(core_->loop(), [this] { on_total_timeout(); }),
       failing_(core_->loop(), [this] { end(*std::exchange(failure_, std::nullopt)); }) {
+  if (pinned_) pinned_->bind(core_);
   std::int64_t total_ms = core_->options().total_timeout_ms;
   if (call_ && call_->deadline_ms) {
     const std::int64_t left_ms = std::max<std::int64_t>(*call_->deadline_ms - core_->loop().now_ms(), 1);
@@ -67,8 +69,7 @@ void RunningFetch::begin_attempt() {
   info_.phases = {};
   info_.began_us = core_->loop().now_us();
   begin_phase(stats::OriginPhase::kWait);
-  const std::uint64_t path = core_->shared().judges_path(Outcome::kGood) ? outgoing_.path_hash() : 0;
-  const std::optional<Choice> choice = core_->choose({hash_, path, is_lost_}, tried_);
+  const std::optional<Choice> choice = choose();
   if (!choice) {
     return fail_soon({ErrorCode::kUnavailable, ErrorSource::kOrigin, false,
                       "no origin of '" + core_->options().name + "' is available: all breakers are open"});
@@ -80,6 +81,22 @@ void RunningFetch::begin_attempt() {
   info_.trial = choice_.pass == Breaker::Pass::kTrial;
   if (target().rate_budget().is_limited()) return wait_for_budget();
   take_slot();
+}
+
+// A login holds only at the target that has its connection.
+std::optional<Choice> RunningFetch::choose() {
+  if (const std::optional<std::size_t> own = pinned_ && tried_.empty() ? pinned_->target() : std::nullopt) {
+    const Breaker::Pass pass = core_->shared().target(*own).breaker().enter(core_->loop().now_ms());
+    if (pass != Breaker::Pass::kRefused) return Choice{*own, pass};
+  }
+  const std::uint64_t path = core_->shared().judges_path(Outcome::kGood) ? outgoing_.path_hash() : 0;
+  return core_->choose({hash_, path, is_lost_}, tried_);
+}
+
+// IIS refuses connection logins over HTTP/2, so they use HTTP/1.1 wherever the target can be offered it.
+bool RunningFetch::uses_http2() {
+  if (!core_->options().http2 || upgrade_) return false;
+  return !pinned_ || call_ || !target().url().tls;
 }
 
 void RunningFetch::wait_for_budget() {
@@ -132,20 +149,21 @@ void RunningFetch::with_slot(bool fresh_only) {
 // worth a system call.
 bool RunningFetch::take_open() {
   const bool may_repeat = idempotent_ && outgoing_.finished() && outgoing_.replayable();
-  if (core_->options().http2 && !upgrade_) stream_ = core_->h2_pool(choice_.target).take(!may_repeat);
+  if (uses_http2()) stream_ = h2_pool().take(!may_repeat);
   if (stream_) return true;
-  connection_ = core_->take_idle(choice_.target);
-  while (connection_ && !may_repeat && connection_->stale()) connection_ = core_->take_idle(choice_.target);
+  // A gRPC call cannot use the HTTP/1.1 connection of its client's login.
+  if (pinned_ && uses_http2()) return false;
+  connection_ = take_idle();
+  while (connection_ && !may_repeat && connection_->stale()) connection_ = take_idle();
   return connection_ != nullptr;
 }
 
 void RunningFetch::connect() {
   info_.reused = false;
   begin_phase(stats::OriginPhase::kConnect);
-  if (core_->options().http2 && !upgrade_) {
-    awaited_stream_ = core_->h2_pool(choice_.target).wait([this](Result<H2Pool::Granted> granted) {
-      on_connected(std::move(granted));
-    });
+  if (uses_http2()) {
+    awaited_stream_ =
+        h2_pool().wait([this](Result<H2Pool::Granted> granted) { on_connected(std::move(granted)); });
     return;
   }
   target().counters().connects.fetch_add(1, std::memory_order_relaxed);
@@ -232,6 +250,7 @@ void RunningFetch::on_head(const http::ResponseHead& head, std::optional<std::ui
   end_phase();
   headed_ = true;
   status_ = head.status;
+  if (pinned_) pinned_->note_status(status_);
   if (choice_.pass != Breaker::Pass::kNormal) {
     target().succeeded(choice_.pass, core_->loop().now_ms());
     choice_.pass = Breaker::Pass::kNormal;
@@ -247,9 +266,12 @@ void RunningFetch::on_body(Slice bytes) {
 void RunningFetch::on_complete(const http::FieldList& trailers, bool reusable) {
   over_ = true;
   total_.cancel();
-  // The next request is not to inherit the HTTP/1.1 of an upgrade.
-  if (reusable && !(upgrade_ && core_->options().http2))
+  if (pinned_) {
+    pinned_->finish(choice_.target, reusable ? std::move(connection_) : nullptr);
+  } else if (reusable && !(upgrade_ && core_->options().http2)) {
+    // The next request is not to inherit the HTTP/1.1 of an upgrade.
     core_->keep_idle(choice_.target, std::move(connection_));
+  }
   settle(status_ >= 500 ? Outcome::kServerError : Outcome::kGood);
   handler_.on_done(trailers);
 }
@@ -294,8 +316,9 @@ void RunningFetch::on_failed(ExchangeFailure failure) {
   watched_.note(failure.error.code);
   // Clients read what is no fault of the target, and are not to learn its address.
   Error error = is_of_target ? told(std::move(failure.error)) : std::move(failure.error);
-  // A target that speaks HTTP/2 alone is well although it fails every upgrade, which any client can ask for.
-  const bool counts = is_of_target && !(upgrade_ && core_->options().http2);
+  // A target that speaks HTTP/2 alone is well although it fails every upgrade and login, which any client can
+  // ask for.
+  const bool counts = is_of_target && uses_http2() == core_->options().http2;
   settle(counts ? Outcome::kFailed : Outcome::kUnknown);
   if (headed_ || !is_of_target) return end(std::move(error));
   retry_or_end(std::move(error), outgoing_.replayable() && (is_untouched || (may_repeat && idempotent_)));

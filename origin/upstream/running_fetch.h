@@ -11,6 +11,7 @@
 #include "origin/upstream/group_core.h"
 #include "origin/upstream/outgoing.h"
 #include "origin/upstream/phase_clock.h"
+#include "origin/upstream/pinned_pool.h"
 #include "origin/upstream/watched_attempt.h"
 
 namespace meridian::upstream {
@@ -71,6 +72,12 @@ class RunningFetch final : public Fetch,
 
   SharedTarget& target() { return core_->shared().target(choice_.target); }
   void begin_attempt();
+  std::optional<Choice> choose();
+  bool uses_http2();
+  H2Pool& h2_pool() { return pinned_ ? pinned_->h2_pool(choice_.target) : core_->h2_pool(choice_.target); }
+  std::unique_ptr<Connection> take_idle() {
+    return pinned_ ? pinned_->take_idle(choice_.target) : core_->take_idle(choice_.target);
+  }
   void wait_for_budget();
   void take_slot();
   void with_slot(bool fresh_only);
@@ -98,6 +105,7 @@ class RunningFetch final : public Fetch,
   Error told(Error error);
 
   const std::shared_ptr<GroupCore> core_;
+  const std::shared_ptr<PinnedPool> pinned_;
   FetchHandler& handler_;
   const ConnectionShare share_;
   FetchInfo info_;

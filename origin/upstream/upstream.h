@@ -115,6 +115,7 @@ class HealthBoard;
                                                                      HealthBoard* board = nullptr);
 
 class AttemptWatcher;  // origin/upstream/attempt_watcher.h
+class PinnedPool;      // origin/upstream/pinned_pool.h
 
 // A call of gRPC. Over HTTP/2 it may be silent in both directions for `grpc_idle_timeout_ms`, whatever the
 // other timeouts say.
@@ -141,6 +142,8 @@ struct Request {
   std::optional<Call> call = {};
   // The same for all requests of one client's connection; 0: the connection has one request at a time.
   std::uint64_t client_connection = 0;
+  // Connections of this client alone, used in place of the group's. nullptr: the request shares connections.
+  std::shared_ptr<PinnedPool> pinned = {};
 };
 
 // How long the parts of an attempt have taken, in microseconds. 0: there was no such part.

@@ -57,6 +57,7 @@ class FakeExchange final : public http::Exchange {
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return peer_; }
   const TlsInfo* tls() const override { return nullptr; }
+  std::unique_ptr<http::ConnectionData>& connection_data() override { return connection_data_; }
   bool has_request_body() const override { return with_body; }
   std::optional<std::uint64_t> request_length() const override { return std::nullopt; }
   void read_body() override { ++reads_asked; }
@@ -99,6 +100,7 @@ class FakeExchange final : public http::Exchange {
   http::ExchangeHandler* handler_ = nullptr;
   SocketAddress peer_;
   std::string queued_;
+  std::unique_ptr<http::ConnectionData> connection_data_;
 };
 
 }  // namespace meridian::origin

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "origin/upstream/pinned_pool.h"
 #include "tests/upstream/h2_origin.h"
 
 namespace meridian::upstream::test {
@@ -29,6 +30,20 @@ TEST_F(H2Test, ARequestAndItsResponse) {
   EXPECT_EQ(client->length, 2U);
   turns();
   EXPECT_FALSE(peer.streams[1].reset);
+}
+
+TEST_F(H2Test, APinnedRequestGetsAConnectionOfItsOwn) {
+  use({origin.url()});
+  const auto pinned = std::make_shared<PinnedPool>(PinnedPool::Keep::kAlways);
+  const auto first = start({.pinned = &pinned});
+  asked(0, 1).fields(1, {{":status", "401"}}, true);
+  ASSERT_TRUE(ends(*first));
+  const auto stranger = start();
+  asked(1, 1).fields(1, {{":status", "401"}}, true);
+  const auto second = start({.pinned = &pinned});
+  asked(0, 3).fields(3, {{":status", "200"}}, true);
+  ASSERT_TRUE(ends(*stranger) && ends(*second));
+  EXPECT_EQ(second->status, 200);
 }
 
 TEST_F(H2Test, AHeadAloneHasALengthUnlessItIsAStatusOfGrpc) {

@@ -231,6 +231,7 @@ struct Ask {
   bool upgrade = false;
   std::uint64_t hash = 0;
   std::string_view authority = "www.example.test";
+  const std::shared_ptr<PinnedPool>* pinned = nullptr;
 };
 
 class UpstreamTest : public ::testing::Test {
@@ -264,6 +265,7 @@ class UpstreamTest : public ::testing::Test {
     request.body_length = ask.body_length;
     request.upgrade = ask.upgrade;
     request.hash = ask.hash;
+    if (ask.pinned != nullptr) request.pinned = *ask.pinned;
     client.fetch = group->start(request, client);
   }
   // Starts, lets the origin answer, and waits for the end.

@@ -55,6 +55,7 @@ struct ClientLink {
   Session session;
   ReceiveWindow window;
   HeadMemory heads = {};
+  std::unique_ptr<ConnectionData> data = {};
   std::size_t readers = 0;           // handlers that wait for bytes of a request's body
   std::uint64_t received_bytes = 0;  // not yet reported by take_bytes_received()
   std::uint64_t body_bytes = 0;      // of all responses, in frames

@@ -27,6 +27,7 @@ class ServerExchange final : public Exchange {
   const SocketAddress& peer() const override { return link_.stream->peer(); }
   const SocketAddress& local() const override { return link_.stream->local(); }
   const TlsInfo* tls() const override { return link_.stream->tls(); }
+  std::unique_ptr<ConnectionData>& connection_data() override { return link_.data; }
   bool has_request_body() const override { return has_body_; }
   std::optional<std::uint64_t> request_length() const override;
   void read_body() override;

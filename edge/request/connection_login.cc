@@ -1,0 +1,68 @@
+#include "edge/request/connection_login.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "lib/http/chars.h"
+#include "origin/upstream/pinned_pool.h"
+
+namespace meridian::edge {
+namespace {
+
+// The logins of one client connection, oldest first.
+struct ConnectionLogins final : http::ConnectionData {
+  static constexpr std::size_t kMost = 32;
+  struct Login {
+    std::weak_ptr<upstream::Group> origins;
+    std::optional<std::string> proxied_client;
+    std::shared_ptr<upstream::PinnedPool> pool;
+  };
+  std::vector<Login> logins;
+};
+
+// Origins differ in the separators that they accept, so only the beginning of the value counts.
+bool is_connection_credential(const http::Field& field) {
+  if (field.id != http::FieldId::kAuthorization) return false;
+  constexpr std::string_view kSchemes[] = {"NTLM", "Negotiate", "Nego2", "Kerberos"};
+  return std::any_of(std::begin(kSchemes), std::end(kSchemes), [&](std::string_view scheme) {
+    return http::equals_ignoring_case(field.value.substr(0, scheme.size()), scheme);
+  });
+}
+
+}  // namespace
+
+bool uses_connection_login(http::Exchange& exchange, const std::shared_ptr<upstream::Group>& origins) {
+  const http::FieldList& fields = exchange.request().fields;
+  if (fields.has(http::FieldId::kAuthorization) &&
+      std::any_of(fields.begin(), fields.end(), is_connection_credential))
+    return true;
+  const auto* const known = static_cast<const ConnectionLogins*>(exchange.connection_data().get());
+  return known != nullptr &&
+         std::any_of(known->logins.begin(), known->logins.end(), [&](const ConnectionLogins::Login& login) {
+           return !login.proxied_client && login.origins.lock() == origins;
+         });
+}
+
+std::shared_ptr<upstream::PinnedPool> pinned_pool_for(http::Exchange& exchange,
+                                                      const std::shared_ptr<upstream::Group>& origins,
+                                                      const std::string* proxied_client) {
+  using Login = ConnectionLogins::Login;
+  using Keep = upstream::PinnedPool::Keep;
+  std::unique_ptr<http::ConnectionData>& data = exchange.connection_data();
+  if (!data) data = std::make_unique<ConnectionLogins>();
+  std::vector<Login>& logins = static_cast<ConnectionLogins&>(*data).logins;
+  std::erase_if(logins, [](const Login& login) { return login.origins.expired() || login.pool->is_spent(); });
+  std::optional<std::string> client;
+  if (proxied_client != nullptr) client = *proxied_client;
+  for (const Login& login : logins) {
+    if (login.origins.lock() == origins && login.proxied_client == client) return login.pool;
+  }
+  if (logins.size() == ConnectionLogins::kMost) logins.erase(logins.begin());
+  auto pool = std::make_shared<upstream::PinnedPool>(client ? Keep::kDuringLogin : Keep::kAlways);
+  logins.push_back({origins, std::move(client), pool});
+  return pool;
+}
+
+}  // namespace meridian::edge
