@@ -12,13 +12,21 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 option(MERIDIAN_FUZZ "Build the libFuzzer targets of tests/fuzz (needs clang)" OFF)
 option(MERIDIAN_FUZZ_COMPARISONS "Show the fuzzer the values of all comparisons: slower, and better for long runs" OFF)
 set(MERIDIAN_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'thread'")
+# A newer compiler or library brings new warnings, which must not stop a user's build.
+string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Debug is_debug_build)
+option(MERIDIAN_WERROR "Treat warnings as errors (the default in debug builds)" ${is_debug_build})
 
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
   # Without the first setting ccache keeps nothing that was compiled with precompiled headers. Without the second one it has each new
   # source read twice.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${CCACHE})
+  set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1)
+  # Users and tests/run build the same objects in build/release, and only tests/run passes -Werror.
+  if(NOT is_debug_build)
+    list(APPEND ccache_settings CCACHE_IGNOREOPTIONS=-Werror)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${ccache_settings} ${CCACHE})
 endif()
 
 include(lib/cmake/dependencies.cmake)

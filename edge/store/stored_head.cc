@@ -69,7 +69,8 @@ void append_own(Own what, std::string_view bytes, std::string& to) {
 
 // Takes the last one off; false: there is none.
 bool take_own(std::string_view& kept, Own& what, std::string_view& bytes) {
-  if (kept.size() < kTailBytes || kept.back() < 0 || kept.back() >= static_cast<char>(Own::kCount))
+  if (kept.size() < kTailBytes ||
+      static_cast<unsigned char>(kept.back()) >= static_cast<unsigned char>(Own::kCount))
     return false;
   const std::string_view tail = kept.substr(kept.size() - kTailBytes);
   const auto low = static_cast<unsigned char>(tail[0]);

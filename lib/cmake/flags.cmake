@@ -4,7 +4,7 @@ add_library(meridian_flags INTERFACE)
 # the property MERIDIAN_EXCEPTIONS.
 target_compile_options(meridian_flags INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:MERIDIAN_EXCEPTIONS>>>:-fno-exceptions>)
 target_compile_options(meridian_flags INTERFACE
-  -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror -fno-omit-frame-pointer -pipe
+  -Wall -Wextra -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual $<$<BOOL:${MERIDIAN_WERROR}>:-Werror> -fno-omit-frame-pointer -pipe
   # A call into a library goes there without a detour: some two hundred of these make a request.
   -fno-plt
   # Messages name a source as the project does, and builds in different folders are the same.

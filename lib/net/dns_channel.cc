@@ -1,5 +1,7 @@
 #include "lib/net/dns_channel.h"
 
+// c-ares 1.28 deprecates the calls for queries, replies and servers, but 1.18 lacks their successors.
+#define CARES_NO_DEPRECATED
 #include <ares.h>
 #include <arpa/nameser.h>
 
@@ -145,8 +147,13 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
   settings.resolvconf_path = no_file;
   settings.sock_state_cb = on_socket;
   settings.sock_state_cb_data = this;
-  const int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TRIES | ARES_OPT_TIMEOUTMS |
-                    ARES_OPT_LOOKUPS | ARES_OPT_RESOLVCONF | ARES_OPT_SOCK_STATE_CB | ARES_OPT_NOROTATE;
+  int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TRIES | ARES_OPT_TIMEOUTMS | ARES_OPT_LOOKUPS |
+              ARES_OPT_RESOLVCONF | ARES_OPT_SOCK_STATE_CB | ARES_OPT_NOROTATE;
+#ifdef ARES_OPT_QUERY_CACHE
+  // The library's cache, on by default since 1.31, would keep answers beyond `resolver.max_ttl`.
+  settings.qcache_max_ttl = 0;
+  given |= ARES_OPT_QUERY_CACHE;
+#endif
   CHECK(ares_init_options(&channel_, &settings, given) == ARES_SUCCESS);
   std::vector<ares_addr_port_node> nodes;
   for (const SocketAddress& server : options.servers) {
