@@ -93,6 +93,7 @@ const std::map<std::string_view, std::string_view> kSamples = {
     {"sites.cache.cookies.personal", "[\"wordpress_logged_in_*\"]"},
     {"sites.cache.cookies.ignore", "[\"_ga*\"]"},
     {"sites.forwarding.trusted_proxies", "[192.0.2.10]"},
+    {"sites.forwarding.client_address_header", "X-Real-IP"},
     {"sites.error_pages.directory", "error-pages"},
     {"sites.purge.networks", "[10.0.0.0/8]"},
     {"sites.limit.rate", "100/1m"},

@@ -38,6 +38,8 @@ struct ClientRequest {
   std::uint64_t client_connection = 0;                // see upstream::Request
   std::shared_ptr<upstream::PinnedPool> pinned = {};  // the same
   std::string identity_lines = {};                    // for the origin: who the client is
+  std::string proxied_client = {};                    // see http::ForwardFacts
+  std::string address_header = {};                    // see http::ForwardPolicy
 };
 
 // The request that has started a fetch, and receives its events. Called on the loop of both.

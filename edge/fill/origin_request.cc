@@ -89,9 +89,11 @@ void OriginRequest::append_fields(Receiver receiver, std::string& lines) const {
   policy.x_forwarded = forwarding.x_forwarded && !to_edge;
   policy.cdn_loop = !to_edge;
   policy.trusted_client = request_.trusts_client;
+  policy.address_header = request_.address_header;
   policy.for_cache = plan.validate;
   http::ForwardFacts facts;
   facts.client_address = request_.direct_client;
+  facts.proxied_client = request_.proxied_client;
   facts.scheme = request_.scheme;
   facts.host = plan.validate ? plan.authority() : request_.authority;
 
@@ -268,6 +270,7 @@ std::unique_ptr<upstream::Fetch> OriginRequest::ask_peers(const upstream::Reques
   asking.hop.edge = table.self();
   asking.hop.region = table.region();
   asking.hop.client = request_.direct_client;
+  asking.hop.proxied_client = request_.proxied_client;
   asking.hop.scheme = request_.scheme;
   asking.hop.request_id = request_.request_id;
   asking.hop.rules = scope_.site().rule_choice;

@@ -25,17 +25,31 @@ void Caller::set_edge(wire::HopAsk edge) {
   if (is_request_id(edge_->request_id)) request_id_ = edge_->request_id;
 }
 
-// What this edge knows first hand, or the word of the edge that asks.
 SocketAddress Caller::client() const {
-  const http::FieldList& fields = state_.head().fields;
-  if (!edge_) return client_behind(fields, state_.exchange->peer(), trusted_networks());
-  const Result<SocketAddress> said = SocketAddress::from_ip(edge_->client, 0);
-  return said ? client_behind(fields, *said, trusted_networks()) : SocketAddress();
+  if (edge_) return client_of_edge();
+  const SocketAddress& peer = state_.exchange->peer();
+  const TrustedNetworks trusted = trusted_networks();
+  if (!trusted.has(peer)) return peer;
+  const ProxiedClient client = client_behind(state_.exchange->request().fields, peer, trusted);
+  if (!client.address.valid()) log_unknown_client(client, peer, trusted);
+  return client.address;
+}
+
+SocketAddress Caller::client_of_edge() const {
+  const bool is_resolved = !edge_->proxied_client.empty();
+  const Result<SocketAddress> named =
+      SocketAddress::from_ip(is_resolved ? edge_->proxied_client : edge_->client, 0);
+  if (!named) return {};
+  if (is_resolved) return *named;
+  // Edges of earlier releases pass on the proxy's headers without resolving them.
+  const TrustedNetworks trusted = trusted_networks();
+  return trusted.has(*named) ? client_behind(state_.head().fields, *named, trusted).address : *named;
 }
 
 std::string Caller::client_address() const {
   const SocketAddress address = client();
-  return address.valid() ? address.ip() : edge_->client;
+  if (address.valid()) return address.ip();
+  return edge_ ? edge_->client : state_.exchange->peer().ip();
 }
 
 std::string Caller::direct_client() const {
@@ -45,24 +59,52 @@ std::string Caller::direct_client() const {
 bool Caller::is_trusted() const { return edge_ || trusted_networks().has(state_.exchange->peer()); }
 
 // A listener on one address goes before one on all: so does the kernel.
+const config::ListenConfig* Caller::listener() const {
+  const SocketAddress& local = state_.exchange->local();
+  const config::ListenConfig* wildcard = nullptr;
+  for (const config::ListenConfig& listen : state_.view->table->config().listen) {
+    if (listen.address.port() != local.port()) continue;
+    if (listen.address == local) return &listen;
+    if (listen.address.is_any() && wildcard == nullptr) wildcard = &listen;
+  }
+  return wildcard;
+}
+
 TrustedNetworks Caller::trusted_networks() const {
   TrustedNetworks trusted;
   if (state_.site != nullptr && !state_.site->config.forwarding.trusted_proxies.empty())
     trusted.lists[0] = &state_.site->config.forwarding.trusted_proxies;
   const std::vector<config::ListenConfig>& listeners = state_.view->table->config().listen;
-  // Mostly there are none, and no address has to be compared.
-  if (std::all_of(listeners.begin(), listeners.end(),
+  // Most edges trust no proxy, and no address has to be compared.
+  if (trusted.lists[0] == nullptr &&
+      std::all_of(listeners.begin(), listeners.end(),
                   [](const config::ListenConfig& listen) { return listen.trusted_proxies.empty(); }))
     return trusted;
-  const SocketAddress& local = state_.exchange->local();
-  for (const config::ListenConfig& listen : listeners) {
-    if (listen.address.port() != local.port()) continue;
-    const bool exact = listen.address == local;
-    if (exact || (listen.address.is_any() && trusted.lists[1] == nullptr))
-      trusted.lists[1] = &listen.trusted_proxies;
-    if (exact) break;
+  if (const config::ListenConfig* const listen = listener()) {
+    trusted.lists[1] = &listen->trusted_proxies;
+    trusted.address_header = listen->client_address_header;
   }
+  if (state_.site != nullptr && !state_.site->config.forwarding.client_address_header.empty())
+    trusted.address_header = state_.site->config.forwarding.client_address_header;
+  if (http::equals_ignoring_case(trusted.address_header, http::field_name(http::FieldId::kXForwardedFor)))
+    trusted.address_header = {};
   return trusted;
+}
+
+void Caller::describe_proxy(ClientRequest& request) const {
+  request.trusts_client = is_trusted();
+  if (edge_) {
+    request.proxied_client = edge_->proxied_client;
+    return;
+  }
+  const TrustedNetworks trusted = trusted_networks();
+  request.address_header = trusted.address_header;
+  if (!request.trusts_client) return;
+  const SocketAddress& proxy = state_.exchange->peer();
+  const ProxiedClient client = client_behind(state_.exchange->request().fields, proxy, trusted);
+  if (client.header.empty()) return;
+  if (!client.address.valid()) log_unknown_client(client, proxy, trusted);
+  request.proxied_client = client.address.valid() ? client.address.ip() : "unknown";
 }
 
 // By the connection, or by the word of a proxy that is trusted.
@@ -128,7 +170,7 @@ ClientRequest Caller::for_fetch() {
   if (state_.head().version == http::Version::kHttp2)
     request.client_connection = hash_bytes(request.direct_client, state_.exchange->peer().port());
   if (!state_.identity_lines.empty()) request.identity_lines = state_.identity_lines;
-  request.trusts_client = is_trusted();
+  describe_proxy(request);
   if (state_.view->peers || !state_.site->config.forwarding.request_id_header.empty())
     request.request_id = ensure_request_id();
   if (state_.bypasses_cache && uses_connection_login(*state_.exchange, state_.use().group)) {

@@ -26,8 +26,9 @@ class Caller {
   void set_edge(wire::HopAsk edge);
 
   // The client's address: its connection's, or the one that trusted proxies in front of this CDN report. Not
-  // valid when another edge has named none.
+  // valid if the address is unknown; no network contains such an address.
   SocketAddress client() const;
+  // For logs only: falls back to the proxy's address if the client's is unknown.
   std::string client_address() const;
   // The location of that client.
   const geo::Place& place() const { return context_.places().find(client()); }
@@ -60,7 +61,10 @@ class Caller {
   void reset();
 
  private:
+  const config::ListenConfig* listener() const;
   TrustedNetworks trusted_networks() const;
+  SocketAddress client_of_edge() const;
+  void describe_proxy(ClientRequest& request) const;
 
   LoopContext& context_;
   const RequestState& state_;

@@ -55,9 +55,9 @@ PurgeOutcome outcome_of(PurgeForwarder::Answer::Kind kind) {
 bool ClientPurge::is_allowed(const std::string& token_digest) const {
   const config::PurgeAccessConfig& access = *state_.site->config.purge;
   if (!access.networks.empty()) {
-    const Result<SocketAddress> client = SocketAddress::from_ip(caller_.client_address(), 0);
-    const bool is_in = client && std::any_of(access.networks.begin(), access.networks.end(),
-                                             [&](const Cidr& network) { return network.contains(*client); });
+    const SocketAddress client = caller_.client();
+    const bool is_in = std::any_of(access.networks.begin(), access.networks.end(),
+                                   [&](const Cidr& network) { return network.contains(client); });
     if (!is_in) return false;
   }
   return access.tokens.empty() ||

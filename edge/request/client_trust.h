@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <string_view>
 #include <vector>
 
 #include "lib/http/message.h"
@@ -9,9 +10,10 @@
 // Decides which clients are trusted proxies, and finds the address of the client behind them.
 namespace meridian::edge {
 
-// The networks that count for one request: those of its listener and those of its site.
+// The trusted proxies for one request: those of its listener and those of its site.
 struct TrustedNetworks {
   std::array<const std::vector<Cidr>*, 2> lists = {};  // nullptr: none
+  std::string_view address_header = {};                // `client_address_header`; empty for X-Forwarded-For
 
   bool has(const SocketAddress& address) const {
     return (lists[0] != nullptr || lists[1] != nullptr) && is_listed(address);
@@ -21,10 +23,22 @@ struct TrustedNetworks {
   bool is_listed(const SocketAddress& address) const;
 };
 
-// The address of the client behind a connection from `peer`. Reads X-Forwarded-For from its end, the nearest
-// hop, as long as each hop is trusted, because only a trusted hop may name the one before it. An entry that
-// is not an address ends the walk.
-SocketAddress client_behind(const http::FieldList& request, const SocketAddress& peer,
+struct ProxiedClient {
+  SocketAddress address = {};  // not valid if the address is unknown
+  // The header from which the address was read, or because of which it is unknown. Empty if the proxy sent
+  // the request on its own behalf.
+  std::string_view header = {};
+};
+
+// Returns the client of a request from the trusted proxy `proxy`. X-Forwarded-For and Forwarded are read from
+// the nearest hop backwards while the hops are trusted; any other header must hold exactly one address. The
+// address is unknown if the header is malformed there, or if it is missing while another address header shows
+// that the request was forwarded.
+ProxiedClient client_behind(const http::FieldList& request, const SocketAddress& proxy,
                             const TrustedNetworks& trusted);
+
+// Logs why the address of `client` is unknown, once per process for each of the two reasons. Thread-safe.
+void log_unknown_client(const ProxiedClient& client, const SocketAddress& proxy,
+                        const TrustedNetworks& trusted);
 
 }  // namespace meridian::edge

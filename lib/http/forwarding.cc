@@ -41,14 +41,23 @@ void write_forwarded_value(std::string_view value, FieldWriter& to) {
   to.text("\"");
 }
 
-// The values that the list has under this name, in front of one more that follows.
-void write_earlier(const FieldList& fields, FieldId id, FieldWriter& to) {
-  if (!fields.has(id)) return;
+// The values that the list has under this name, in front of one more that follows. Returns false if there
+// are none.
+bool write_earlier(const FieldList& fields, FieldId id, FieldWriter& to) {
+  if (!fields.has(id)) return false;
+  bool has_written = false;
   for (const Field& field : fields) {
     if (field.id != id || field.value.empty()) continue;
     to.text(field.value);
     to.text(", ");
+    has_written = true;
   }
+  return has_written;
+}
+
+bool accepts_address_header(const ForwardPolicy& policy, std::string_view name) {
+  return policy.trusted_client &&
+         (policy.address_header.empty() || equals_ignoring_case(name, policy.address_header));
 }
 
 // Appends the addresses of the hops that a trusted proxy names. `host` and `proto` are left out: an origin
@@ -76,13 +85,20 @@ void append_trusted_hops(const FieldList& fields, std::string& to) {
   }
 }
 
-void write_forwarded(const RequestHead& request, bool trusted, const ForwardFacts& facts, FieldWriter& to) {
+void write_forwarded(const RequestHead& request, const ForwardPolicy& policy, const ForwardFacts& facts,
+                     FieldWriter& to) {
   to.begin(FieldId::kForwarded);
-  if (trusted && request.fields.has(FieldId::kForwarded)) {
-    std::string hops;
+  std::string hops;
+  if (request.fields.has(FieldId::kForwarded) &&
+      accepts_address_header(policy, field_name(FieldId::kForwarded)))
     append_trusted_hops(request.fields, hops);
+  if (!hops.empty()) {
     to.text(hops);
-    if (!hops.empty()) to.text(", ");
+    to.text(", ");
+  } else if (!facts.proxied_client.empty()) {
+    to.text("for=");
+    write_node(facts.proxied_client, to);
+    to.text(", ");
   }
   to.text("for=");
   write_node(facts.client_address, to);
@@ -101,9 +117,15 @@ std::string_view port_of(const ForwardFacts& facts) {
   return facts.scheme == "https" ? "443" : "80";
 }
 
-void write_x_forwarded(const RequestHead& request, bool trusted, const ForwardFacts& facts, FieldWriter& to) {
+void write_x_forwarded(const RequestHead& request, const ForwardPolicy& policy, const ForwardFacts& facts,
+                       FieldWriter& to) {
   to.begin(FieldId::kXForwardedFor);
-  if (trusted) write_earlier(request.fields, FieldId::kXForwardedFor, to);
+  const bool has_hops = accepts_address_header(policy, field_name(FieldId::kXForwardedFor)) &&
+                        write_earlier(request.fields, FieldId::kXForwardedFor, to);
+  if (!has_hops && !facts.proxied_client.empty()) {
+    to.text(facts.proxied_client);
+    to.text(", ");
+  }
   to.text(facts.client_address);
   to.end();
   to.field(field_name(FieldId::kXForwardedProto), facts.scheme);
@@ -147,14 +169,14 @@ FieldSet not_passing(const ForwardPolicy& policy, const ForwardFacts& facts, con
 
 // The fields of is_untrusted_forwarding_field() that only name the client.
 bool names_client(const Field& field) {
-  if (field.id == FieldId::kXForwardedFor || field.id == FieldId::kXRealIp) return true;
-  static constexpr std::string_view kNames[] = {
-      "X-ProxyUser-Ip",    "X-Client-IP",        "X-Cluster-Client-IP",      "True-Client-IP",
-      "CF-Connecting-IP",  "Fastly-Client-IP",   "X-Original-Forwarded-For", "Client-Cert",
-      "Client-Cert-Chain", "Client-Cert-Subject"};
-  return field.id == FieldId::kOther &&
-         std::any_of(std::begin(kNames), std::end(kNames),
-                     [&](std::string_view name) { return equals_ignoring_case(name, field.name); });
+  return (field.id != FieldId::kForwarded && is_client_address_field(field)) ||
+         equals_ignoring_case(field.name.substr(0, 11), "Client-Cert");
+}
+
+bool is_rejected_address_field(const Field& field, const ForwardPolicy& policy) {
+  if (policy.address_header.empty()) return false;
+  return equals_ignoring_case(field.name, policy.address_header) ? !policy.trusted_client
+                                                                 : is_client_address_field(field);
 }
 
 bool is_believed(const Field& field, const ForwardPolicy& policy) {
@@ -171,6 +193,19 @@ bool shadows_forwarding_field(const Field& field) {
 }
 
 }  // namespace
+
+bool is_client_address_field(const Field& field) {
+  if (field.id != FieldId::kOther) {
+    return field.id == FieldId::kXForwardedFor || field.id == FieldId::kForwarded ||
+           field.id == FieldId::kXRealIp;
+  }
+  static constexpr std::string_view kNames[] = {
+      "X-ProxyUser-Ip",   "X-Client-IP",      "X-Cluster-Client-IP",       "True-Client-IP",
+      "CF-Connecting-IP", "Fastly-Client-IP", "X-Original-Forwarded-For",  "X-Envoy-External-Address",
+      "Fly-Client-IP",    "X-Azure-ClientIP", "CloudFront-Viewer-Address", "Client-IP"};
+  return std::any_of(std::begin(kNames), std::end(kNames),
+                     [&](std::string_view name) { return equals_ignoring_case(name, field.name); });
+}
 
 bool is_method_override(const Field& field) {
   return field.id == FieldId::kOther && (equals_ignoring_case(field.name, "X-HTTP-Method-Override") ||
@@ -239,15 +274,15 @@ void append_origin_request_fields(const RequestHead& request, const ForwardPolic
   const auto skip = [&](const Field& field) {
     return (field.id != FieldId::kOther && stays.has(field.id)) ||
            (is_untrusted_forwarding_field(field) && !is_believed(field, policy)) ||
-           shadows_forwarding_field(field);
+           is_rejected_address_field(field, policy) || shadows_forwarding_field(field);
   };
   constexpr std::size_t kAdded = 320;
   FieldWriter to(block, bytes_of_lines(request.fields) + kAdded);
   write_passing(request.fields, skip, to);
   if (counts_hops) to.field(field_name(FieldId::kMaxForwards), std::to_string(hops.next));
   write_via(request.fields, request.version, policy.via_name, to);
-  if (policy.forwarded) write_forwarded(request, policy.trusted_client, facts, to);
-  if (policy.x_forwarded) write_x_forwarded(request, policy.trusted_client, facts, to);
+  if (policy.forwarded) write_forwarded(request, policy, facts, to);
+  if (policy.x_forwarded) write_x_forwarded(request, policy, facts, to);
   if (policy.cdn_loop) write_cdn_loop(request.fields, policy.via_name, to);
   if (!facts.request_id.empty()) to.field(field_name(FieldId::kXRequestId), facts.request_id);
 }

@@ -29,6 +29,9 @@ struct ForwardPolicy {
   // Whether to add this CDN to CDN-Loop. Only the edge that asks the origin does; between edges of one CDN
   // the field stays unchanged.
   bool cdn_loop = true;
+  // The header in which trusted proxies name the client; empty for X-Forwarded-For. If set, all other address
+  // headers are dropped, because the proxy may have passed them on from its client.
+  std::string_view address_header = {};
 };
 
 struct ForwardFacts {
@@ -36,7 +39,14 @@ struct ForwardFacts {
   std::string_view scheme;          // how the client reached us: "http" or "https"
   std::string_view host;            // the Host it asked for, perhaps with a port
   std::string_view request_id;      // "": none is added
+  // The client behind a trusted proxy: an address or "unknown". Empty if there is none. Becomes the first hop
+  // of X-Forwarded-For and Forwarded where the proxy supplies no hops for them.
+  std::string_view proxied_client = {};
 };
+
+// Returns true for the headers in which proxies name their client: X-Forwarded-For, Forwarded, X-Real-IP,
+// CF-Connecting-IP and similar ones.
+bool is_client_address_field(const Field& field);
 
 // Fields that are dropped on the way to the origin unless the client is trusted: X-Forwarded-*, X-Real-IP,
 // Forwarded, X-Original-URL, X-Rewrite-URL, X-HTTP-Method-Override and their like.

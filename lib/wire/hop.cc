@@ -68,6 +68,7 @@ std::optional<std::string> serialize(const HopAsk& ask) {
   text("region", ask.region);
   append_parameter("least-seq", std::to_string(ask.least_seq), value);
   text("client", ask.client);
+  text("for", ask.proxied_client);
   text("scheme", ask.scheme);
   text("id", ask.request_id);
   text("rules", ask.rules);
@@ -117,6 +118,7 @@ std::optional<HopAsk> parse_hop_ask(std::string_view value) {
     if (name == "region") return take_text(text, ask.region);
     if (name == "least-seq") return take_number(text, ask.least_seq, UINT64_MAX);
     if (name == "client") return take_text(text, ask.client);
+    if (name == "for") return take_text(text, ask.proxied_client);
     if (name == "scheme") return (text == "http" || text == "https") && take_text(text, ask.scheme);
     if (name == "id") return take_text(text, ask.request_id);
     if (name == "rules") return take_text(text, ask.rules);

@@ -41,6 +41,8 @@ struct HopAsk {
   bool traced = false;
   // Names the site's requirements, by which the first edge has admitted the client. Empty: the site has none.
   std::string access = {};
+  // If `client` is a trusted proxy: the address of the client behind it, or "unknown". Otherwise empty.
+  std::string proxied_client = {};
   bool operator==(const HopAsk&) const = default;
 };
 
