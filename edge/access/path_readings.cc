@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/http/chars.h"
+#include "lib/http/pattern.h"
 
 namespace meridian::edge {
 namespace {
@@ -88,6 +89,36 @@ bool PathReadings::read(std::string_view path) {
   // A proxy in front of the app may have decoded it already.
   fold_path(once, folded_);
   return add_tidied(folded_) && add_tidied(strip_parameters(folded_, stripped_));
+}
+
+std::string_view PathReadings::shortest() const {
+  std::string_view shortest = readings_[0];
+  for (const std::string_view reading : all()) {
+    if (reading.size() < shortest.size()) shortest = reading;
+  }
+  return shortest;
+}
+
+bool resolves_uniformly(std::string_view path) {
+  return path.find_first_of("%;\\") == std::string_view::npos && path.find("//") == std::string_view::npos &&
+         path.find("...") == std::string_view::npos;
+}
+
+std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns) {
+  // A pattern such as "*.php" also matches path info, so a match of the whole reading proves nothing there.
+  const auto names_whole = [&](const std::string& pattern) {
+    return pattern.ends_with('*') ? http::matches_pattern(pattern, reading) : pattern == reading;
+  };
+  if (std::any_of(patterns.begin(), patterns.end(), names_whole)) return reading;
+  // Bounds the work for a path of thousands of segments.
+  constexpr int kMostSegments = 32;
+  std::size_t end = reading.find('/', 1);
+  for (int i = 0; i < kMostSegments && end != std::string_view::npos; ++i, end = reading.find('/', end + 1)) {
+    const std::string_view part = reading.substr(0, end);
+    const auto names_part = [&](const std::string& pattern) { return http::matches_pattern(pattern, part); };
+    if (std::any_of(patterns.begin(), patterns.end(), names_part)) return part;
+  }
+  return reading;
 }
 
 std::vector<std::string> readings_of_pattern(std::string_view pattern) {

@@ -20,6 +20,8 @@ class PathReadings {
   // or a NUL. Some apps resolve such segments and others do not, in too many ways to try them all.
   bool read(std::string_view path);
   std::span<const std::string_view> all() const { return {readings_.data(), count_}; }
+  // Returns the most normalised reading, which all spellings of a path share.
+  std::string_view shortest() const;
 
  private:
   static constexpr std::size_t kMost = 6;
@@ -32,6 +34,13 @@ class PathReadings {
   std::string stripped_;
   std::string folded_;
 };
+
+// Returns true if all servers that resolve the dot segments of this path get the same result.
+bool resolves_uniformly(std::string_view path);
+
+// Returns the part of a reading that one of `patterns` names, without trailing path info. Returns the whole
+// reading if there is no such part.
+std::string_view without_path_info(std::string_view reading, std::span<const std::string> patterns);
 
 // The patterns that match the readings of every path that this pattern matches. "/admin/*" includes "/admin".
 std::vector<std::string> readings_of_pattern(std::string_view pattern);

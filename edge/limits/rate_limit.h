@@ -13,7 +13,7 @@
 
 namespace meridian::edge::limits {
 
-// One `limit` of a site, in the form that requests need. Immutable.
+// One `limit` of a site, in the form that requests need. Immutable once its site is made.
 class RateLimit {
  public:
   // The limits of a site. `rule`: the one that has set them; nullptr: the site itself has.
@@ -29,6 +29,11 @@ class RateLimit {
     const wire::Json* claims;  // nullptr: none were verified
   };
 
+  // Limits with the same id share their counts.
+  std::uint64_t id() const { return id_; }
+  // The path patterns of the limit's rule, in the form that matches normalised paths. Empty: all paths.
+  const std::vector<std::string>& paths() const { return paths_; }
+  void set_paths(const std::vector<std::string>& paths) { paths_ = paths; }
   Stage stage() const { return stage_; }
   bool needs_path() const;
   bool exempts(const SocketAddress& client) const;
@@ -55,6 +60,7 @@ class RateLimit {
   std::string name_;
   wire::Quota quota_;
   std::vector<Part> parts_;
+  std::vector<std::string> paths_;
   Stage stage_ = Stage::kRequest;
   std::uint64_t id_ = 0;
   std::string policy_line_;

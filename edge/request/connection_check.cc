@@ -4,7 +4,6 @@
 #include <string_view>
 #include <utility>
 
-#include "edge/access/refusal.h"
 #include "lib/http/authority.h"
 #include "lib/http/pattern.h"
 #include "lib/http/target_uri.h"
@@ -97,14 +96,7 @@ std::optional<Step> ConnectionCheck::check_certificate() {
                                 ? "the site requires a client certificate"
                                 : "the site does not accept this client certificate");
   }
-  if (!further) {
-    context_.sheet().add(stats::kAccessRefused,
-                         stats::label<stats::AccessRefusal>(AccessRefusal::kAmbiguousPath));
-    state_.refuse_reason = describe(AccessRefusal::kAmbiguousPath).token;
-    return state_.refuse(
-        400, {ErrorCode::kRefused, ErrorSource::kClient, false,
-              "the path has a segment of one or two dots, and apps read such paths in different ways"});
-  }
+  if (!further) return rules_.refuse_ambiguous_path();
   // Not even a trusted proxy speaks for the clients of such a site.
   for (const std::string_view name :
        {kClientCert, kClientCertSubject, std::string_view("Client-Cert-Chain")}) {

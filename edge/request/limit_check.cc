@@ -92,13 +92,16 @@ void LimitCheck::refuse_for_overload() {
                                            "the edge is overloaded; try again later"});
 }
 
-// Other spellings of a path must not count apart.
-std::string_view LimitCheck::path() {
+// All spellings of a path share one count, and so do all ambiguous paths.
+std::string_view LimitCheck::counted_path(const limits::RateLimit& limit) {
   const std::string_view target = state_.head().path;
-  if (!target.starts_with('/') ||
-      http::make_key("http", "host", target, {}, own_key_) != http::UriError::kNone)
-    return {};
-  return own_key_.path().substr(0, own_key_.path().find('?'));
+  if (!target.starts_with('/')) return {};
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_clear =
+      readings_.read(path) || (resolves_uniformly(path) &&
+                               http::make_key("http", "host", path, {}, own_key_) == http::UriError::kNone &&
+                               readings_.read(own_key_.path()));
+  return is_clear ? without_path_info(readings_.shortest(), limit.paths()) : "/..";
 }
 
 void LimitCheck::meet(Stage stage) {
@@ -110,7 +113,7 @@ void LimitCheck::meet(Stage stage) {
     if (limit.exempts(client)) continue;
     // The fields as they came: access control may have taken some out since.
     const limits::RateLimit::Subject subject{client, state_.exchange->request().fields,
-                                             limit.needs_path() ? path() : std::string_view(),
+                                             limit.needs_path() ? counted_path(limit) : std::string_view(),
                                              state_.claims.get()};
     const bool is_shared = limit.is_regional() && rates.has_peers();
     met_.push_back(

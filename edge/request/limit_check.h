@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "edge/access/path_readings.h"
 #include "edge/fill/loop_context.h"
 #include "edge/limits/rate_limit.h"
 #include "edge/limits/rate_table.h"
@@ -61,7 +62,7 @@ class LimitCheck {
   void give_back(Met& met);
   void describe();
   void refuse_for_limit();
-  std::string_view path();
+  std::string_view counted_path(const limits::RateLimit& limit);
 
   LoopContext& context_;
   RequestState& state_;
@@ -69,6 +70,7 @@ class LimitCheck {
   std::vector<Met> met_;  // the limits that have judged this request
   bool has_fetched_ = false;
   http::TargetKey own_key_;
+  PathReadings readings_;
 };
 
 }  // namespace meridian::edge

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "edge/access/refusal.h"
 #include "lib/http/target_uri.h"
 
 namespace meridian::edge {
@@ -26,7 +27,7 @@ Step RuleChoice::apply() {
   else
     state_.site->rules->match(path, *this, match_);
   if (state_.site->rules->has_limits() && caller_.edge() == nullptr) {
-    if (const Result<void> found = find_limits(path); !found) return state_.refuse(503, found.error());
+    if (const std::optional<Step> refusal = find_limits(path)) return *refusal;
   }
   if (match_.rules.empty() && !match_.is_selective) {
     state_.is_key_made = makes_key;
@@ -47,18 +48,38 @@ Step RuleChoice::apply() {
 
 // Many apps take "/LOGIN" or "/login/" for "/login". Such a path gets the limits of that rule, and none of
 // its other keys.
-Result<void> RuleChoice::find_limits(std::string_view path) {
-  // The readings that were made before an unclear segment count all the same.
-  readings_.read(path);
-  const std::optional<std::uint32_t> rule =
-      state_.site->rules->limiting_rule(readings_.all(), *this, match_, limiting_.rules);
-  if (!rule) return {};
-  limiting_.rules = {*rule};
+std::optional<Step> RuleChoice::find_limits(std::string_view key_path) {
+  const RuleSet& rules = *state_.site->rules;
+  const std::string_view target = state_.head().path;
+  const std::string_view path = target.substr(0, target.find('?'));
+  const bool is_clear = readings_.read(path);
+  if (!is_clear && !(resolves_uniformly(path) && readings_.read(key_path))) {
+    // Purges never count.
+    if (state_.head().method == http::Method::kPurge) return std::nullopt;
+    state_.forget_key();
+    return refuse_ambiguous_path();
+  }
+  bool differs = rules.find_limits(readings_.all(), *this, match_, limiting_, found_);
+  if (!is_clear) {
+    // An app that does not resolve dot segments takes "/login/../x" for "/login" with path info.
+    readings_.read(path);
+    differs = rules.add_limits(readings_.all(), *this, limiting_, found_) || differs;
+  }
+  if (!differs) return std::nullopt;
   const Result<std::size_t> outcome =
       context_.sites().find_outcome(*state_.view, state_.site_index, limiting_);
-  if (!outcome) return Failure(outcome.error());
+  if (!outcome) return state_.refuse(503, outcome.error());
   state_.limiting_site = state_.view->sites[*outcome]->site.get();
-  return {};
+  return std::nullopt;
+}
+
+Step RuleChoice::refuse_ambiguous_path() {
+  context_.sheet().add(stats::kAccessRefused,
+                       stats::label<stats::AccessRefusal>(AccessRefusal::kAmbiguousPath));
+  state_.refuse_reason = describe(AccessRefusal::kAmbiguousPath).token;
+  return state_.refuse(
+      400, {ErrorCode::kRefused, ErrorSource::kClient, false,
+            "the path has a segment of one or two dots, and apps read such paths in different ways"});
 }
 
 std::optional<RuleSet::CertificateDemand> RuleChoice::certificate_demand() {

@@ -26,6 +26,8 @@ class RuleChoice final : private RuleSubject {
   // The demands that rules for other spellings of the path make on the client's certificate. Returns nullopt
   // if the demands depend on the path, and apps may read this path as any other.
   std::optional<RuleSet::CertificateDemand> certificate_demand();
+  // Refuses a path on which a guard depends and that apps read in different ways.
+  Step refuse_ambiguous_path();
   void reset() {
     if (host_.empty() && !client_.valid()) return;
     host_.clear();
@@ -40,7 +42,8 @@ class RuleChoice final : private RuleSubject {
   const SocketAddress& client() const override;
   const geo::Place& place() const override { return context_.places().find(client()); }
 
-  Result<void> find_limits(std::string_view path);
+  // Returns the step that refuses the request, or nullopt if it may go on.
+  std::optional<Step> find_limits(std::string_view key_path);
   Step refuse(std::string_view why);
 
   LoopContext& context_;

@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "config/site_settings.h"
+#include "edge/access/path_readings.h"
 
 namespace meridian::edge {
 namespace {
@@ -12,7 +13,23 @@ std::string name_of_outcome(const Site& site, const RuleSet::Match& match) {
   std::string name = std::to_string(site.id);
   for (const std::uint32_t rule : match.rules) name.append(" ").append(std::to_string(rule));
   if (match.is_selective) name += " selective";
+  for (const std::uint32_t rule : match.added_limits) name.append(" limit ").append(std::to_string(rule));
   return name;
+}
+
+// Skips limits that `to` has already, so that a request counts once in each.
+void append_limits_of(const config::RuleConfig& rule, const config::SiteConfig& site,
+                      std::vector<limits::RateLimit>& to) {
+  std::vector<std::string> paths;
+  for (const std::string& path : rule.paths) {
+    for (std::string& reading : readings_of_pattern(path)) paths.push_back(std::move(reading));
+  }
+  for (limits::RateLimit& limit : limits::RateLimit::all_of(config::with_rules(site, {&rule}), &rule)) {
+    const auto is_same = [&](const limits::RateLimit& other) { return other.id() == limit.id(); };
+    if (std::any_of(to.begin(), to.end(), is_same)) continue;
+    limit.set_paths(paths);
+    to.push_back(std::move(limit));
+  }
 }
 
 bool changes_origins(const config::SiteSettings& settings) {
@@ -79,7 +96,12 @@ Result<std::shared_ptr<const Site>> RuleOutcomes::make(const Site& site, const R
   outcome->access = site.access;
   outcome->made_by = site.rules;
   outcome->redirect_paths = std::move(redirect_paths);
-  if (limiting != nullptr) outcome->limits = limits::RateLimit::all_of(outcome->config, limiting);
+  if (limiting != nullptr) {
+    outcome->limits.clear();
+    append_limits_of(*limiting, site.config, outcome->limits);
+  }
+  for (const std::uint32_t rule : match.added_limits)
+    append_limits_of(site.rules->at(rule), site.config, outcome->limits);
   if (match.is_selective) outcome->selector = site.rules->selector(match);
   outcome->rule_choice = site.rules->choice(match);
   const MutexLock lock(mutex_);

@@ -5,7 +5,6 @@
 
 #include "config/flattening.h"
 #include "config/site_settings.h"
-#include "edge/access/path_readings.h"
 #include "lib/base/hash.h"
 
 namespace meridian::edge {
@@ -66,18 +65,18 @@ bool demands_certificate(const config::RuleConfig& rule) {
                                  !wanted.names.empty());
 }
 
-// Each reading of each path of the chosen rules.
-std::vector<PathPatterns::Pattern> readings_of_rules(
-    const std::vector<config::RuleConfig>& rules, bool (*is_chosen)(const config::RuleConfig&),
-    std::vector<std::string> (*readings_of_path)(std::string_view)) {
+bool sets_limit_by_path(const config::RuleConfig& rule) {
+  return !rule.paths.empty() && rule.settings->has("limit");
+}
+
+GuardedPaths paths_guarded_by(const std::vector<config::RuleConfig>& rules,
+                              bool (*is_guard)(const config::RuleConfig&)) {
   std::vector<PathPatterns::Pattern> patterns;
   for (std::uint32_t i = 0; i < rules.size(); ++i) {
-    if (!is_chosen(rules[i])) continue;
-    for (const std::string& path : rules[i].paths) {
-      for (const std::string& reading : readings_of_path(path)) patterns.push_back({reading, i});
-    }
+    if (!is_guard(rules[i])) continue;
+    for (const std::string& path : rules[i].paths) patterns.push_back({path, i});
   }
-  return patterns;
+  return GuardedPaths(patterns);
 }
 
 }  // namespace
@@ -89,6 +88,9 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
   traits.is_selective = has_conditions_beyond_key(rule) && changes_stored(settings);
   traits.changes_query = settings.has("cache.query") || settings.has("cache.query_drop");
   traits.sets_limit = settings.has("limit");
+  traits.matches_suffix = std::any_of(rule.paths.begin(), rule.paths.end(), [](const std::string& path) {
+    return path.find('*') != std::string::npos && !path.ends_with('*');
+  });
   traits.sets_optional = settings.has("client_certificate.optional");
   traits.sets_names = settings.has("client_certificate.names");
   if (changes_stored(settings)) traits.digest = hash_bytes(text_of(settings));
@@ -98,9 +100,9 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
 RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     : rules_(std::move(rules)),
       paths_(patterns_of(rules_)),
-      limited_paths_(readings_of_rules(rules_, limits_rate, readings_of_pattern)),
-      certified_paths_(readings_of_rules(rules_, demands_certificate, patterns_to_protect)),
-      has_limits_(std::any_of(rules_.begin(), rules_.end(), limits_rate)) {
+      limited_paths_(paths_guarded_by(rules_, limits_rate)),
+      certified_paths_(paths_guarded_by(rules_, demands_certificate)),
+      has_limits_(std::any_of(rules_.begin(), rules_.end(), sets_limit_by_path)) {
   for (const config::RuleConfig& rule : rules_) {
     const Traits& traits = traits_.emplace_back(traits_of(rule));
     judges_certificates_ = judges_certificates_ || traits.sets_optional || traits.sets_names;
@@ -176,22 +178,48 @@ std::string RuleSet::selector(const Match& match) const {
   return selector;
 }
 
-std::optional<std::uint32_t> RuleSet::limiting_rule(std::span<const std::string_view> readings,
-                                                    const RuleSubject& subject, const Match& match,
-                                                    std::vector<std::uint32_t>& scratch) const {
-  std::uint32_t first = 0;
+bool RuleSet::is_fulfilled(std::uint32_t rule, const RuleSubject& subject) const {
+  return !traits_[rule].is_conditional || holds(rules_[rule], subject);
+}
+
+bool RuleSet::find_limits(std::span<const std::string_view> readings, const RuleSubject& subject,
+                          const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
+  to.rules.clear();
+  to.added_limits.clear();
+  // A rule overrides the limits of earlier rules, unless it matches by suffix: a client can append ";.css" or
+  // "/x.css" to any path.
+  std::uint32_t first_in_force = 0;
+  const auto choose = [&](std::uint32_t rule) {
+    to.rules.assign(1, rule);
+    if (!traits_[rule].matches_suffix) first_in_force = rule + 1;
+  };
   for (const std::uint32_t rule : match.rules) {
-    if (traits_[rule].sets_limit) first = rule + 1;
+    if (traits_[rule].sets_limit) choose(rule);
   }
-  scratch.clear();
-  for (const std::string_view reading : readings) limited_paths_.find(reading, scratch);
-  std::optional<std::uint32_t> last;
+  limited_paths_.find(readings, to.added_limits);
+  std::erase_if(to.added_limits, [&](std::uint32_t rule) {
+    return std::binary_search(match.rules.begin(), match.rules.end(), rule) || !is_fulfilled(rule, subject);
+  });
+  if (to.added_limits.empty()) return false;
+  bool is_replaced = false;
+  limited_paths_.find_spellings(readings, scratch);
   for (const std::uint32_t rule : scratch) {
-    if (rule < first || (traits_[rule].is_conditional && !holds(rules_[rule], subject))) continue;
-    last = rule;
-    first = rule + 1;
+    if ((!to.rules.empty() && rule <= to.rules[0]) || !is_fulfilled(rule, subject)) continue;
+    choose(rule);
+    is_replaced = true;
   }
-  return last;
+  std::erase_if(to.added_limits, [&](std::uint32_t rule) {
+    return rule < first_in_force || (is_replaced && rule == to.rules[0]);
+  });
+  return is_replaced || !to.added_limits.empty();
+}
+
+bool RuleSet::add_limits(std::span<const std::string_view> readings, const RuleSubject& subject, Match& to,
+                         std::vector<std::uint32_t>& scratch) const {
+  limited_paths_.find(readings, scratch);
+  std::erase_if(scratch, [&](std::uint32_t rule) { return !is_fulfilled(rule, subject); });
+  to.added_limits.insert(to.added_limits.end(), scratch.begin(), scratch.end());
+  return !scratch.empty();
 }
 
 // For each of the two keys the last rule counts, as among the rules of `match`.
@@ -203,11 +231,10 @@ RuleSet::CertificateDemand RuleSet::certificate_demand(std::span<const std::stri
     if (traits_[rule].sets_optional) first_optional = rule + 1;
     if (traits_[rule].sets_names) first_names = rule + 1;
   }
-  scratch.clear();
-  for (const std::string_view reading : readings) certified_paths_.find(reading, scratch);
+  certified_paths_.find(readings, scratch);
   CertificateDemand demand;
   for (const std::uint32_t rule : scratch) {
-    if (traits_[rule].is_conditional && !holds(rules_[rule], subject)) continue;
+    if (!is_fulfilled(rule, subject)) continue;
     const config::ClientCertificateConfig& wanted = rules_[rule].settings->values.client_certificate;
     if (rule >= first_optional && traits_[rule].sets_optional && !wanted.is_optional)
       demand.is_required = true;

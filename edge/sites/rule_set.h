@@ -1,13 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "config/edge_config.h"
+#include "edge/sites/guarded_paths.h"
 #include "edge/sites/path_patterns.h"
 #include "edge/sites/rule_conditions.h"
 
@@ -26,6 +26,8 @@ class RuleSet {
     bool is_selective = false;
     // The rules change how the query enters the cache key.
     bool changes_query = false;
+    // Further rules whose limits apply in addition, and none of their other keys. See find_limits().
+    std::vector<std::uint32_t> added_limits = {};
   };
   // `path`: that of the cache key, without the query. Fills `match`, whose memory is used again.
   void match(std::string_view path, const RuleSubject& subject, Match& match) const;
@@ -37,12 +39,16 @@ class RuleSet {
   // text.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
+  // Whether the limits of a request depend on its path.
   bool has_limits() const { return has_limits_; }
-  // The last rule that limits the rate of one of these readings of a path (PathReadings), unless a later rule
-  // of `match` sets `limit`, or the rule is in `match` itself. Uses the memory of `scratch`.
-  std::optional<std::uint32_t> limiting_rule(std::span<const std::string_view> readings,
-                                             const RuleSubject& subject, const Match& match,
-                                             std::vector<std::uint32_t>& scratch) const;
+  // Finds the limits for the readings of a path (PathReadings). Returns false if they are those of `match`.
+  // Otherwise `to.rules` has the last rule that sets `limit` for the path or one of its spellings, if any,
+  // and `to.added_limits` the other rules that cover it. Uses the memory of `scratch`.
+  bool find_limits(std::span<const std::string_view> readings, const RuleSubject& subject, const Match& match,
+                   Match& to, std::vector<std::uint32_t>& scratch) const;
+  // After find_limits(): adds all rules that cover further readings. Returns false if there are none.
+  bool add_limits(std::span<const std::string_view> readings, const RuleSubject& subject, Match& to,
+                  std::vector<std::uint32_t>& scratch) const;
 
   // The demands of rules on a client's certificate for these readings of a path, beyond the rules of `match`.
   struct CertificateDemand {
@@ -68,12 +74,14 @@ class RuleSet {
     bool is_selective = false;
     bool changes_query = false;
     bool sets_limit = false;
-    bool sets_optional = false;  // of `client_certificate`, as the next one
+    bool matches_suffix = false;  // has a pattern such as "*.css"
+    bool sets_optional = false;   // of `client_certificate`, as the next one
     bool sets_names = false;
     std::uint64_t digest = 0;  // of what the rule sets, if that matters for what is stored
   };
   static Traits traits_of(const config::RuleConfig& rule);
   std::string version_of_rules() const;
+  bool is_fulfilled(std::uint32_t rule, const RuleSubject& subject) const;
   // `applies` returns whether a rule with conditions applies.
   template <class Applies>
   void match_if(std::string_view path, const Applies& applies, Match& match) const;
@@ -81,8 +89,8 @@ class RuleSet {
   std::vector<config::RuleConfig> rules_;
   std::vector<Traits> traits_;
   PathPatterns paths_;
-  PathPatterns limited_paths_;
-  PathPatterns certified_paths_;
+  GuardedPaths limited_paths_;
+  GuardedPaths certified_paths_;
   bool has_limits_ = false;
   bool judges_certificates_ = false;
   std::string key_digest_;

@@ -51,12 +51,10 @@ Result<std::shared_ptr<const SiteAccess>> SiteAccess::make(const config::SiteCon
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
     made->entries_.push_back({*std::move(requirement), is_conditional ? rule : nullptr});
     if (rule->paths.empty()) patterns.push_back({"*", number});
-    for (const std::string& path : rule->paths) {
-      for (std::string& pattern : patterns_to_protect(path)) patterns.push_back({std::move(pattern), number});
-    }
+    for (const std::string& path : rule->paths) patterns.push_back({path, number});
     append_demands(*require, *rule, demands);
   }
-  made->paths_ = PathPatterns(std::move(patterns));
+  made->paths_ = GuardedPaths(patterns);
   made->digest_ = std::to_string(hash_bytes(demands));
   for (const Entry& entry : made->entries_) made->add_names(entry.requirement.config);
   return made;
@@ -78,11 +76,7 @@ bool SiteAccess::find(std::string_view target, PathReadings& readings, std::vect
   to.clear();
   const std::string_view path = target.substr(0, target.find('?'));
   if (!readings.read(path)) return false;
-  for (const std::string_view reading : readings.all()) paths_.find(reading, to);
-  if (to.size() > 1) {
-    std::sort(to.begin(), to.end());
-    to.erase(std::unique(to.begin(), to.end()), to.end());
-  }
+  paths_.find(readings.all(), to);
   std::erase_if(to, [&](std::uint32_t entry) { return entries_[entry].requirement.excepts(path, readings); });
   return true;
 }

@@ -9,7 +9,7 @@
 #include "config/edge_config.h"
 #include "edge/access/path_readings.h"
 #include "edge/access/requirement.h"
-#include "edge/sites/path_patterns.h"
+#include "edge/sites/guarded_paths.h"
 #include "edge/sites/rule_set.h"
 #include "lib/base/result.h"
 
@@ -48,7 +48,7 @@ class SiteAccess {
 
   std::shared_ptr<const RuleSet> rules_;
   std::vector<Entry> entries_;
-  PathPatterns paths_{std::vector<PathPatterns::Pattern>()};
+  GuardedPaths paths_{std::vector<PathPatterns::Pattern>()};
   std::string digest_;
   std::vector<std::string_view> identity_headers_;  // views of the entries, as the next ones
   std::vector<std::string_view> parameters_;

@@ -90,14 +90,16 @@ std::unique_ptr<const SiteUse> CurrentSites::use_site(std::shared_ptr<const Site
 
 Result<std::size_t> CurrentSites::find_outcome(SiteView& view, std::size_t site,
                                                const RuleSet::Match& match) {
-  if (match.rules.empty() && !match.is_selective) return site;
-  if (const std::size_t found = known_outcome(view, site, match); found != 0) return found;
-  const bool is_one = match.rules.size() == 1 && !match.is_selective;
+  const bool is_plain = !match.is_selective && match.added_limits.empty();
+  if (match.rules.empty() && is_plain) return site;
+  const bool is_one = match.rules.size() == 1 && is_plain;
+  if (const std::size_t found = is_one ? known_outcome(view, site, match) : 0; found != 0) return found;
   SiteView::Outcomes& known = view.outcomes[site];
   std::string name;
   if (!is_one) {
     for (const std::uint32_t rule : match.rules) name.append(std::to_string(rule)) += ' ';
     if (match.is_selective) name += '+';
+    for (const std::uint32_t rule : match.added_limits) name.append(std::to_string(rule)) += 'L';
     if (const auto found = known.of_more.find(name); found != known.of_more.end()) return found->second;
   }
   auto made = view.table->outcomes().make(*view.sites[site]->site, match);

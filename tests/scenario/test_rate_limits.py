@@ -33,6 +33,11 @@ rules:
   - { path: /app/*, limit: { rate: 1/1h, count: misses } }
   - { path: /both/*, limit: [ { name: any, rate: 2/1h }, { rate: 1/1h, count: misses } ] }
   - { path: /Login, unless: { method: [HEAD] }, limit: { rate: 1/1h }, response_headers: { X-Rule: login } }
+  - { path: /wide/*, limit: { rate: 1/1h } }
+  - { path: /wide, limit: { rate: 100/1h } }
+  - { path: /Login/help, limit: [] }
+  - { path: "*.css", limit: [] }
+  - { path: "*.php", limit: { rate: 1/1h, by: path } }
   - { path: /robots/*, when: { header: [X-Robot] }, limit: { rate: 1/1h } }
 """
 
@@ -101,6 +106,30 @@ def test_other_spellings_of_a_path_meet_its_limit(stage, number, spelling):
     assert (got.status, got["RateLimit-Policy"], got["X-Rule"]) == (200, '"1/1h";q=1;w=3600', "")
     assert stage.get("/Login", asker).status == stage.get(spelling, asker).status == 429
     assert stage.get(fresh(stage, "/Logins"), asker).status == 200
+
+
+@pytest.mark.parametrize("number, spelling", enumerate(
+    ["/Login/x", "/login%2Fx/y", "/Login/x.css", "/Login;.css", "/x/../Login", "/free/../login/x", "/Login/../free/a"]))
+def test_path_info_and_dot_segments_count_in_the_limit_of_the_path(stage, number, spelling):
+    who = client(f"198.51.100.{220 + number}")
+    assert stage.get(fresh(stage, "/Login"), who).status == 200
+    assert stage.get(spelling, who).status == 429
+    assert stage.get(fresh(stage, "/Login/help"), who).status == 200
+
+
+@pytest.mark.parametrize("path", ["/x/..%2fLogin", "/x//../Login", "/x/..;/Login", "/free/..%5cLogin", "/free/%252e%252e/Login"])
+def test_ambiguous_dot_segments_are_refused(stage, path):
+    got = stage.get(path, client("198.51.100.230"))
+    assert got.status == 400 and "ambiguous-path" in got["Cache-Status"]
+
+
+def test_path_info_does_not_loosen_another_limit(stage):
+    assert statuses(stage, fresh(stage, "/wide/a"), 2, client("198.51.100.231")) == [200, 429]
+
+
+def test_by_path_counts_spellings_and_path_info_together(stage):
+    assert stage.get(fresh(stage, "/a.php")).status == stage.get(fresh(stage, "/b.php")).status == 200
+    assert {stage.get(path).status for path in ("/A.php", "//a.php", "/a.php;1", "/a.php/1", "/a.php/2.php")} == {429}
 
 
 def test_several_limits_and_a_shared_name(stage):

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "edge/sites/path_patterns.h"
+
+namespace meridian::edge {
+
+// The paths that guards cover: `require`, `limit` and `client_certificate`. A guard covers every spelling of
+// its patterns (PathReadings), and also trailing path info, because many servers hand "/login.php/x" to
+// "/login.php". Immutable.
+class GuardedPaths {
+ public:
+  explicit GuardedPaths(const std::vector<PathPatterns::Pattern>& patterns);
+
+  // Sets `to` to the numbers of the guards that cover one of the readings, ascending and without duplicates.
+  void find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
+  // As find(), but leaves out the guards that cover the path only as path info.
+  void find_spellings(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
+
+ private:
+  PathPatterns spellings_;
+  PathPatterns with_path_info_;  // includes the spellings
+};
+
+}  // namespace meridian::edge
