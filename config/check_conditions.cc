@@ -1,11 +1,9 @@
 #include <algorithm>
 #include <array>
-#include <sstream>
 
 #include "config/check_parts.h"
 #include "config/site_settings.h"
 #include "config/values.h"
-#include "config/warnings.h"
 #include "lib/http/pattern.h"
 
 // Rules that no request can match.
@@ -101,6 +99,8 @@ bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, 
          });
 }
 
+}  // namespace
+
 void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                      Problems& problems) {
   const RuleConditionConfig& when = rule.when;
@@ -125,8 +125,6 @@ void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::
     problems.add(path + ".unless." + std::string(key), "excepts every request, so the rule can never match");
 }
 
-}  // namespace
-
 void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                       Problems& problems) {
   if (!sets_later_key(*rule.settings)) return;
@@ -145,17 +143,6 @@ void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std:
     }
   }
   check_can_match(site, rule, path, problems);
-}
-
-Warnings warnings_of_rules(const std::vector<SiteConfig>& sites, Problems& places) {
-  for (std::size_t i = 0; i < sites.size(); ++i) {
-    for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check_can_match(sites[i], sites[i].rules[j], at(at("sites", i) + ".rules", j), places);
-  }
-  Warnings warnings;
-  std::istringstream lines(places.text());
-  for (std::string line; std::getline(lines, line);) warnings.push_back("warning: " + line);
-  return warnings;
 }
 
 }  // namespace meridian::config

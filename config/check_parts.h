@@ -63,6 +63,9 @@ void check_site_answers(const SiteConfig& site, const std::string& path, std::si
 void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
                  Problems& problems);
 // Reports conditions that no request of the site fulfils.
+void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                     Problems& problems);
+// Reports the mistakes in a rule's conditions for which the configuration is refused.
 void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
                       Problems& problems);
 void check_require(const RequireConfig& require, const std::string& path, Files files, Problems& problems);

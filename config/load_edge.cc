@@ -23,6 +23,7 @@ Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, War
   config.version = version_of(text);
   if (read_document(text, state, config)) complete_and_check(config, problems);
   if (!problems.empty()) return refused(problems);
+  warn_of_unused_address_headers(config, problems);
   warnings = warnings_of_rules(config.sites, problems);
   return config;
 }

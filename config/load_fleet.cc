@@ -273,6 +273,12 @@ void leave_peers(EdgeConfig& config) {
 Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
                                     const std::string& name, const std::string& self,
                                     const std::vector<FleetMember>& members) {
+  return effective_config(local, document, name, self, members, nullptr);
+}
+
+Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
+                                    const std::string& name, const std::string& self,
+                                    const std::vector<FleetMember>& members, Warnings* warnings) {
   Problems problems(name);
   FleetConfig fleet;
   read_fleet(document, problems, fleet);
@@ -282,6 +288,7 @@ Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view do
   complete_and_check(config, problems);
   check_origin_addresses(config.sites, *origin_rules(config), problems);
   if (!problems.empty()) return refused(problems);
+  if (warnings != nullptr) *warnings = warnings_of_rules(config.sites, problems);
   return config;
 }
 

@@ -35,11 +35,24 @@ void Problems::add(const std::string& path, std::string_view sentence) {
 
 void Problems::add_at(Place place, const std::string& path, std::string_view sentence) {
   wrong_.insert(path);
+  lines_.push_back(line_of(place, path, sentence));
+}
+
+void Problems::warn_at(Place place, const std::string& path, std::string_view sentence) {
+  warnings_.push_back(line_of(place, path, sentence));
+}
+
+void Problems::promote_warnings() {
+  for (Line& warning : warnings_) lines_.push_back(std::move(warning));
+  warnings_.clear();
+}
+
+Problems::Line Problems::line_of(Place place, const std::string& path, std::string_view sentence) const {
   std::string text = file_;
   if (place.line > 0) text += ":" + std::to_string(place.line) + ":" + std::to_string(place.column);
   text += ": ";
   if (!path.empty()) text += path + ": ";
-  lines_.push_back({place, text.append(sentence)});
+  return {place, text.append(sentence)};
 }
 
 std::string Problems::text() const {

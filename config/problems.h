@@ -31,6 +31,11 @@ class Problems {
   void add(const std::string& path, std::string_view sentence);
   void add_at(Place place, const std::string& path, std::string_view sentence);
 
+  // Warnings do not count as mistakes, and are not in text() until promote_warnings() is called.
+  void warn(const std::string& path, std::string_view sentence) { warn_at(place_of(path), path, sentence); }
+  void warn_at(Place place, const std::string& path, std::string_view sentence);
+  void promote_warnings();
+
   bool empty() const { return lines_.empty(); }
   // Whether a mistake is noted for exactly this path.
   bool has(const std::string& path) const { return wrong_.contains(path); }
@@ -48,7 +53,9 @@ class Problems {
     Place place;
     std::string text;
   };
+  Line line_of(Place place, const std::string& path, std::string_view sentence) const;
   std::vector<Line> lines_;
+  std::vector<Line> warnings_;
   std::set<std::string> wrong_;
 };
 

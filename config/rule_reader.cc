@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "config/pattern_advice.h"
 #include "config/site_settings.h"
 #include "config/yaml_reader.h"
 
@@ -43,6 +44,17 @@ class PresentKeys {
   std::vector<std::string>& to_;
 };
 
+PathUse use_of_paths(const YAML::Node& rule) {
+  if (rule["require"].IsDefined() || rule["limit"].IsDefined() || rule["client_certificate"].IsDefined())
+    return PathUse::kGuard;
+  return rule["deny"].IsDefined() ? PathUse::kDeny : PathUse::kOther;
+}
+
+void warn_of_path(const YAML::Node& pattern, PathUse use, const std::string& path, Problems& problems) {
+  const std::string advice = advice_on_path(pattern.Scalar(), use);
+  if (!advice.empty()) problems.warn_at(place_of(pattern), path, advice);
+}
+
 }  // namespace
 
 void MappingReader::begin_site(SiteConfig& site) const {
@@ -67,6 +79,14 @@ void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::strin
 void MappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
                           const Allowed& allowed, std::string_view) {
   one_or_list(key, to, kind, allowed);
+  if (to.empty() || !state_.problems.empty()) return;
+  const YAML::Node node = lookup(key);
+  if (!node.IsDefined()) return;
+  const PathUse use = use_of_paths(mapping_);
+  if (node.IsScalar()) return warn_of_path(node, use, below(key), state_.problems);
+  std::size_t i = 0;
+  for (const YAML::Node& member : node)
+    warn_of_path(member, use, below(key) + "[" + std::to_string(i++) + "]", state_.problems);
 }
 
 void MappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind, const Allowed& allowed,

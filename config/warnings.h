@@ -18,7 +18,18 @@ using Warnings = std::vector<std::string>;
 [[nodiscard]] Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name,
                                                   Warnings& warnings);
 
-// Names the rules that can never match. `places` is that of a load without mistakes, and is used up.
+// As effective_config(). `warnings` is set to those of the document if the result is valid; it may be
+// nullptr.
+[[nodiscard]] Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
+                                                  const std::string& name, const std::string& self,
+                                                  const std::vector<FleetMember>& members,
+                                                  Warnings* warnings);
+
+// Adds a warning for each `client_address_header` that no trusted proxy can use.
+void warn_of_unused_address_headers(const EdgeConfig& config, Problems& problems);
+
+// Returns the warnings that `places` holds, and those for rules and patterns that cannot match as meant.
+// `places` is that of a load without mistakes, and is used up.
 Warnings warnings_of_rules(const std::vector<SiteConfig>& sites, Problems& places);
 
 }  // namespace meridian::config

@@ -5,14 +5,17 @@
 
 #include "config/acme_settings.h"
 #include "config/fleet_config.h"
+#include "config/warnings.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 
 namespace meridian::control {
 namespace {
 
 Result<FleetSettings> settings_in(const std::string& document) {
-  const Result<config::FleetConfig> fleet = config::load_fleet_text(document, "document");
+  config::Warnings warnings;
+  const Result<config::FleetConfig> fleet = config::load_fleet_text(document, "document", warnings);
   if (!fleet) return Failure(fleet.error());
+  for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-control: %s\n", warning.c_str());
   FleetSettings settings;
   settings.health = health_orders(*fleet);
   if (fleet->steering && !fleet->regions.empty())

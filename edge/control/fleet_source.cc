@@ -1,9 +1,11 @@
 #include "edge/control/fleet_source.h"
 
+#include <cstdio>
 #include <cstring>
 
 #include "config/check.h"
 #include "config/fleet_access.h"
+#include "config/warnings.h"
 #include "lib/base/digest.h"
 #include "lib/wire/json_fields.h"
 
@@ -82,12 +84,12 @@ std::optional<std::string> content_of(ssd::Disk& disk, const std::string& path) 
 
 }  // namespace
 
-Result<config::EdgeConfig> FleetSource::overlaid(const config::EdgeConfig& own,
-                                                 const FleetOverlay& overlay) const {
+Result<config::EdgeConfig> FleetSource::overlaid(const config::EdgeConfig& own, const FleetOverlay& overlay,
+                                                 std::vector<std::string>* warnings) const {
   config::EdgeConfig local = own;
   local.region = overlay.region;
   Result<config::EdgeConfig> config = config::effective_config(
-      local, *overlay.document.text, name_of_version(overlay), overlay.self, overlay.members);
+      local, *overlay.document.text, name_of_version(overlay), overlay.self, overlay.members, warnings);
   if (config) config->version = own.version + "+" + std::to_string(overlay.document.version);
   return config;
 }
@@ -150,8 +152,10 @@ Result<void> FleetSource::try_version(const std::shared_ptr<const FleetOverlay>&
                                       const std::function<Result<void>()>& swap) {
   const Result<config::EdgeConfig> own = own_();
   if (!own) return Failure(own.error());
-  const Result<config::EdgeConfig> checked = overlaid(*own, *overlay);
+  config::Warnings warnings;
+  const Result<config::EdgeConfig> checked = overlaid(*own, *overlay, is_trying_ ? &warnings : nullptr);
   if (!checked) return Failure(checked.error());
+  for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-edge: %s\n", warning.c_str());
   if (is_trying_) {
     if (auto found = config::check_access_files(*checked, *overlay->document.text, name_of_version(*overlay));
         !found)

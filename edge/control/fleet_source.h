@@ -49,7 +49,8 @@ class FleetSource {
 
  private:
   [[nodiscard]] Result<config::EdgeConfig> overlaid(const config::EdgeConfig& own,
-                                                    const FleetOverlay& overlay) const;
+                                                    const FleetOverlay& overlay,
+                                                    std::vector<std::string>* warnings = nullptr) const;
   void read_back(const config::EdgeConfig& own);
   [[nodiscard]] Result<void> try_version(const std::shared_ptr<const FleetOverlay>& overlay,
                                          const std::function<Result<void>()>& swap);

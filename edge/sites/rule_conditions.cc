@@ -6,6 +6,8 @@
 
 #include "config/site_settings.h"
 #include "config/values.h"
+#include "edge/access/carriers.h"
+#include "edge/sites/query_match.h"
 #include "lib/http/chars.h"
 #include "lib/http/pattern.h"
 
@@ -30,48 +32,41 @@ bool has_header(const http::FieldList& fields, const NamedValue& wanted) {
   });
 }
 
-// Whether one of the parts that `separator` divides is a "name=value" that fits.
-template <class Clean>
-bool has_part(std::string_view text, char separator, const NamedValue& wanted, const Clean& clean) {
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find(separator, at), text.size());
-    const std::string_view part = text.substr(at, end - at);
-    const std::size_t equals = std::min(part.find('='), part.size());
-    const std::string_view value = part.substr(std::min(equals + 1, part.size()));
-    if (!part.empty() && http::matches_pattern(wanted.name, clean(part.substr(0, equals))) &&
-        http::matches_pattern(wanted.value, clean(value)))
-      return true;
-    at = end + 1;
-  }
-  return false;
-}
-
 bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
-  return std::any_of(fields.begin(), fields.end(), [&](const http::Field& field) {
-    return field.id == http::FieldId::kCookie && has_part(field.value, ';', wanted, http::trim);
-  });
-}
-
-// As an application reads it: with its encodings resolved. Else "%70review" would pass for another parameter.
-std::string decoded(std::string_view text) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const int high = text[i] == '%' && i + 2 < text.size() ? http::hex_value(text[i + 1]) : -1;
-    const int low = high >= 0 ? http::hex_value(text[i + 2]) : -1;
-    if (low >= 0) {
-      plain += static_cast<char>(high * 16 + low);
-      i += 2;
-    } else {
-      plain += text[i] == '+' ? ' ' : text[i];
-    }
+  bool is_found = false;
+  const auto look = [&](std::string_view name, std::string_view value, std::string_view whole) {
+    is_found = is_found || (!whole.empty() && http::matches_pattern(wanted.name, http::trim(name)) &&
+                            http::matches_pattern(wanted.value, http::trim(value)));
+  };
+  for (const http::Field& field : fields) {
+    if (field.id == http::FieldId::kCookie) each_pair(field.value, ';', look);
   }
-  return plain;
+  return is_found;
 }
 
-bool has_parameter(std::string_view target, const NamedValue& wanted) {
+// Where apps may read a query differently, a condition is decided in favour of protection. Returns true if
+// this condition of the rule lets requests past a guard, and therefore needs a match that is sure.
+bool opens_guard(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
+  const config::SiteSettings& settings = *rule.settings;
+  const config::SiteConfig& values = settings.values;
+  const bool sets_optional = settings.has("client_certificate.optional");
+  const bool guards = values.require || !values.limit.empty() || values.deny != config::DenyStatus::kOff ||
+                      !values.client_certificate.names.empty() ||
+                      (sets_optional && !values.client_certificate.is_optional);
+  if (guards) return &condition == &rule.unless;
+  return &condition == &rule.when && (sets_optional || settings.has("limit") || settings.has("deny"));
+}
+
+bool has_parameter(const config::RuleConfig& rule, const RuleConditionConfig& condition,
+                   std::string_view target) {
   const std::size_t question = target.find('?');
   if (question == std::string_view::npos) return false;
-  return has_part(target.substr(question + 1), '&', wanted, decoded);
+  const std::string_view query = target.substr(question + 1);
+  return std::any_of(condition.query.begin(), condition.query.end(), [&](const std::string& entry) {
+    const NamedValue wanted(entry);
+    return query_may_have(query, wanted.name, wanted.value) &&
+           (!opens_guard(rule, condition) || query_surely_has(query, wanted.name, wanted.value));
+  });
 }
 
 bool has_host(std::string_view host, const config::HostPattern& wanted) {
@@ -99,7 +94,8 @@ bool has_any(const List& list, const Fits& fits) {
 }
 
 // Calls for each key that is set, with whether it holds, until one is as `wanted`. Returns whether one was.
-bool some_key(const RuleConditionConfig& condition, const RuleSubject& subject, bool wanted) {
+bool some_key(const config::RuleConfig& rule, const RuleConditionConfig& condition,
+              const RuleSubject& subject, bool wanted) {
   const http::RequestHead& head = subject.head();
   const auto is = [&](bool is_set, const auto& test) { return is_set && test() == wanted; };
   return is(condition.scheme != config::SchemeCondition::kAny,
@@ -124,11 +120,7 @@ bool some_key(const RuleConditionConfig& condition, const RuleSubject& subject, 
               return has_any(condition.cookies,
                              [&](const auto& c) { return has_cookie(head.fields, NamedValue(c)); });
             }) ||
-         is(!condition.query.empty(),
-            [&] {
-              return has_any(condition.query,
-                             [&](const auto& q) { return has_parameter(head.path, NamedValue(q)); });
-            }) ||
+         is(!condition.query.empty(), [&] { return has_parameter(rule, condition, head.path); }) ||
          is(!condition.networks.empty(),
             [&] {
               return has_any(condition.networks, [&](const Cidr& n) { return n.contains(subject.client()); });
@@ -149,7 +141,7 @@ bool is_set_beyond_key(const RuleConditionConfig& condition) {
 }  // namespace
 
 bool holds(const config::RuleConfig& rule, const RuleSubject& subject) {
-  return !some_key(rule.when, subject, false) && !some_key(rule.unless, subject, true);
+  return !some_key(rule, rule.when, subject, false) && !some_key(rule, rule.unless, subject, true);
 }
 
 bool has_conditions_beyond_key(const config::RuleConfig& rule) {

@@ -4,6 +4,11 @@ namespace meridian::doctor {
 namespace {
 
 void check_file(const Subject& subject, Findings& to) {
+  for (const std::string& warning : subject.warnings) {
+    to.warn(warning.substr(warning.find(' ') + 1),
+            "The file loads, but this setting may not do what you intend.",
+            "Correct the file, and reload the edge.");
+  }
   if (subject.mistakes.empty()) return;
   to.wrong(
       "the configuration cannot be used:\n" + subject.mistakes,

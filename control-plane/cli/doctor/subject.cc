@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/resolver_options.h"
+#include "config/warnings.h"
 #include "lib/wire/join.h"
 
 namespace meridian::doctor {
@@ -18,7 +19,7 @@ void read_file(Subject& subject) {
       errors.push_back(read.error());
     return to.has_value();
   };
-  if (take(config::load_edge(subject.file), subject.edge)) return;
+  if (take(config::load_edge(subject.file, subject.warnings), subject.edge)) return;
   if (take(config::load_control(subject.file), subject.control)) return;
   if (take(config::load_dns(subject.file), subject.dns)) return;
   const auto lines = [](const Error& error) {

@@ -39,6 +39,7 @@ struct Subject {
   std::vector<NamedServer> servers = {};
   std::optional<wire::Json> status = {};  // the running edge's answer at /readyz
   std::string why_no_status = {};
+  std::vector<std::string> warnings = {};  // from loading an edge's file
 };
 
 // Reads the file, and asks the servers that it names. `programs`: those that run on this machine.

@@ -1,0 +1,294 @@
+#include "config/pattern_advice.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "config/problems.h"
+#include "lib/http/chars.h"
+#include "lib/http/http1.h"
+
+namespace meridian::config {
+namespace {
+
+constexpr std::size_t kNotFound = std::string_view::npos;
+using Needles = std::initializer_list<std::string_view>;
+
+bool contains_any(std::string_view text, Needles needles) {
+  return std::any_of(needles.begin(), needles.end(),
+                     [text](std::string_view needle) { return text.find(needle) != kNotFound; });
+}
+
+bool starts_with_any(std::string_view text, Needles needles) {
+  return std::any_of(needles.begin(), needles.end(),
+                     [text](std::string_view needle) { return text.starts_with(needle); });
+}
+
+bool ends_with_any(std::string_view text, Needles needles) {
+  return std::any_of(needles.begin(), needles.end(),
+                     [text](std::string_view needle) { return text.ends_with(needle); });
+}
+
+bool is_letter_or_digit(char c) { return http::is_letter(c) || http::is_digit(c); }
+
+std::string with_replaced(std::string_view text, std::string_view from, std::string_view to) {
+  std::string result;
+  std::size_t begin = 0;
+  for (std::size_t at = text.find(from); at != kNotFound; at = text.find(from, begin)) {
+    result.append(text, begin, at - begin).append(to);
+    begin = at + from.size();
+  }
+  result.append(text, begin);
+  return result;
+}
+
+std::string advise(std::string_view pattern, std::string_view fault, std::string_view remedy) {
+  return in_quotes(pattern).append(" ").append(fault).append("; ").append(remedy);
+}
+
+std::string write_instead(std::string_view correct) { return "write " + in_quotes(correct); }
+
+// Returns the code point that starts at `at` if it has two or three bytes in UTF-8, and otherwise 0.
+unsigned code_point_at(std::string_view text, std::size_t at) {
+  const auto byte = [&](std::size_t i) -> unsigned {
+    return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0U;
+  };
+  if ((byte(0) & 0xE0U) == 0xC0U) return (byte(0) & 0x1FU) << 6U | (byte(1) & 0x3FU);
+  if ((byte(0) & 0xF0U) != 0xE0U) return 0;
+  return (byte(0) & 0x0FU) << 12U | (byte(1) & 0x3FU) << 6U | (byte(2) & 0x3FU);
+}
+
+bool is_invisible(unsigned code) {
+  return code == 0xA0 || code == 0xAD || code == 0x1680 || code == 0x180E || code == 0x3000 ||
+         code == 0xFEFF || (code >= 0x2000 && code <= 0x200F) || (code >= 0x2028 && code <= 0x202F) ||
+         (code >= 0x205F && code <= 0x206F);
+}
+
+// Typographic hyphens, double quotes and asterisks, which word processors substitute for the ASCII ones.
+bool is_lookalike(unsigned code) {
+  return (code >= 0x2010 && code <= 0x2011) || (code >= 0x201C && code <= 0x201E) || code == 0x2018 ||
+         code == 0x2217 || code == 0xFF0A;
+}
+
+std::string advice_on_characters(std::string_view pattern) {
+  for (std::size_t at = 0; at < pattern.size(); ++at) {
+    const unsigned code = code_point_at(pattern, at);
+    // Joiners and the ideographic space are part of the spelling in some scripts.
+    const bool is_spelling = (code == 0x200C || code == 0x200D || code == 0x3000) && at > 0 &&
+                             static_cast<unsigned char>(pattern[at - 1]) >= 0x80;
+    if (is_spelling || (!is_invisible(code) && !is_lookalike(code))) continue;
+    std::string name = "U+";
+    for (const unsigned shift : {12U, 8U, 4U, 0U}) name += "0123456789ABCDEF"[code >> shift & 15U];
+    if (is_lookalike(code))
+      return advise(pattern, "has the typographic character " + name, "type the pattern again in ASCII");
+    std::string without(pattern);
+    without.erase(at, code < 0x800 ? 2 : 3);
+    return advise(pattern, "has the invisible character " + name + ", such as pasted text may bring",
+                  write_instead(without));
+  }
+  if (pattern != http::trim(pattern))
+    return advise(pattern, "begins or ends with a space", write_instead(http::trim(pattern)));
+  return {};
+}
+
+// ".*" also stands in correct patterns such as "app.*.js" and "1.*", but there it follows a name.
+bool has_regex_wildcard(std::string_view pattern) {
+  for (std::size_t at = pattern.find(".*"); at != kNotFound; at = pattern.find(".*", at + 1)) {
+    if (at == 0 || std::string_view("/_-=(").find(pattern[at - 1]) != kNotFound) return true;
+  }
+  return false;
+}
+
+bool has_regex_operator(std::string_view pattern) {
+  return starts_with_any(pattern, {"^", "~", "(?"}) || (pattern.size() > 1 && pattern.ends_with('$')) ||
+         contains_any(pattern,
+                      {"\\.", "\\d", "\\w", "\\s", "\\/", ".+", "[^", "0-9]", "a-z]", "A-Z]", "(.*"}) ||
+         (contains_any(pattern, {"("}) && contains_any(pattern, {"|"}));
+}
+
+std::string advice_on_regex(std::string_view pattern, std::string_view example) {
+  std::string plain(pattern);
+  if (plain.starts_with('^')) plain.erase(0, 1);
+  if (plain.ends_with('$')) plain.pop_back();
+  for (const std::string_view any : {"(.*)", "(.+)", ".*", ".+", "[^/]+", "[^/]*", "[0-9]+", "\\d+"})
+    plain = with_replaced(plain, any, "*");
+  plain = with_replaced(with_replaced(plain, "\\.", "."), "\\/", "/");
+  const bool is_translated = plain != pattern && plain.find_first_of("()[]{}|\\^$~+") == kNotFound;
+  return advise(
+      pattern, "looks like a regular expression, but `*` is the only wildcard",
+      is_translated ? write_instead(plain) : "write a list of patterns such as " + std::string(example));
+}
+
+std::string advice_on_list(std::string_view pattern, std::string_view separators) {
+  constexpr int kMostShown = 8;
+  std::string list;
+  int count = 0;
+  for (std::size_t at = 0; at < pattern.size() && count < kMostShown;) {
+    const std::size_t end = std::min(pattern.find_first_of(separators, at), pattern.size());
+    const std::string_view member = http::trim(pattern.substr(at, end - at));
+    if (!member.empty()) list.append(count++ == 0 ? "" : ", ").append(in_quotes(member));
+    at = end + 1;
+  }
+  return advise(pattern, "is one pattern, not a list", "write [" + list + "]");
+}
+
+// Route parameters as web frameworks write them: ":id", "{id}", "<id>", "[id]", "${id}", "*path" and "...".
+bool is_route_parameter(std::string_view segment) {
+  return (segment.size() > 1 && segment[0] == ':' && (http::is_letter(segment[1]) || segment[1] == '_')) ||
+         segment.find_first_of("{<[") != kNotFound || segment == "..." || segment == "*path" ||
+         segment == "*filepath" || segment == "*splat" || segment == "*rest";
+}
+
+std::string without_route_parameters(std::string_view pattern) {
+  std::string plain;
+  for (std::size_t at = 0; at <= pattern.size();) {
+    const std::size_t end = std::min(pattern.find('/', at), pattern.size());
+    const std::string_view segment = pattern.substr(at, end - at);
+    plain.append(at == 0 ? "" : "/").append(is_route_parameter(segment) ? "*" : segment);
+    at = end + 1;
+  }
+  return plain;
+}
+
+bool starts_with_host(std::string_view pattern) {
+  const std::string_view first = pattern.substr(0, pattern.find('/'));
+  return starts_with_any(pattern, {"*://", "/http://", "/https://"}) ||
+         (pattern.starts_with("//") && contains_any(pattern.substr(0, pattern.find('/', 2)), {"."})) ||
+         (first != pattern && ends_with_any(first, {".com", ".org", ".net", ".io", ".test", ".example"}));
+}
+
+bool is_path_regex(std::string_view pattern, PathUse use) {
+  if (has_regex_operator(pattern) || contains_any(pattern, {"\\", "^", "(*", "*+"})) return true;
+  const bool names_dotfiles = pattern == "*/.*" || pattern == "*/.*/*" || pattern == "/*/.*" ||
+                              (use == PathUse::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
+  if (has_regex_wildcard(pattern)) return !names_dotfiles;
+  const std::string_view last = pattern.substr(pattern.rfind('/') + 1);
+  return use == PathUse::kGuard && last.ends_with(".*") && last.find_first_of(".*") == last.size() - 2;
+}
+
+bool has_percent_escape(std::string_view text) {
+  for (std::size_t at = text.find('%'); at != kNotFound && at + 2 < text.size();
+       at = text.find('%', at + 1)) {
+    if (http::hex_value(text[at + 1]) >= 0 && http::hex_value(text[at + 2]) >= 0) return true;
+  }
+  return false;
+}
+
+// Returns the name without the prefix by which nginx, Varnish or CGI address it.
+std::string without_variable_prefix(std::string_view name, EntryKind kind) {
+  for (const std::string_view prefix : {"$http_", "$cookie_", "$arg_", "req.http.", "HTTP_"}) {
+    if (!name.starts_with(prefix) || (prefix == "HTTP_" && kind != EntryKind::kHeader)) continue;
+    const std::string bare(name.substr(prefix.size()));
+    return kind == EntryKind::kHeader ? with_replaced(bare, "_", "-") : bare;
+  }
+  return std::string(name);
+}
+
+// Names of cookies, parameters and claims may contain a colon, as in "og:title".
+bool separates_by_colon(std::string_view name, EntryKind kind) {
+  const std::size_t colon = name.find(':');
+  if (colon == kNotFound || colon == 0) return false;
+  const std::string_view rest = name.substr(colon + 1);
+  return kind == EntryKind::kHeader || rest.empty() || rest[0] == ' ' || rest == "1" || rest == "true";
+}
+
+std::string advice_on_name(std::string_view entry, std::string_view name, EntryKind kind) {
+  const std::string rest(entry.substr(name.size()));
+  if (name.empty()) return advise(entry, "has no name", "write name or name=value");
+  if (name.starts_with('!') || name.ends_with('!'))
+    return advise(entry, "is not negated by \"!\"", "move the entry from `when` to `unless`, or the reverse");
+  if (separates_by_colon(name, kind)) {
+    const std::size_t colon = name.find(':');
+    std::string correct(http::trim(name.substr(0, colon)));
+    const std::string_view value = http::trim(entry.substr(colon + 1));
+    if (!value.empty()) correct.append("=").append(value);
+    return advise(entry, "has a colon in the name", write_instead(correct));
+  }
+  if (const std::string bare = without_variable_prefix(name, kind); bare != name)
+    return advise(entry, "names a variable of another program", write_instead(bare + rest));
+  if (const std::size_t mark = name.rfind('?'); mark != kNotFound && kind == EntryKind::kQuery)
+    return advise(entry, "has \"?\", which is not part of a parameter",
+                  write_instead(entry.substr(mark + 1)));
+  if (has_regex_operator(name) || has_regex_wildcard(name) || name.ends_with('~'))
+    return advice_on_regex(entry, "[a, \"b=c*\"]");
+  if (name.find_first_of(",|;&") != kNotFound) return advice_on_list(entry, ",|;&");
+  if (kind == EntryKind::kHeader && contains_any(name, {"*"}))
+    return advise(entry, "has `*` in a header's name, where it is no wildcard", "list each header");
+  if ((kind == EntryKind::kHeader && !http::is_token(name)) ||
+      (kind == EntryKind::kCookie && contains_any(name, {" "})))
+    return advise(entry, "does not begin with a valid name", "write name or name=value");
+  return {};
+}
+
+std::string advice_on_value(std::string_view entry, std::string_view value, EntryKind kind) {
+  const std::string_view name = entry.substr(0, entry.find('='));
+  if (name.ends_with(' ') || starts_with_any(value, {" ", "="})) {
+    const std::string_view bare = value.substr(std::min(value.find_first_not_of("= "), value.size()));
+    return advise(entry, "has more than one \"=\" or spaces between name and value",
+                  write_instead(std::string(http::trim(name)).append("=").append(bare)));
+  }
+  // "mobile.*" is a regular expression, whereas "www.*" and "1.*" are not.
+  const std::string_view stem = value.substr(0, value.size() - std::min<std::size_t>(value.size(), 2));
+  const bool is_word_regex = value.ends_with(".*") && stem != "www" && !stem.empty() &&
+                             http::is_letter(stem.back()) &&
+                             std::all_of(stem.begin(), stem.end(), is_letter_or_digit);
+  if (has_regex_operator(value) || has_regex_wildcard(value) || is_word_regex)
+    return advice_on_regex(with_replaced(entry, "=^", "="), "[\"a=b*\", \"a=c*\"]");
+  if (kind == EntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
+  if (kind == EntryKind::kQuery && contains_any(value, {"&"})) return advice_on_list(entry, "&");
+  if (kind != EntryKind::kHeader && contains_any(value, {","}) && contains_any(value, {"="}))
+    return advice_on_list(entry, ",");
+  if (kind != EntryKind::kClaim && contains_any(value, {"|"}) && !contains_any(value, {"|*"}))
+    return advise(entry, "has \"|\", which separates no alternatives", "write a list such as [a=b, a=c]");
+  return {};
+}
+
+}  // namespace
+
+std::string advice_on_path(std::string_view pattern, PathUse use) {
+  if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
+  if (starts_with_host(pattern))
+    return advise(pattern, "begins with a host",
+                  "write only the path, such as /admin/*, and use `when.host`");
+  if (contains_any(pattern, {"{"}) && contains_any(pattern.substr(pattern.find('{')), {","}))
+    return advise(pattern, "has braces, which are not expanded",
+                  "write a list such as [\"*.css\", \"*.js\"]");
+  if (is_path_regex(pattern, use)) return advice_on_regex(pattern, "[/admin/*, /staff/*]");
+  if (contains_any(pattern, {",/", ", ", ",*.", ",*/", ",.", "*;/", "; ", " /", " *.", "|"}) ||
+      ends_with_any(pattern, {",", ";"}) || (pattern.starts_with("*.") && contains_any(pattern, {",", ";"})))
+    return advice_on_list(pattern, ",;| ");
+  if (const std::string plain = without_route_parameters(pattern); plain != pattern)
+    return advise(pattern, "has a placeholder, but `*` is the only wildcard", write_instead(plain));
+  if (ends_with_any(pattern, {"\"", "*'"}))
+    return advise(pattern, "ends with a quote", write_instead(pattern.substr(0, pattern.size() - 1)));
+  return {};
+}
+
+std::string advice_on_entry(std::string_view entry, EntryKind kind) {
+  if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
+  const std::string_view name = entry.substr(0, entry.find('='));
+  if (name != entry && !name.ends_with('!')) {
+    // A colon in the name is the more basic mistake, as in "Cookie: a=b; c=d".
+    std::string advice = advice_on_value(entry, entry.substr(name.size() + 1), kind);
+    if (!advice.empty() && !separates_by_colon(name, kind)) return advice;
+  }
+  if (std::string advice = advice_on_name(entry, name, kind); !advice.empty()) return advice;
+  if (kind == EntryKind::kQuery && has_percent_escape(entry))
+    return advise(entry, "is percent-encoded, but is compared with the decoded query", "write it decoded");
+  return {};
+}
+
+std::string advice_on_method(std::string_view method) {
+  if (contains_any(method, {"|"})) return advice_on_list(method, "|");
+  if (method.find_first_of("*^$!~.") != kNotFound || method == "ANY" || method == "ALL")
+    return advise(method, "is not a method", "list each method, such as [GET, HEAD], or leave the key out");
+  return {};
+}
+
+std::string advice_on_text(std::string_view pattern) {
+  if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
+  if (has_regex_operator(pattern) || has_regex_wildcard(pattern))
+    return advice_on_regex(pattern, "[a, \"b*\"]");
+  return {};
+}
+
+}  // namespace meridian::config

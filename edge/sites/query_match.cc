@@ -1,0 +1,118 @@
+#include "edge/sites/query_match.h"
+
+#include <algorithm>
+#include <string>
+
+#include "lib/http/chars.h"
+#include "lib/http/pattern.h"
+
+namespace meridian::edge {
+namespace {
+
+// Returns `text` itself if nothing in it is encoded, and otherwise a view of `buffer`.
+std::string_view form_decoded(std::string_view text, std::string& buffer) {
+  if (text.find_first_of("%+") == std::string_view::npos) return text;
+  buffer.clear();
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const int high = text[i] == '%' && i + 2 < text.size() ? http::hex_value(text[i + 1]) : -1;
+    const int low = high >= 0 ? http::hex_value(text[i + 2]) : -1;
+    if (low >= 0) {
+      buffer += static_cast<char>(high * 16 + low);
+      i += 2;
+    } else {
+      buffer += text[i] == '+' ? ' ' : text[i];
+    }
+  }
+  return buffer;
+}
+
+bool is_bracket(char c) { return c == '[' || c == ']'; }
+
+bool has_one_name_reading(std::string_view name) {
+  return std::none_of(name.begin(), name.end(),
+                      [](char c) { return c == '.' || c == ' ' || c == '\0' || is_bracket(c); });
+}
+
+// PHP skips leading spaces, and ends a name at a NUL.
+std::string_view trimmed_name(std::string_view name) {
+  name = name.substr(0, name.find('\0'));
+  return name.substr(std::min(name.find_first_not_of(' '), name.size()));
+}
+
+// Returns the keys of a nested name, each followed by "[": "a.b[x][]" becomes "a_b[x[".
+std::string nested_keys(std::string_view name) {
+  std::string keys;
+  bool is_first_key = true;
+  for (const char c : trimmed_name(name)) {
+    if (!is_bracket(c)) {
+      keys += is_first_key && (c == '.' || c == ' ') ? '_' : c;
+    } else if (!keys.empty() && keys.back() != '[') {
+      keys += '[';
+      is_first_key = false;
+    }
+  }
+  if (!keys.ends_with('[')) keys += '[';
+  return keys;
+}
+
+bool may_be_read_as(std::string_view name, std::string_view wanted) {
+  if (http::matches_pattern(wanted, name)) return true;
+  if (has_one_name_reading(name) && has_one_name_reading(wanted)) return false;
+  if (std::any_of(wanted.begin(), wanted.end(), is_bracket) &&
+      std::none_of(name.begin(), name.end(), is_bracket))
+    return false;
+  const std::string wanted_keys = nested_keys(wanted) += '*';
+  if (http::matches_pattern(wanted_keys, nested_keys(name))) return true;
+  // PHP reads a "[" that is never closed as "_".
+  std::string flat(trimmed_name(name));
+  const std::size_t open = flat.find('[');
+  if (open == std::string::npos || flat.find(']', open) != std::string::npos) return false;
+  std::replace(flat.begin(), flat.end(), '[', '_');
+  return http::matches_pattern(wanted_keys, nested_keys(flat));
+}
+
+// Returns true if test(decoded name, encoded value) holds for some parameter.
+template <class Test>
+bool any_parameter(std::string_view query, std::string_view separators, const Test& test) {
+  std::string buffer;
+  for (std::size_t at = 0; at < query.size();) {
+    const std::size_t end = std::min(query.find_first_of(separators, at), query.size());
+    const std::string_view part = query.substr(at, end - at);
+    const std::size_t equals = std::min(part.find('='), part.size());
+    if (!part.empty() &&
+        test(form_decoded(part.substr(0, equals), buffer), part.substr(std::min(equals + 1, part.size()))))
+      return true;
+    at = end + 1;
+  }
+  return false;
+}
+
+bool value_matches(std::string_view pattern, std::string_view encoded) {
+  std::string buffer;
+  return pattern == "*" || http::matches_pattern(pattern, form_decoded(encoded, buffer));
+}
+
+// Returns true if some reading has a parameter of this name whose value matches, or does not match.
+bool any_reading_has(std::string_view query, std::string_view name, std::string_view value, bool matches) {
+  const auto test = [&](std::string_view found, std::string_view encoded) {
+    return may_be_read_as(found, name) && value_matches(value, encoded) == matches;
+  };
+  // A condition with ";" in its value is for an app that does not split there.
+  const bool splits = query.find(';') != std::string_view::npos && value.find(';') == std::string_view::npos;
+  return any_parameter(query, "&", test) || (splits && any_parameter(query, "&;", test));
+}
+
+}  // namespace
+
+bool query_may_have(std::string_view query, std::string_view name, std::string_view value) {
+  return any_reading_has(query, name, value, true);
+}
+
+bool query_surely_has(std::string_view query, std::string_view name, std::string_view value) {
+  const auto is_literal = [&](std::string_view found, std::string_view encoded) {
+    return http::matches_pattern(name, found) && value_matches(value, encoded);
+  };
+  return any_parameter(query, "&", is_literal) && !any_reading_has(query, name, value, false);
+}
+
+}  // namespace meridian::edge
