@@ -33,11 +33,16 @@ listen:
     # A listener without TLS also accepts clients that begin with HTTP/2 (prior knowledge), as gRPC
     # clients and load balancers do. See http2.md.
     h2c: false
-    # Networks of the proxies in front of this listener. Only from these does the edge accept client
-    # addresses (X-Forwarded-For, Forwarded, X-Real-IP), the scheme (X-Forwarded-Proto) and request
-    # ids. The edge removes these headers from all other requests. The access log shows the last
-    # address in X-Forwarded-For that is not in one of these networks.
+    # Networks of the proxies in front of this listener. Only from these does the edge accept the
+    # client's address (see `client_address_header`), the scheme (X-Forwarded-Proto) and request
+    # ids. The edge removes these headers from all other requests.
     # trusted_proxies: [10.0.0.0/8, "2001:db8::/32"]
+    # The one header from which the edge reads the client's address behind a trusted proxy. In
+    # X-Forwarded-For and Forwarded (RFC 7239) the client is the last address that is not a trusted
+    # proxy. Any other header, such as X-Real-IP or CF-Connecting-IP, must hold one address. If the
+    # proxy sends only another address header, the client's address is unknown and matches no
+    # network.
+    client_address_header: X-Forwarded-For
     # Networks of load balancers that begin each connection with a header of the PROXY protocol
     # (version 1 or 2), which names the client. Their connections without one are closed. All other
     # addresses are clients. See https.md.
@@ -796,6 +801,8 @@ sites:
     forwarding:
       # Networks of proxies that this site trusts, in addition to `listen.trusted_proxies`.
       # trusted_proxies: [192.0.2.10]
+      # Replaces `listen.client_address_header` for this site. Empty: the listener's header applies.
+      # client_address_header: X-Real-IP
       # Whether the origin receives X-Forwarded-For, -Proto, -Host and -Port. The edge removes these
       # headers from requests of clients that are not trusted proxies. For a trusted proxy the edge
       # appends to X-Forwarded-For. -Host and -Port always have the values of the request itself,
