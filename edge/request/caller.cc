@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/request/connection_login.h"
+#include "edge/fill/connection_login.h"
 #include "edge/telemetry/tracer.h"
 #include "lib/base/hash.h"
 #include "lib/http/http1.h"

@@ -7,9 +7,9 @@
 
 #include "config/values.h"
 #include "edge/certificates/held_certificates.h"
+#include "edge/fill/connection_login.h"
 #include "edge/request/client_geo.h"
 #include "edge/request/connection_check.h"
-#include "edge/request/connection_login.h"
 #include "edge/request/request_pool.h"
 #include "lib/base/check.h"
 #include "lib/http/conditional.h"

@@ -1,4 +1,4 @@
-#include "edge/request/connection_login.h"
+#include "edge/fill/connection_login.h"
 
 #include <algorithm>
 #include <optional>
