@@ -131,11 +131,12 @@ std::string advice_on_list(std::string_view pattern, std::string_view separators
   return advise(pattern, "is one pattern, not a list", "write [" + list + "]");
 }
 
-// Route parameters as web frameworks write them: ":id", "{id}", "<id>", "[id]", "${id}", "*path" and "...".
+// Route parameters as web frameworks write them: ":id", "{id}", "<id>", "[id]", "${id}", "*path", "..." and
+// "%".
 bool is_route_parameter(std::string_view segment) {
   return (segment.size() > 1 && segment[0] == ':' && (http::is_letter(segment[1]) || segment[1] == '_')) ||
-         segment.find_first_of("{<[") != kNotFound || segment == "..." || segment == "*path" ||
-         segment == "*filepath" || segment == "*splat" || segment == "*rest";
+         segment.find_first_of("{<[") != kNotFound || segment == "..." || segment == "%" ||
+         segment == "*path" || segment == "*filepath" || segment == "*splat" || segment == "*rest";
 }
 
 std::string without_route_parameters(std::string_view pattern) {
@@ -235,8 +236,10 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Entr
     return advice_on_regex(with_replaced(entry, "=^", "="), "[\"a=b*\", \"a=c*\"]");
   if (kind == EntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
   if (kind == EntryKind::kQuery && contains_any(value, {"&"})) return advice_on_list(entry, "&");
-  if (kind != EntryKind::kHeader && contains_any(value, {","}) && contains_any(value, {"="}))
-    return advice_on_list(entry, ",");
+  // Commas are usual in the values of headers, and in distinguished names in claims.
+  const bool has_comma =
+      kind == EntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
+  if (has_comma && kind != EntryKind::kClaim && contains_any(value, {"="})) return advice_on_list(entry, ",");
   if (kind != EntryKind::kClaim && contains_any(value, {"|"}) && !contains_any(value, {"|*"}))
     return advise(entry, "has \"|\", which separates no alternatives", "write a list such as [a=b, a=c]");
   return {};

@@ -38,6 +38,7 @@ TEST(PatternAdvice, ForeignSyntaxLoadsWithAWarningThatHasTheCorrectForm) {
       {"when: { header: ['X-Preview: 1'] }", R"(write "X-Preview=1")"},
       {"when: { header: ['X-Preview = 1'] }", R"(write "X-Preview=1")"},
       {"when: { header: [$http_x_preview] }", R"(write "x-preview")"},
+      {"when: { header: ['X-A=1,X-B=2'] }", R"(write ["X-A=1", "X-B=2"])"},
       {"when: { header: ['X-*'] }", "list each header"},
       {"when: { header: ['User-Agent=.*bot.*'] }", R"(write "User-Agent=*bot*")"},
       {"when: { cookie: ['a=1; b=2'] }", R"(write ["a=1", "b=2"])"},
