@@ -1,6 +1,7 @@
 #include "edge/peers/hop_fetch.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include "edge/peers/hop_attempt.h"
@@ -34,6 +35,7 @@ HopFetch::HopFetch(stats::Sheet& sheet, std::shared_ptr<PeerView> peers, const H
       origin_(std::move(origin)),
       handler_(handler),
       hedge_timer_(peers_->loop(), [this] { hedge(); }) {
+  asking_.hop.accepts_digest = true;
   peers_->table().counts().hedges.count_request(peers_->loop().now_ms());
   ask_next();
 }
@@ -158,7 +160,30 @@ void HopFetch::on_attempt_head(HopAttempt& attempt, const http::ResponseHead& he
     answer_ = Answer{*fill, is_from_here, is_from_here && attempt.step().from_store, attempt.silent_ms()};
   }
   win(attempt);
-  handler_.on_head(head, length, no_body);
+  // An announced digest is checked even if the body is empty.
+  if (!attempt.is_origin() && answer_->fill.has_digest) verify_body(answer_->fill.length);
+  handler().on_head(head, length, no_body);
+}
+
+void HopFetch::verify_body(std::optional<std::uint64_t> length) {
+  verifier_ = std::make_unique<DigestVerifier>(
+      peers_->loop(), winner_->fetch(), handler_, length,
+      [this](wire::RecordError error, std::uint64_t bytes) { return report_bad_body(error, bytes); });
+}
+
+// The edge is not asked for a while, so that the client's next request takes another path. Its breaker would
+// not open: it has counted the response's head as a success.
+Error HopFetch::report_bad_body(wire::RecordError error, std::uint64_t verified_bytes) {
+  const PeerTable& table = peers_->table();
+  const std::uint16_t edge = winner_->step().edge;
+  sheet_.add(stats::kPeerDigestFailures);
+  std::string message = "a body from edge " + table.edges()[edge].name + " failed its check after " +
+                        std::to_string(verified_bytes) + " bytes: " + std::string(wire::describe(error));
+  if (table.suspend(edge, peers_->loop().now_ms())) {
+    std::fprintf(stderr, "meridian-edge: %s; that edge is not asked for `peers.breaker_open`\n",
+                 message.c_str());
+  }
+  return {ErrorCode::kInvalid, ErrorSource::kOrigin, true, std::move(message)};
 }
 
 void HopFetch::win(HopAttempt& attempt) {
@@ -183,7 +208,7 @@ void HopFetch::drop(HopAttempt& attempt) {
 }
 
 void HopFetch::on_attempt_failed(HopAttempt& attempt, HopEnd end, const Error& error) {
-  if (&attempt == winner_) return handler_.on_error(error);
+  if (&attempt == winner_) return handler().on_error(error);
   attempt.count(end);
   const bool was_last = attempt.is_origin();
   const Error kept = error;
@@ -204,10 +229,12 @@ void HopFetch::on_attempt_failed(HopAttempt& attempt, HopEnd end, const Error& e
 // --- what the asker does
 
 void HopFetch::pause() {
+  if (verifier_) return verifier_->pause();
   if (winner_ != nullptr) winner_->fetch().pause();
 }
 
 void HopFetch::resume() {
+  if (verifier_) return verifier_->resume();
   if (winner_ != nullptr) winner_->fetch().resume();
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "edge/peers/digest_verifier.h"
 #include "edge/peers/hop_route.h"
 #include "edge/peers/peer_view.h"
 #include "lib/http/message.h"
@@ -72,7 +73,7 @@ class HopFetch final : public upstream::Fetch {
   void on_attempt_head(HopAttempt& attempt, const http::ResponseHead& head,
                        std::optional<std::uint64_t> length, bool no_body);
   void on_attempt_failed(HopAttempt& attempt, stats::HopEnd end, const Error& error);
-  upstream::FetchHandler& handler() { return handler_; }
+  upstream::FetchHandler& handler() { return verifier_ ? *verifier_ : handler_; }
 
   void ask_next();
   void launch(const HopStep& step);
@@ -84,6 +85,8 @@ class HopFetch final : public upstream::Fetch {
   void hedge();
   void win(HopAttempt& attempt);
   void drop(HopAttempt& attempt);
+  void verify_body(std::optional<std::uint64_t> length);
+  Error report_bad_body(wire::RecordError error, std::uint64_t verified_bytes);
 
   const std::shared_ptr<PeerView> peers_;
   stats::Sheet& sheet_;
@@ -95,6 +98,7 @@ class HopFetch final : public upstream::Fetch {
   std::vector<std::unique_ptr<HopAttempt>> attempts_;  // two at most
   HopAttempt* winner_ = nullptr;
   std::optional<Answer> answer_;
+  std::unique_ptr<DigestVerifier> verifier_;  // of the winner's body; nullptr if that has no digests
   Timer hedge_timer_;
   upstream::FetchInfo no_info_;
 };

@@ -151,11 +151,14 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
     const OtherEdge& old = previous->edges_[i];
     if (old.name != from.name || old.region != region) continue;
     edge.latency = old.latency;
+    edge.suspended_until_ms = old.suspended_until_ms;
     // With certificates of files everything begins anew: they may have been replaced.
     if (!config_.tls && !previous->config_.tls && same_link(old.group->options(), options))
       edge.group = old.group;
   }
   if (!edge.latency) edge.latency = std::make_shared<LatencySketch>();
+  if (!edge.suspended_until_ms)
+    edge.suspended_until_ms = std::make_shared<std::atomic<std::int64_t>>(INT64_MIN);
   if (!edge.group) {
     auto group = upstream::make_shared_group(options);
     if (!group) return Failure(std::move(group.error()));
@@ -230,7 +233,13 @@ const RegionRing* PeerTable::find_region(std::string_view name) const {
 EdgeState PeerTable::state_of(std::uint16_t edge, std::int64_t now_ms) const {
   const upstream::SharedTarget& target = edges_[edge].group->target(0);
   const bool is_lost = edges_[edge].sight != nullptr && edges_[edge].sight->is_lost();
-  return {!is_lost && target.usable(now_ms), target.slots().running()};
+  const bool is_suspended = now_ms < edges_[edge].suspended_until_ms->load(std::memory_order_relaxed);
+  return {!is_lost && !is_suspended && target.usable(now_ms), target.slots().running()};
+}
+
+bool PeerTable::suspend(std::uint16_t edge, std::int64_t now_ms) const {
+  const std::int64_t until_ms = now_ms + config_.breaker_open_ms;
+  return edges_[edge].suspended_until_ms->exchange(until_ms, std::memory_order_relaxed) <= now_ms;
 }
 
 std::optional<std::int64_t> PeerTable::hedge_after_ms(std::uint16_t edge) const {

@@ -31,6 +31,8 @@ struct OtherEdge {
   std::shared_ptr<const RegionSight> sight = {};
   // When the edge gave up its keys because it drains; see wire::RingMember.
   std::int64_t until_ms = 0;
+  // Monotonic time; see PeerTable::suspend().
+  std::shared_ptr<std::atomic<std::int64_t>> suspended_until_ms = {};
 };
 
 // Counts of running requests between edges, which outlive a reload.
@@ -75,6 +77,8 @@ class PeerTable {
   // this one has missed while it was lost.
   void add_shield(const RegionRing* shield, bool may_refill, std::int64_t now_ms, RouteQuestion& to) const;
   EdgeState state_of(std::uint16_t edge, std::int64_t now_ms) const;
+  // Makes the edge unusable for `peers.breaker_open`. Returns false if it was already suspended.
+  bool suspend(std::uint16_t edge, std::int64_t now_ms) const;
   // How long to wait for the edge's first sign of life before another edge is asked too; nothing: no other
   // edge is asked.
   std::optional<std::int64_t> hedge_after_ms(std::uint16_t edge) const;

@@ -176,6 +176,10 @@ Step Request::choose_site() {
   if (!has_waited_) state_.view = context_.view();
   if (caller_.edge() == nullptr && hops_.is_claimed() && !hops_.admit()) return Step::kRefuse;
   if (const wire::HopAsk* const edge = caller_.edge()) {
+    if (edge->accepts_digest) {
+      if (!digest_sender_) digest_sender_ = std::make_unique<DigestSender>();
+      state_.exchange = &digest_sender_->wrap(*state_.exchange, *this);
+    }
     // What it passes on has its client's scheme: no client is to ask, nor to make this edge look broken.
     if (edge->scheme.empty() && question_.is_asked()) return question_.answer();
     if (edge->least_seq > context_.purges().applied_seq()) return catch_up();

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "edge/fill/loop_context.h"
+#include "edge/peers/digest_sender.h"
 #include "edge/request/access_check.h"
 #include "edge/request/body_outlet.h"
 #include "edge/request/body_slices.h"
@@ -102,6 +103,7 @@ class Request final : public http::ExchangeHandler, public StepWalker {
   ResponseBody body_;
   ClientPurge purge_;
   NeighbourQuestion question_;
+  std::unique_ptr<DigestSender> digest_sender_;  // made for the first edge that accepts digests
 };
 
 }  // namespace meridian::edge

@@ -12,6 +12,8 @@ namespace {
 constexpr std::array<std::string_view, 4> kRoles = {"none", "peer", "shield", "shield-peer"};
 constexpr std::array<std::string_view, 4> kRefusals = {"behind", "loop", "overload", "unable"};
 constexpr std::uint64_t kMost32 = std::numeric_limits<std::uint32_t>::max();
+constexpr std::string_view kBodyDigest = "xxh3";
+constexpr std::string_view kUnknownLength = "unknown";
 
 // The parameters of one of the two fields, each with its name at most once. `take` says whether it took the
 // value.
@@ -74,6 +76,7 @@ std::optional<std::string> serialize(const HopAsk& ask) {
   text("rules", ask.rules);
   text("access", ask.access);
   if (ask.traced) append_parameter("traced", "yes", value);
+  if (ask.accepts_digest) append_parameter("digest", kBodyDigest, value);
   return is_well && value.size() <= kMostHopBytes ? std::optional(value) : std::nullopt;
 }
 
@@ -87,6 +90,11 @@ std::string serialize(const HopFill& fill) {
   append_parameter("keep", fill.may_keep ? "yes" : "no", value);
   append_parameter("key", std::to_string(fill.key_hash), value);
   if (!fill.rules.empty()) append_parameter("rules", fill.rules, value);
+  if (fill.has_digest) {
+    append_parameter("digest", kBodyDigest, value);
+    append_parameter("length", fill.length ? std::to_string(*fill.length) : std::string(kUnknownLength),
+                     value);
+  }
   return value;
 }
 
@@ -124,6 +132,7 @@ std::optional<HopAsk> parse_hop_ask(std::string_view value) {
     if (name == "rules") return take_text(text, ask.rules);
     if (name == "access") return take_text(text, ask.access);
     if (name == "traced") ask.traced = text == "yes";
+    if (name == "digest") ask.accepts_digest = text == kBodyDigest;
     return true;
   });
   if (!is_well || ask.role == HopRole::kNone || ask.edge.empty()) return std::nullopt;
@@ -132,7 +141,7 @@ std::optional<HopAsk> parse_hop_ask(std::string_view value) {
 
 std::optional<HopFill> parse_hop_fill(std::string_view value) {
   HopFill fill;
-  bool has_seq = false, has_age = false, has_lifetime = false, has_key = false;
+  bool has_seq = false, has_age = false, has_lifetime = false, has_key = false, has_length = false;
   const bool is_well = each_parameter(value, [&](std::string_view name, std::string_view text) {
     if (name == "seq") return has_seq = take_number(text, fill.fill_seq, UINT64_MAX);
     if (name == "age") return has_age = take_number(text, fill.age_s, kMost32);
@@ -142,8 +151,15 @@ std::optional<HopFill> parse_hop_fill(std::string_view value) {
     if (name == "keep") return fill.may_keep = text == "yes", text == "yes" || text == "no";
     if (name == "key") return has_key = take_number(text, fill.key_hash, UINT64_MAX);
     if (name == "rules") return take_text(text, fill.rules);
+    if (name == "digest") return fill.has_digest = text == kBodyDigest;
+    if (name == "length") {
+      fill.length = parse_number(text);
+      return has_length = fill.length || text == kUnknownLength;
+    }
     return true;
   });
+  // Each requires the other, so that one damaged name cannot make records pass for a plain body.
+  if (fill.has_digest != has_length) return std::nullopt;
   if (!is_well || !has_seq || !has_age || !has_lifetime || !has_key) return std::nullopt;
   return fill;
 }

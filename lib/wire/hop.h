@@ -43,6 +43,8 @@ struct HopAsk {
   std::string access = {};
   // If `client` is a trusted proxy: the address of the client behind it, or "unknown". Otherwise empty.
   std::string proxied_client = {};
+  // The requesting edge can verify a body that is sent as records; see lib/wire/body_records.h.
+  bool accepts_digest = false;
   bool operator==(const HopAsk&) const = default;
 };
 
@@ -59,7 +61,10 @@ struct HopFill {
   bool may_keep = false;  // the edge that asked the origin found that the response may be stored
   // The hash of the primary key of this response. A response for another key is ignored.
   std::uint64_t key_hash = 0;
-  std::string rules = {};  // by which this response was chosen, as HopAsk names them
+  std::string rules = {};   // by which this response was chosen, as HopAsk names them
+  bool has_digest = false;  // the body is sent as records
+  // With `has_digest`: the length of the body without the record headers, if it is known.
+  std::optional<std::uint64_t> length = {};
   bool operator==(const HopFill&) const = default;
 };
 

@@ -1,6 +1,27 @@
 #include "lib/base/check.h"
+#include "lib/wire/body_records.h"
 #include "lib/wire/cdn_loop.h"
 #include "lib/wire/hop.h"
+
+namespace {
+
+// Any input is safe to decode, and the decoder releases only the bytes that it has verified.
+void check_body_records(std::string_view text, std::optional<std::uint64_t> length) {
+  using namespace meridian;
+  wire::RecordDecoder decoder(length);
+  std::deque<Slice> verified;
+  const std::size_t half = text.size() / 2;
+  const bool is_valid =
+      decoder.add(Slice::of_static(text.substr(0, half)), verified) == wire::RecordError::kNone &&
+      decoder.add(Slice::of_static(text.substr(half)), verified) == wire::RecordError::kNone &&
+      decoder.finish(verified) == wire::RecordError::kNone;
+  std::uint64_t released = 0;
+  for (const Slice& piece : verified) released += piece.size;
+  CHECK(is_valid ? released == decoder.verified_bytes() : released <= decoder.verified_bytes());
+  if (length) CHECK(is_valid == (released == *length));
+}
+
+}  // namespace
 
 // What edges say to each other: whatever is read can be written, and means the same then; adding ourselves to
 // CDN-Loop is seen by whoever counts.
@@ -18,5 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto count = count_in_cdn_loop(text, "meridian")) {
     CHECK(count_in_cdn_loop(with_cdn_info(text, "meridian"), "MERIDIAN") == *count + 1);
   }
+  check_body_records(text, std::nullopt);
+  check_body_records(text, 5);
   return 0;
 }

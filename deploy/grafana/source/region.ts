@@ -132,7 +132,10 @@ export const region: Board = {
       panels: [
         lines(30, "Requests to other edges", "reqps",
           "`failed` or `refused` for one edge: see it below. docs/peers.md explains the outcomes.",
-          [query("{{outcome}}", edge.rate("meridian_edge_peer_requests_total", "outcome"))]),
+          [
+            query("{{outcome}}", edge.rate("meridian_edge_peer_requests_total", "outcome")),
+            query("damaged body", edge.rate("meridian_edge_peer_digest_failures_total", "")),
+          ]),
         lines(31, "Edges that others do not ask", "short", "How many edges have opened the breaker for this one. Look at it first.",
           [query("{{exported_edge}}", edge.sum("meridian_edge_peer_breaker", "exported_edge", 'state="open"'))]),
         lines(32, "Requests of other edges", "reqps", "Requests served for other edges, by the role that this edge has for the key.",

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lib/http/server.h"
+#include "lib/wire/body_records.h"
+
+namespace meridian::edge {
+
+// Stands between a request and the exchange of an edge that has asked for digests, and sends the response's
+// body as records (lib/wire/body_records.h). The request sees an ordinary exchange.
+//
+// Records need chunked framing, and chunks cannot be taken back from a stalled connection. So the body waits
+// in this class, where take_back() can reach it, and the connection holds only the next records.
+//
+// On the exchange's loop. Serves one exchange after another.
+class DigestSender final : public http::Exchange, private http::ExchangeHandler {
+ public:
+  DigestSender() = default;
+  DigestSender(const DigestSender&) = delete;
+  DigestSender& operator=(const DigestSender&) = delete;
+
+  // Returns the exchange that `handler` must use from now on: this object, or `exchange` itself if the
+  // request needs no digests or is already wrapped. Call this before the response's head is sent.
+  http::Exchange& wrap(http::Exchange& exchange, http::ExchangeHandler& handler);
+
+  void set_handler(http::ExchangeHandler* handler) override { handler_ = handler; }
+  void send_head(const http::ResponseStart& start) override;
+  void send_body(Slice bytes) override;
+  void finish(std::string_view trailer_block) override;
+  std::size_t queued_bytes() const override { return pending_bytes_ + inner_->queued_bytes(); }
+  void wait_for_room(std::size_t queued) override;
+  std::size_t take_back(std::size_t bytes) override;
+  void abort() override;
+  void truncate() override;
+
+  const http::RequestHead& request() const override { return inner_->request(); }
+  EventLoop& loop() override { return inner_->loop(); }
+  const SocketAddress& peer() const override { return inner_->peer(); }
+  const SocketAddress& local() const override { return inner_->local(); }
+  const TlsInfo* tls() const override { return inner_->tls(); }
+  std::unique_ptr<http::ConnectionData>& connection_data() override { return inner_->connection_data(); }
+  bool has_request_body() const override { return inner_->has_request_body(); }
+  std::optional<std::uint64_t> request_length() const override { return inner_->request_length(); }
+  void read_body() override { inner_->read_body(); }
+  void allow_body_pause(std::int64_t ms) override { inner_->allow_body_pause(ms); }
+  void send_informational(int status, std::string_view block) override {
+    inner_->send_informational(status, block);
+  }
+  void close_after() override { inner_->close_after(); }
+  Tunnel upgrade(const http::ResponseStart& start) override { return inner_->upgrade(start); }
+  std::uint64_t bytes_sent() const override { return inner_->bytes_sent(); }
+  std::uint64_t body_bytes_sent() const override { return inner_->body_bytes_sent(); }
+  std::uint64_t take_bytes_received() override { return inner_->take_bytes_received(); }
+  std::int64_t started_ms() const override { return inner_->started_ms(); }
+
+ private:
+  void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override;
+  void on_drained() override;
+  void on_stalled(std::int64_t still_ms) override;
+  void on_closed(bool completed) override;
+
+  void flush();
+  void send_record(Slice payload);
+  void request_drained();
+  void discard();
+
+  http::Exchange* inner_ = nullptr;
+  http::ExchangeHandler* handler_ = nullptr;
+  std::optional<wire::RecordEncoder> encoder_;  // set while the body is sent as records
+  std::deque<Slice> pending_;                   // body bytes that are in no record yet
+  std::size_t pending_bytes_ = 0;
+  bool can_take_back_ = false;
+  std::optional<std::size_t> low_water_;  // the handler waits until at most so many bytes are queued
+  std::optional<std::string> trailers_;   // set from finish() until the final record is sent
+};
+
+}  // namespace meridian::edge

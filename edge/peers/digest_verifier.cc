@@ -1,0 +1,83 @@
+#include "edge/peers/digest_verifier.h"
+
+#include <utility>
+
+#include "lib/http/http1.h"
+
+namespace meridian::edge {
+
+DigestVerifier::DigestVerifier(EventLoop& loop, upstream::Fetch& fetch, upstream::FetchHandler& handler,
+                               std::optional<std::uint64_t> length, OnFailure on_failure)
+    : fetch_(fetch),
+      handler_(handler),
+      length_(length),
+      on_failure_(std::move(on_failure)),
+      decoder_(length),
+      resumed_(loop, [this] { deliver(); }) {}
+
+// The handler gets the framing of the body, not that of the records.
+void DigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
+  if (!length_) return handler_.on_head(head, std::nullopt, false);
+  const std::string length = std::to_string(*length_);
+  http::ResponseHead plain = head;
+  plain.fields.remove(http::FieldId::kTransferEncoding);
+  plain.fields.remove(http::FieldId::kContentLength);
+  plain.fields.add(http::FieldId::kContentLength, length);
+  handler_.on_head(plain, length_, false);
+}
+
+void DigestVerifier::on_body(Slice bytes) {
+  if (has_ended_) return;
+  const wire::RecordError error = decoder_.add(bytes, verified_);
+  if (error != wire::RecordError::kNone) return fail(error);
+  deliver();
+}
+
+void DigestVerifier::on_done(const http::FieldList& trailers) {
+  if (has_ended_) return;
+  const wire::RecordError error = decoder_.finish(verified_);
+  if (error != wire::RecordError::kNone) return fail(error);
+  trailers_.emplace();
+  for (const http::Field& field : trailers) http::append_field(*trailers_, field.name, field.value);
+  deliver();
+}
+
+void DigestVerifier::on_error(const Error& error) {
+  if (!std::exchange(has_ended_, true)) handler_.on_error(error);
+}
+
+void DigestVerifier::fail(wire::RecordError error) {
+  on_error(on_failure_(error, decoder_.verified_bytes()));
+}
+
+void DigestVerifier::deliver() {
+  const std::weak_ptr<bool> alive = alive_;
+  while (!has_ended_ && !is_paused_ && !verified_.empty()) {
+    Slice next = std::move(verified_.front());
+    verified_.pop_front();
+    handler_.on_body(std::move(next));
+    if (alive.expired()) return;
+  }
+  if (has_ended_ || !verified_.empty()) return;
+  if (!trailers_) {
+    if (!is_paused_ && std::exchange(is_fetch_paused_, false)) fetch_.resume();
+    return;
+  }
+  has_ended_ = true;
+  const std::string block = *std::move(trailers_);
+  http::FieldList trailers;
+  http::parse_block(block, trailers);
+  handler_.on_done(trailers);
+}
+
+void DigestVerifier::pause() {
+  is_paused_ = true;
+  if (!trailers_ && !std::exchange(is_fetch_paused_, true)) fetch_.pause();
+}
+
+// The handler expects no events inside this call.
+void DigestVerifier::resume() {
+  if (std::exchange(is_paused_, false)) resumed_.schedule();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/bytes.h"
+#include "lib/base/hash.h"
+
+// The format of a body between edges (docs/peers.md#body-digests): a sequence of records. A record's header
+// has the size of its payload (4 bytes) and the XXH3 of the body up to the end of that payload (8 bytes),
+// both big-endian. A record without payload ends the body.
+namespace meridian::wire {
+
+inline constexpr std::size_t kRecordHeaderBytes = 12;
+inline constexpr std::size_t kMaxRecordPayloadBytes = std::size_t{64} << 10U;
+using RecordHeader = std::array<char, kRecordHeaderBytes>;
+
+// Computes the record headers of one body.
+class RecordEncoder {
+ public:
+  // Returns the header of the next record. An empty payload gives the final record.
+  RecordHeader header_for(std::string_view payload);
+
+ private:
+  RunningHash hash_;
+};
+
+enum class RecordError : std::uint8_t {
+  kNone,
+  kRecordTooLarge,
+  kDigestMismatch,
+  kLengthMismatch,
+  kDataAfterEnd,
+  kFinalRecordMissing,
+};
+// Returns a phrase for a log line.
+std::string_view describe(RecordError error);
+
+// Decodes and verifies the records of one body, without copying the payloads. A payload is released only
+// after its digest has matched, so the output is always a prefix of the body that was sent. The payload that
+// completes an announced length is released only by finish(). After an error all calls return that error.
+class RecordDecoder {
+ public:
+  explicit RecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}
+
+  // Consumes input that may be split anywhere, and appends released payloads to `verified`.
+  [[nodiscard]] RecordError add(const Slice& input, std::deque<Slice>& verified);
+  // Call this at the end of the input.
+  [[nodiscard]] RecordError finish(std::deque<Slice>& verified);
+  // The number of body bytes whose digest has matched.
+  std::uint64_t verified_bytes() const { return verified_bytes_; }
+
+ private:
+  RecordError begin_record();
+  RecordError end_record(std::deque<Slice>& verified);
+  void release(std::deque<Slice>& verified);
+
+  const std::optional<std::uint64_t> length_;
+  RunningHash hash_;
+  RecordHeader header_{};
+  std::size_t header_bytes_ = 0;   // received of the current record's header
+  std::size_t payload_bytes_ = 0;  // announced by that header
+  std::size_t missing_bytes_ = 0;  // of that payload
+  std::vector<Slice> held_;
+  std::uint64_t verified_bytes_ = 0;
+  bool has_ended_ = false;
+  RecordError error_ = RecordError::kNone;
+};
+
+}  // namespace meridian::wire
