@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Turns the reports of test programs into result lines, and result lines into the summary of tests/run.
 
-A result line is outcome, count, what and why, with tabs between.
+A result line is outcome, count, what and why, with tabs between. The outcome is passed, failed, skipped or flaky. A flaky test
+timed out and passed on its retry; it counts as passed, and with MERIDIAN_SOAK as failed.
 """
 
 import json
@@ -14,6 +15,11 @@ import xml.etree.ElementTree as ElementTree
 
 MOST_TOLD = 40
 MOST_SLOW = 20
+
+
+def flaky_tests_fail():
+    """A timeout that does not repeat may be a lost wake-up, so a soak accepts none."""
+    return bool(os.environ.get("MERIDIAN_SOAK"))
 
 
 def line(outcome, count, what, why=""):
@@ -81,14 +87,14 @@ def pytest(what, status, path, again):
     if cases is None:
         line("failed", 1, what, f"ended with status {status} and left no report")
         return True
-    passed = failed = excused = 0
+    passed = failed = flaky = 0
     for case in cases:
         name = f"{what} {case.get('classname')}.{case.get('name')}"
         broken = case.find("failure") if case.find("failure") is not None else case.find("error")
         skip = case.find("skipped")
         if broken is not None and (case.get("classname"), case.get("name")) in in_time_now:
-            excused += 1
-            line("passed", 1, name, f"in time only when tried again by itself; at first: {broken.get('message')}")
+            flaky += 1
+            line("flaky", 1, name, f"timed out, and passed when tried again by itself; at first: {broken.get('message')}")
         elif broken is not None:
             failed += 1
             line("failed", 1, name, broken.get("message") or "")
@@ -98,10 +104,10 @@ def pytest(what, status, path, again):
             passed += 1
     line("passed", passed, what)
     # With status 1 pytest says that some have failed, and nothing else.
-    if failed == 0 and status != (1 if excused else 0):
+    if failed == 0 and status != (1 if flaky else 0):
         failed = 1
         line("failed", 1, what, f"ended with status {status} though no case failed")
-    return failed > 0
+    return failed > 0 or (flaky > 0 and flaky_tests_fail())
 
 
 def counted(what, status, path):
@@ -153,7 +159,7 @@ def show_times(path):
 
 
 def summary(path, seconds, times=None):
-    totals = {"passed": 0, "failed": 0, "skipped": 0}
+    totals = {"passed": 0, "failed": 0, "skipped": 0, "flaky": 0}
     told = []
     with open(path, encoding="utf-8") as file:
         for text in file:
@@ -163,10 +169,16 @@ def summary(path, seconds, times=None):
                 told.append(f"{outcome}: {what}" + (f": {why}" if why else ""))
     if times:
         show_times(pathlib.Path(times))
+    # Skipped tests must not push the others out of the list.
+    told.sort(key=lambda text: not text.startswith(("failed", "flaky")))
     for text in told[:MOST_TOLD]:
         print(text[:200])
     if len(told) > MOST_TOLD:
         print(f"and {len(told) - MOST_TOLD} more, all in {path}")
+    if totals["flaky"]:
+        counted_as = "failed" if flaky_tests_fail() else "passed"
+        totals[counted_as] += totals["flaky"]
+        print(f"{totals['flaky']} flaky, counted as {counted_as}")
     print(f"{int(seconds) // 60} min {int(seconds) % 60} s")
     print("{passed} passed, {failed} failed, {skipped} skipped".format(**totals))
     return 1 if totals["failed"] or not totals["passed"] else 0

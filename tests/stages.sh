@@ -129,6 +129,7 @@ build_preset() {
     case $preset in
       release) if $everything; then targets+=(sim_test); fi ;;
       asan-ubsan) targets+=(programs fuzz_targets) ;;
+      tsan) if $soak; then targets+=(programs); fi ;;
       debug) targets=(all) ;;
     esac
   fi
@@ -198,6 +199,12 @@ declare -A left_out=([asan-ubsan]=$only_counting:$repeating_fleets [tsan]=$only_
 # What a log says of a failure: a sanitizer's first words, or the end.
 show_cause() { grep -m 1 -A 24 'Sanitizer: ' "$1" || tail -n 25 "$1"; }
 
+# launcher PRESET: prints the words that go before a command that runs the preset's programs, one on each line.
+launcher() {
+  # Some kernels give more random addresses than the thread sanitizer can map.
+  if [[ $1 == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then printf '%s\n' setarch "$(uname -m)" -R; fi
+}
+
 # One part of a test binary, "BINARY PART PARTS": its cases go to $results by its own report. A crash leaves no report and
 # counts as a failure.
 unit_test() {
@@ -205,8 +212,7 @@ unit_test() {
   read -r binary part parts <<<"$1"
   name=$preset-${binary##*/}-$part
   report=$PWD/$logs/$name.json log=$logs/$name.log
-  # Some kernels give more random addresses than the thread sanitizer can map.
-  if [[ $preset == tsan ]] && setarch "$(uname -m)" -R true 2>/dev/null; then run=(setarch "$(uname -m)" -R); fi
+  mapfile -t run < <(launcher "$preset")
   GTEST_TOTAL_SHARDS=$parts GTEST_SHARD_INDEX=$part timeout --foreground $((unit_test_limit_s * repeat)) \
     "${run[@]+"${run[@]}"}" "$binary" --gtest_output="json:$report" --gtest_repeat="$repeat" --gtest_brief=1 \
     --gtest_filter="-${left_out[$preset]:-}" >"$log" 2>&1
@@ -266,7 +272,7 @@ scenarios() {
   export MERIDIAN_BIN_DIR=$PWD/build/$preset/bin
   timeout --foreground 1800 "${run[@]}" -n $((jobs < 8 ? 2 * jobs : 16)) --junitxml="$report" "$@"
   status=$?
-  # What only took too long beside others gets one more try by itself, and the summary names it. Whatever else fails has
+  # What only took too long beside others gets one more try by itself, and is flaky if it passes. Whatever else fails has
   # failed: a broken promise is often found by chance.
   mapfile -t late < <("$python" tests/results.py late "$report")
   if [[ ${#late[@]} -gt 0 ]]; then timeout --foreground 900 "${run[@]}" --junitxml="$again" "${late[@]}"; fi
@@ -281,6 +287,20 @@ counted() {
   status=$?
   cat "$out"
   "$python" tests/results.py counted "$1" "$status" "$out" >>"$results"
+  return $status
+}
+
+# stress PRESET OPTION...: tests/stress/run with the preset's programs. The logs of a failed seed stay in $logs/stress.
+stress() {
+  local preset=$1 out=$scratch/stress.out run=() status
+  shift
+  mapfile -t run < <(launcher "$preset")
+  MERIDIAN_BIN_DIR=$PWD/build/$preset/bin timeout --foreground 3600 "${run[@]+"${run[@]}"}" tests/stress/run --folder "$logs/stress" "$@" >"$out" 2>&1
+  status=$?
+  cat "$out"
+  # A stage shows only the end of its log, and the histories would fill that.
+  if [[ $status -ne 0 ]]; then grep -E '^(seed [0-9]+: |FAILED|  repeat: )' "$out"; fi
+  "$python" tests/results.py counted "$preset stress" "$status" "$out" >>"$results"
   return $status
 }
 

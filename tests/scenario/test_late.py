@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 
+import pytest
 from conftest import PATIENCE_S, ROOT
 
 CASES = """
@@ -41,9 +42,9 @@ LATE = ["waits", "client", "command", "waits_twice", "hangs"]
 WRONG = ["promise", "waits_and_crashes", "crashes", "waits_for_who_has_crashed"]
 
 
-def read(*arguments):
+def read(*arguments, soak=""):
     return subprocess.run([sys.executable, ROOT / "tests/results.py", *map(str, arguments)], capture_output=True, text=True,
-                          timeout=PATIENCE_S)
+                          env={**os.environ, "MERIDIAN_SOAK": soak}, timeout=PATIENCE_S)
 
 
 def run(folder, report, *cases):
@@ -67,9 +68,22 @@ def test_only_who_was_late_is_tried_again(tmp_path):
     assert told.returncode == 1
     lines = [line.split("\t") for line in told.stdout.splitlines()]
     assert {what for outcome, _, what, _ in lines if outcome == "failed"} == {f"scenarios test_them.test_{name}" for name in WRONG}
-    excused = {what: why for outcome, _, what, why in lines if outcome == "passed" and why}
-    assert set(excused) == {f"scenarios test_them.test_{name}" for name in LATE}
-    assert "tried again" in excused["scenarios test_them.test_waits"] and "nobody came" in excused["scenarios test_them.test_waits"]
+    flaky = {what: why for outcome, _, what, why in lines if outcome == "flaky"}
+    assert set(flaky) == {f"scenarios test_them.test_{name}" for name in LATE}
+    assert "tried again" in flaky["scenarios test_them.test_waits"] and "nobody came" in flaky["scenarios test_them.test_waits"]
+
+
+@pytest.mark.parametrize("soak, status, counts", [("", 0, "2 passed, 0 failed, 0 skipped"), ("1", 1, "1 passed, 1 failed, 0 skipped")])
+def test_flaky_scenario_is_reported_and_fails_only_a_soak(tmp_path, soak, status, counts):
+    first, again, results = (tmp_path / name for name in ("first.xml", "again.xml", "results.tsv"))
+    first.write_text('<testsuite><testcase classname="a" name="good"/><testcase classname="a" name="late"><failure message="Late"/></testcase></testsuite>')
+    again.write_text('<testsuite><testcase classname="a" name="late"/></testsuite>')
+    stage = read("pytest", "scenarios", 1, first, again, soak=soak)
+    results.write_text(stage.stdout)
+    summary = read("summary", results, 1, soak=soak)
+    assert stage.returncode == summary.returncode == status
+    assert summary.stdout.startswith("flaky: scenarios a.late: timed out") and "\n1 flaky, counted as" in summary.stdout
+    assert summary.stdout.splitlines()[-1] == counts
 
 
 def test_a_result_line_is_one_write(tmp_path):

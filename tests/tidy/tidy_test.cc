@@ -226,6 +226,7 @@ TEST(Tidy, TestsDoNotSleep) {
     const bool runs = file.is_cpp() || file.is(".py") || file.is(".sh") || file.is(".js") || file.is(".mjs");
     if (!file.below("tests/") || !runs || file.below("tests/tidy/")) continue;
     if (file.path == "tests/scenario/conftest.py") continue;  // until() pauses between its questions
+    if (file.path == "tests/stress/clock.py") continue;       // pause() makes clients and origins slow
     for (std::size_t i = 0; i < file.lines.size(); ++i) {
       EXPECT_FALSE(mentions(file.lines[i], {"sleep"}) && std::regex_search(file.lines[i], sleeping))
           << place(file, i + 1) << "wait for the event, or move a ManualClock";

@@ -1,0 +1,54 @@
+"""Downloads of new resources, in which the speeds of origin and client matter."""
+
+import asyncio
+
+import oracle
+from activities import traffic
+from catalog import H1, H2, KIB, MIB, TLS
+from client import PROTOCOLS, Pace, Request
+from clock import pause
+from features.processes import frozen
+
+
+async def _download(run, resource, request, after_s=0):
+    await pause(after_s)
+    expected = oracle.Expectation(resource)
+    async with run.clients.tracked(request):
+        run.journal.counts[oracle.check(request, await run.clients.fetch(request), expected)] += 1
+
+
+@traffic(weight=1.5)
+async def export(run, rng):
+    """A body that is too large for RAM arrives in bursts. Its readers fall behind the fetch and catch up, again and again."""
+    burst, gap_s = rng.randint(600 * KIB, 1100 * KIB), rng.uniform(0.2, 0.4)
+    delivery = {"has_length": rng.random() < 0.25, "burst_bytes": burst, "gap_s": gap_s, "delay_s": 0.1}
+    resource = run.catalog.create(rng.choice([H1, H2, TLS]), "exports", rng.randint(3 * MIB, 4 * MIB), delivery=delivery)
+    downloads = []
+    # Only the edge that owns the key stores the body, so each edge gets a reader.
+    for edge in run.fleet.edges:
+        pace = Pace(bytes_per_s=int(burst / gap_s * rng.uniform(1.5, 4))) if rng.random() < 0.8 else Pace.draw(rng, resource.size)
+        request = Request(edge, rng.choice(["h2", "h2", *PROTOCOLS]), resource.url, pace=pace)
+        downloads.append(_download(run, resource, request, after_s=rng.choice([0, 0, 0, gap_s * 2])))
+    await asyncio.gather(*downloads)
+
+
+@traffic(weight=2)
+async def busy_worker(run, rng):
+    """Slow clients read streamed responses. While the edge is frozen they ask for more and the origins close their
+    connections, so that the edge handles all these events in one turn of its loop."""
+    edge, folder, downloads = rng.choice(run.fleet.edges), rng.choice(["uncached", "uncached", "streamed"]), {}
+    for _ in range(6):
+        delivery = {"has_length": rng.random() < 0.15, "close": "late", "delay_s": 0, "gap_s": 0, "chunk_bytes": rng.choice([500, 1000, 4000])}
+        resource = run.catalog.create(rng.choice([H1, H1, TLS]), folder, rng.randint(50_000, 130_000), cache_control="no-store", delivery=delivery)
+        request = Request(edge, rng.choice(["h2", "h2-tls"]), resource.url, window=16384, pace=Pace(rng.randint(120_000, 250_000)),
+                          is_direct=folder == "uncached")
+        downloads[request] = run.spawn(_download(run, resource, request))
+    for request in downloads:
+        await request.answered.wait()
+    await pause(rng.uniform(0, 0.2))
+    if not edge.lock.locked():
+        async with frozen(run, edge):
+            await pause(0.15)
+            run.origins.close_finished_connections()
+            await pause(0.03)
+    await asyncio.wait(downloads.values())
