@@ -35,11 +35,15 @@ meridian_module(meridian_edge_forms UNIT edge_hot DIR forms LINK meridian_edge_s
 meridian_module(meridian_edge_fill UNIT edge_hot DIR fill
   COLD region_prefetch
   LINK meridian_edge_sites meridian_edge_forms)
+meridian_module(meridian_edge_body UNIT edge_hot DIR body LINK meridian_edge_fill)
 meridian_module(meridian_edge_telemetry UNIT edge_hot DIR telemetry
   COLD span_sender
   LINK meridian_live meridian_upstream meridian_config meridian_http meridian_stats)
 meridian_module(meridian_edge_request UNIT edge_hot DIR request
-  LINK meridian_edge_fill meridian_edge_certificates meridian_edge_telemetry)
+  LINK meridian_edge_body meridian_edge_certificates meridian_edge_telemetry)
+foreach(subject admission cache client forward peer purge response tunnel)
+  meridian_module(meridian_edge_request_${subject} UNIT edge_hot DIR request/${subject})
+endforeach()
 meridian_module(meridian_edge_origins UNIT edge_cold DIR origins LINK meridian_edge_sites)
 meridian_module(meridian_edge_listen UNIT edge_cold DIR listen LINK meridian_edge_sites meridian_edge_certificates)
 meridian_module(meridian_edge_upgrade UNIT edge_cold DIR upgrade LINK meridian_edge_listen meridian_edge_store)

@@ -31,7 +31,7 @@ function(meridian_tests name)
   add_test(NAME ${name} COMMAND ${name})
 endfunction()
 
-meridian_tests(edge_test DIRS edge edge/access edge/control edge/health edge/limits purge tiers tiers/memcached LINK meridian_edge)
+meridian_tests(edge_test DIRS edge edge/access edge/body edge/control edge/health edge/limits purge tiers tiers/memcached LINK meridian_edge)
 meridian_tests(control_plane_test DIRS control-plane health SOURCES control-plane/etcd_servers.cc control-plane/failing_vfs.cc
   LINK meridian_control)
 meridian_tests(lib_test DIRS acme coding config dns docs geo http http/h2 live origin probe wire

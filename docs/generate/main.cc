@@ -25,8 +25,10 @@ int main(int argc, char** argv) {
   int differing = 0;
   for (const meridian::docs::Page& page : meridian::docs::all_pages()) {
     const std::string path = std::string(argv[2]) + "/" + std::string(page.path);
-    if (content_of(path) == page.text) continue;
-    if (mode == "--write" && std::ofstream(path, std::ios::binary) << page.text) {
+    const std::string content = content_of(path);
+    const std::string wanted = page.merged_into(content);
+    if (!wanted.empty() && content == wanted) continue;
+    if (mode == "--write" && !wanted.empty() && std::ofstream(path, std::ios::binary) << wanted) {
       std::printf("wrote %s\n", path.c_str());
       continue;
     }

@@ -10,6 +10,11 @@ namespace meridian::docs {
 struct Page {
   std::string_view path;  // from the root of the repository
   std::string text;
+  // If this is set, `text` replaces only the lines between "<!-- begin NAME -->" and "<!-- end NAME -->".
+  std::string_view section = {};
+
+  // Returns the content that the file should have. Returns "" if the section's markers are missing.
+  std::string merged_into(std::string_view file) const;
 };
 
 std::vector<Page> all_pages();
@@ -24,6 +29,8 @@ std::string drill_page();          // those of the budget of a drill
 std::string full_example();        // the same as a commented edge.yaml with every key
 std::string metrics_page();        // lib/stats/metrics.def and labels.def
 std::string reasons_page();        // lib/http/not_stored.def, miss_reason.def and the parser's reasons
+
+std::string request_steps_section();  // edge/request/steps.def
 
 // Manual pages: docs/man/*.1 of the programs' command lines, *.5 of the files that they read.
 std::vector<Page> manual_pages();

@@ -2,6 +2,15 @@
 
 namespace meridian::docs {
 
+std::string Page::merged_into(std::string_view file) const {
+  if (section.empty()) return text;
+  const std::string opening = "<!-- begin " + std::string(section) + " -->\n";
+  const std::size_t begin = file.find(opening);
+  const std::size_t end = file.find("<!-- end " + std::string(section) + " -->", begin);
+  if (end == file.npos) return {};
+  return std::string(file.substr(0, begin)).append(opening).append(text).append(file.substr(end));
+}
+
 std::vector<Page> all_pages() {
   std::vector<Page> pages = {{"docs/reference/configuration.md", configuration_page()},
                              {"docs/reference/origin.md", origin_page()},
@@ -12,7 +21,8 @@ std::vector<Page> all_pages() {
                              {"docs/reference/drill.md", drill_page()},
                              {"docs/reference/metrics.md", metrics_page()},
                              {"docs/reference/reasons.md", reasons_page()},
-                             {"config/examples/full.yaml", full_example()}};
+                             {"config/examples/full.yaml", full_example()},
+                             {"docs/architecture.md", request_steps_section(), "generated steps"}};
   for (Page& page : manual_pages()) pages.push_back(std::move(page));
   return pages;
 }

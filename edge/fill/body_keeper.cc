@@ -91,7 +91,7 @@ bool BodyKeeper::begin_ssd(const FillHead& head) {
 bool BodyKeeper::move_to_ssd() {
   if (!begin_ssd(scope_.fill->head())) return false;
   pages_.reset();
-  for (Slice& piece : scope_.fill->take_body()) {
+  for (Slice& piece : scope_.fill->body().retained_pieces()) {
     if (ssd_->append(std::move(piece))) continue;
     ssd_->close();
     return false;
@@ -106,7 +106,7 @@ void BodyKeeper::append(Slice bytes) {
   Fill& fill = *scope_.fill;
   if (slices_) append_to_slices(bytes);
   if (storing_) {
-    const std::uint64_t produced = fill.produced_bytes() + bytes.size;
+    const std::uint64_t produced = fill.body().size() + bytes.size;
     const bool has_room = fits(produced) && (on_ssd() || fits_ram(produced) || move_to_ssd());
     if (!has_room)
       drop(http::NotStored::kTooLarge);
@@ -125,7 +125,7 @@ void BodyKeeper::append_in_pages(Slice bytes) {
   Fill& fill = *scope_.fill;
   const std::shared_ptr<PageFile>& file = scope_.context.pages();
   const std::optional<std::uint64_t>& length = fill.head().length;
-  if (!pages_ && file && length.value_or(fill.produced_bytes()) > Object::kInlineBody)
+  if (!pages_ && file && length.value_or(fill.body().size()) > Object::kInlineBody)
     pages_.emplace(file, length.value_or(0));
   if (!pages_) return fill.append(std::move(bytes));
   // Readers run inside append(), and the fetch may end there.
@@ -136,7 +136,7 @@ void BodyKeeper::append_in_pages(Slice bytes) {
 void BodyKeeper::append_to_slices(const Slice& bytes) {
   // More than Content-Range says: nothing of it can be trusted.
   const std::uint64_t announced = scope_.fill->head().length.value_or(UINT64_MAX);
-  const bool is_announced = scope_.fill->produced_bytes() + bytes.size <= announced;
+  const bool is_announced = scope_.fill->body().size() + bytes.size <= announced;
   if (is_announced && slices_->takes(bytes.size)) {
     slices_->append(bytes);
     if (memory_.set(slices_->held_bytes())) return;
@@ -177,7 +177,7 @@ void BodyKeeper::finish_ssd(SsdFill::Write written) {
     context.store().filled(key_);
     // Who invalidated it while it was being shown may not have found it yet.
     if (!scope_.still_valid()) context.store().remove(key_);
-    context.sheet().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->produced_bytes()));
+    context.sheet().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
   } else {
     scope_.count_not_stored(!ssd_->is_overtaken()   ? http::NotStored::kTierRefused
                             : scope_.is_overtaken() ? http::NotStored::kPurged
@@ -222,17 +222,20 @@ void BodyKeeper::drop(http::NotStored reason) {
   memory_.release();
   scope_.close_to_askers();
   if (on_ssd()) ssd_->close();
-  share_unstored(LagRoom::For::kAll);
+  share_unstored(SlowReaderBudget::For::kAll);
 }
 
-void BodyKeeper::share_unstored(LagRoom::For readers) {
+void BodyKeeper::share_unstored(SlowReaderBudget::For readers) {
   http::FieldList fields;
   http::parse_block(scope_.fill->head().block, fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
-  const std::uint64_t most_bytes = scope_.view->table->config().cache.fill_bytes / LagRoom::kShare;
-  scope_.fill->stop_retaining(std::make_unique<LagRoom>(scope_.context.fill_bytes(), most_bytes, readers),
-                              has_place && !strong_validator(fields, scope_.context.now_s()).empty());
+  using Proof = FanoutBuffer::Proof;
+  Proof proof = scope_.fill->head().status == 206 ? Proof::kNone : Proof::kDigest;
+  if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
+  const std::uint64_t most_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
+  scope_.fill->body().stop_retaining(
+      std::make_unique<SlowReaderBudget>(scope_.context.fill_bytes(), most_bytes, readers), proof);
 }
 
 void BodyKeeper::close() {
@@ -245,17 +248,16 @@ void BodyKeeper::close() {
 void BodyKeeper::store() {
   end_storing();
   pages_.reset();
-  std::vector<Slice> body = scope_.fill->take_body();
+  std::vector<Slice> body = scope_.fill->body().retained_pieces();
   if (partial_) return store_part(std::move(body));
   const FillHead& head = scope_.fill->head();
-  scope_.context.sheet().observe(stats::kObjectSize,
-                                 static_cast<std::int64_t>(scope_.fill->produced_bytes()));
+  scope_.context.sheet().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
   ObjectMeta meta = head.meta;
   scope_.shorten_hot_copy(meta);
   const std::string packed = pack_head(stored_lines(head), head.own, scope_.context.name(), meta);
   Ref<Object> object = Object::from_fill(key_, meta, packed, std::move(body));
   // Readers that wait for a compressed form have it made of this object.
-  if (scope_.site().compresses) scope_.fill->set_kept_object(object);
+  if (scope_.site().compresses) scope_.fill->set_stored_object(object);
   put(std::move(object));
 }
 
@@ -267,7 +269,7 @@ void BodyKeeper::store_part(std::vector<Slice> body) {
   http::parse_block(stored_lines(head), fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   // The response may forbid storing this field.
-  if (!range || !range->has_range || range->range.size() != scope_.fill->produced_bytes())
+  if (!range || !range->has_range || range->range.size() != scope_.fill->body().size())
     return drop(http::NotStored::kContentRange);
   Part part{*range, std::move(body)};
   std::string key;

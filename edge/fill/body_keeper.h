@@ -9,7 +9,7 @@
 
 #include "edge/fill/fetch_scope.h"
 #include "edge/fill/fill_memory.h"
-#include "edge/fill/lag_room.h"
+#include "edge/fill/slow_reader_budget.h"
 #include "edge/fill/ssd_body.h"
 #include "edge/store/slice_tee.h"
 #include "edge/tiers/object.h"
@@ -52,7 +52,7 @@ class BodyKeeper {
   // The fetch is over.
   void close();
   // A response that is not stored may still be shared: slow readers take memory while there is room.
-  void share_unstored(LagRoom::For readers);
+  void share_unstored(SlowReaderBudget::For readers);
 
  private:
   std::uint64_t most_bytes() const;

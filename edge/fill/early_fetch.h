@@ -38,7 +38,7 @@ class EarlyFetch final : private FetchAsker {
   // Once. `holder`: the number of the other edge. `keys`: whether this edge must own the key.
   Outcome start(const wire::HotObject& object, std::uint16_t holder, Keys keys = Keys::kOwn);
   // The bytes of the body that have arrived so far.
-  std::uint64_t bytes() const { return fill_ ? fill_->produced_bytes() : 0; }
+  std::uint64_t bytes() const { return fill_ ? fill_->body().size() : 0; }
 
  private:
   // FetchAsker

@@ -6,9 +6,9 @@
 
 namespace meridian::edge {
 
-bool FillBoard::join(const std::shared_ptr<Fill>& fill, FillReader& reader, Fill::Cursor& cursor) {
-  if (!fill->add_cursor(&cursor)) return false;
-  if (fill->alone_) {
+bool FillBoard::join(const std::shared_ptr<Fill>& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
+  if (!fill->body().add_cursor(cursor)) return false;
+  if (!fill->is_shared()) {
     CHECK(fill->sole_reader_ == nullptr && &fill->owner_ == this);
     fill->sole_reader_ = &reader;
     return true;
@@ -23,9 +23,9 @@ bool FillBoard::join(const std::shared_ptr<Fill>& fill, FillReader& reader, Fill
   return true;
 }
 
-void FillBoard::leave(Fill& fill, FillReader& reader, Fill::Cursor& cursor) {
-  fill.remove_cursor(&cursor);
-  if (fill.alone_) {
+void FillBoard::leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
+  fill.body().remove_cursor(cursor);
+  if (!fill.is_shared()) {
     fill.sole_reader_ = nullptr;
     return call_producer(fill);
   }
@@ -57,7 +57,7 @@ void FillBoard::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
 }
 
 void FillBoard::dispatch(const Fill& fill) {
-  if (fill.alone_) {
+  if (!fill.is_shared()) {
     if (fill.sole_reader_ != nullptr) fill.sole_reader_->on_fill_progress();
     return;
   }

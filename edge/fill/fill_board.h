@@ -40,8 +40,9 @@ class FillBoard {
   FillBoard& operator=(const FillBoard&) = delete;
 
   // False when the fill cannot serve a new reader any more.
-  [[nodiscard]] bool join(const std::shared_ptr<Fill>& fill, FillReader& reader, Fill::Cursor& cursor);
-  void leave(Fill& fill, FillReader& reader, Fill::Cursor& cursor);
+  [[nodiscard]] bool join(const std::shared_ptr<Fill>& fill, FillReader& reader,
+                          FanoutBuffer::Cursor& cursor);
+  void leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor);
   std::size_t fills() const { return local_.size(); }
 
   // The producer's side, on the fill's owner.

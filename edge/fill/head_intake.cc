@@ -169,7 +169,9 @@ void HeadIntake::mark_not_shareable(int status, http::NotStored reason) {
                         times_of(plan.stale->meta()).ttl_at(context.now_s()) <= 0;
   if ((plan.stale && !replaced) || scope_.is_overtaken()) return;
   // Nobody has waited for this one, and somebody may have brought what all can use.
-  if (scope_.fill->is_doubtful() && context.store().find(hash_of_key(plan.entry()), plan.entry())) return;
+  if (scope_.fill->hints().is_likely_private() &&
+      context.store().find(hash_of_key(plan.entry()), plan.entry()))
+    return;
   if (replaced) context.store().remove_if(*plan.stale);
   ObjectMeta like;
   like.fill_seq = scope_.age().fill_seq;

@@ -145,7 +145,7 @@ void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std:
   phase_ = Phase::kHeaded;
   no_body_ = no_body;
   scope_.fill->publish_head(shareable, keeper_.is_storing());
-  if (scope_.plan.is_rest && phase_ == Phase::kHeaded) keeper_.share_unstored(LagRoom::For::kSlow);
+  if (scope_.plan.is_rest && phase_ == Phase::kHeaded) keeper_.share_unstored(SlowReaderBudget::For::kSlow);
   if (background_) on_readers_changed();
 }
 
@@ -186,7 +186,7 @@ void OriginFetch::on_body(Slice bytes) {
   if (phase_ == Phase::kEnded || !fetch_) return;
   if (is_left_) on_readers_changed();
   if (phase_ == Phase::kEnded) return;
-  if (keeper_.lags() || scope_.fill->should_pause()) {
+  if (keeper_.lags() || scope_.fill->body().should_pause()) {
     paused_ = true;
     fetch_->pause();
   }
@@ -196,11 +196,11 @@ void OriginFetch::on_readers_changed() {
   if (phase_ >= Phase::kSettled) return;
   // What an unsafe request changes must be known, even when who asked for it does not wait for the answer.
   const bool wanted = no_body_ || ((background_ || scope_.plan.unsafe) && phase_ == Phase::kAsking);
-  if (!wanted && scope_.fill->reader_count() == 0) {
+  if (!wanted && scope_.fill->body().reader_count() == 0) {
     is_left_ = keeper_.is_storing() && is_worth_finishing();
     if (!is_left_) return give_up();
   }
-  if (paused_ && !keeper_.lags() && !scope_.fill->should_pause()) {
+  if (paused_ && !keeper_.lags() && !scope_.fill->body().should_pause()) {
     paused_ = false;
     fetch_->resume();
   }
@@ -211,8 +211,8 @@ bool OriginFetch::is_worth_finishing() const {
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const Fill& fill = *scope_.fill;
   if (background_ || has_all_ || fill.has_served()) return true;
-  if (fill.readers_so_far() >= cache.finish_requests) return true;
-  const std::uint64_t come = fill.produced_bytes();
+  if (fill.body().readers_so_far() >= cache.finish_requests) return true;
+  const std::uint64_t come = fill.body().size();
   const std::optional<std::uint64_t>& length = fill.head().length;
   return (length ? *length - std::min(*length, come) : come) <= cache.finish_missing_bytes;
 }

@@ -206,8 +206,8 @@ std::unique_ptr<upstream::Fetch> OriginRequest::send_to_origin(std::string_view 
 
 // --- other edges: docs/peers.md
 
-// Only for what a store could answer; see may_collapse() in edge/request/forwarding.cc. An edge that lacks
-// purges cannot tell another one which purges that one has to know.
+// Only for what a store could answer; see may_collapse() in edge/request/forward/forwarding.cc. An edge that
+// lacks purges cannot tell another one which purges that one has to know.
 bool OriginRequest::may_ask_peers() const {
   const FetchPlan& plan = scope_.plan;
   const http::Method method = request_.head->method;
@@ -254,7 +254,7 @@ std::unique_ptr<upstream::Fetch> OriginRequest::ask_peers(const upstream::Reques
   // Whoever answers from its store waits for nobody.
   const auto steps = route.view();
   const auto waits = std::find_if(steps.begin(), steps.end(), [](const HopStep& s) { return !s.from_store; });
-  if (waits != steps.end()) scope_.fill->set_asks(static_cast<std::uint8_t>(waits->role));
+  if (waits != steps.end()) scope_.fill->hints().set_upstream_role(static_cast<std::uint8_t>(waits->role));
   std::string lines;
   append_max_age_for_peers(lines);
   append_fields(Receiver::kEdge, lines);

@@ -110,7 +110,7 @@ void SliceFetch::on_body(Slice bytes) {
   scope_.fill->append(std::move(bytes));
   // Readers have run inside append(), and the last one may have gone.
   if (ended_ || !fetch_) return;
-  if (scope_.fill->should_pause()) {
+  if (scope_.fill->body().should_pause()) {
     paused_ = true;
     fetch_->pause();
   }
@@ -120,13 +120,13 @@ void SliceFetch::on_readers_changed() {
   if (ended_) return;
   // A part that is whole ends in a moment, and leaves a connection that can be used again.
   const bool wanted = tee_ || !headed_ || rest().size() == 0;
-  if (!wanted && scope_.fill->reader_count() == 0) {
+  if (!wanted && scope_.fill->body().reader_count() == 0) {
     scope_.context.sheet().add(stats::kFills, stats::FillEnd::kAbandoned);
     scope_.close_to_askers();
     scope_.fill->abandon();
     return end();
   }
-  if (paused_ && !scope_.fill->should_pause()) {
+  if (paused_ && !scope_.fill->body().should_pause()) {
     paused_ = false;
     fetch_->resume();
   }
@@ -216,7 +216,7 @@ void SliceFetch::drop(http::NotStored reason) {
             reason == http::NotStored::kBroken ? stats::FillEnd::kBroken : stats::FillEnd::kNotStored);
   memory_.release();
   scope_.close_to_askers();
-  scope_.fill->stop_retaining();
+  scope_.fill->body().stop_retaining();
 }
 
 // Readers may have ended it already, inside the last call of the fill.

@@ -44,7 +44,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   void on_readers_changed() override;
 
   // The span that has not arrived yet.
-  Span rest() const { return {span_.begin + scope_.fill->produced_bytes(), span_.end}; }
+  Span rest() const { return {span_.begin + scope_.fill->body().size(), span_.end}; }
   void append_range(std::string& lines) const;
   SliceAnswer judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                     Revalidation::SliceUse& use);

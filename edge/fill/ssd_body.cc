@@ -8,7 +8,7 @@ bool SsdBody::append(Slice bytes) {
   const SsdFill::Write written = ssd_->append(std::move(bytes));
   if (written == SsdFill::Write::kFailed) return false;
   if (!body_ && ssd_->large() != nullptr) body_ = DetachedBody::of(ssd_->large());
-  if (body_) scope_.fill->set_backing(body_, ssd_->readable_bytes());
+  if (body_) scope_.fill->body().set_backing(body_, ssd_->readable_bytes());
   if (written == SsdFill::Write::kFull) wait();
   return true;
 }
@@ -44,7 +44,7 @@ void SsdBody::look_at_disk() {
 }
 
 void SsdBody::close() {
-  scope_.fill->set_backing({}, 0);
+  scope_.fill->body().set_backing({}, 0);
   body_.reset();
   ssd_.reset();
   if (std::exchange(lags_, false)) timer_->cancel();

@@ -1,5 +1,6 @@
 #include "edge/fill/streamed_form.h"
 
+#include "edge/fill/fill.h"
 #include "lib/base/check.h"
 
 namespace meridian::edge {
@@ -9,10 +10,11 @@ StreamedForm::~StreamedForm() {
   if (encoder_) pool_.give_back(coding_, std::move(encoder_));
 }
 
-void StreamedForm::share(SharedForms& table, const Fill& fill, std::unique_ptr<LagRoom> room) {
+void StreamedForm::share(SharedForms& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget) {
   table_ = &table;
   fill_ = &fill;
-  room_ = std::move(room);
+  fill_memory_ = fill.weak_from_this();
+  budget_ = std::move(budget);
   table[{fill_, coding_}] = this;
 }
 

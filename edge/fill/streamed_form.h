@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "edge/fill/lag_room.h"
+#include "edge/fill/slow_reader_budget.h"
 #include "edge/forms/encoder_pool.h"
 
 namespace meridian::edge {
@@ -18,7 +18,7 @@ namespace meridian::edge {
 class Fill;
 class StreamedForm;
 
-// The forms that the requests of one loop share, by fill and coding. Each reader of a form holds its fill.
+// The forms that the requests of one loop share, by fill and coding.
 using SharedForms = std::map<std::pair<const Fill*, coding::Coding>, StreamedForm*>;
 
 // A body in one coding, compressed piece by piece while it streams. Several requests may share it: the one
@@ -32,9 +32,9 @@ class StreamedForm : public std::enable_shared_from_this<StreamedForm> {
   StreamedForm(const StreamedForm&) = delete;
   StreamedForm& operator=(const StreamedForm&) = delete;
 
-  // Before the first piece: enters `table`, and keeps all pieces for readers that come later. `room` holds
+  // Before the first piece: enters `table`, and keeps all pieces for readers that come later. `budget` holds
   // the length of the plain body.
-  void share(SharedForms& table, const Fill& fill, std::unique_ptr<LagRoom> room);
+  void share(SharedForms& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget);
 
   struct Piece {
     std::size_t plain_bytes = 0;
@@ -58,7 +58,8 @@ class StreamedForm : public std::enable_shared_from_this<StreamedForm> {
   EncoderPool::Encoder encoder_;  // nullptr behind the last piece
   SharedForms* table_ = nullptr;  // nullptr: the form has one reader
   const Fill* fill_ = nullptr;
-  std::unique_ptr<LagRoom> room_;
+  std::weak_ptr<const Fill> fill_memory_;  // keeps the address, which is the key, from being reused
+  std::unique_ptr<SlowReaderBudget> budget_;
   std::vector<Piece> pieces_;  // that a reader may still take
   std::size_t made_ = 0;
   bool is_making_ = false;

@@ -12,7 +12,7 @@ constexpr std::int64_t kLogFlushMs = 10;
 
 // Whether the edge has answered by itself, as a rule or a method wants it.
 bool is_own(const RequestOutcome& outcome) {
-  return outcome.result == stats::CacheResult::kLocal && !outcome.forwarded;
+  return outcome.cache.result() == stats::CacheResult::kLocal && !outcome.cache.is_forwarded();
 }
 
 // Of an answer of 400 or above. Those of origins are theirs, stored ones too.
@@ -24,22 +24,22 @@ stats::Side fault_of(const RequestOutcome& outcome, stats::StatusClass status) {
 
 void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, std::uint64_t sent_bytes,
                     SiteCells& to) {
-  to.requests[SiteCells::Requests::index(outcome.result, status)].add(1);
+  to.requests[SiteCells::Requests::index(outcome.cache.result(), status)].add(1);
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
     to.errors[static_cast<std::size_t>(fault_of(outcome, status))].add(1);
   // What the edge itself answers says nothing of the site.
   if (outcome.status == 0 || is_own(outcome)) return;
-  const auto from = outcome.forwarded ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
+  const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
 }
 
 // What count() has counted of a client's request, with the trace that shows it.
 void exemplify(const RequestRecord& record, stats::Sheet& to) {
   to.exemplify(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
-               record.outcome.result);
+               record.outcome.cache.result());
   to.exemplify(stats::kFirstByte, record.outcome.first_byte_ms * 1000, record.trace_id, record.wall_ms,
-               record.outcome.result);
+               record.outcome.cache.result());
 }
 
 }  // namespace
@@ -73,9 +73,9 @@ void RequestPool::release(Request& request, bool completed) {
 }
 
 void RequestPool::count(const Request& request, bool completed) {
-  const RequestState& state = request.state();
-  const RequestOutcome& outcome = state.outcome;
-  http::Exchange& exchange = *state.exchange;
+  const RequestFacts& facts = request.facts();
+  const RequestOutcome& outcome = request.outcome();
+  http::Exchange& exchange = *facts.exchange;
   stats::Sheet& sheet = context_.sheet();
   const std::uint64_t received = exchange.take_bytes_received();
   // The edge that asks has counted its client.
@@ -83,25 +83,25 @@ void RequestPool::count(const Request& request, bool completed) {
   sheet.add_n(stats::kBytesIn, received);
   const stats::StatusClass status =
       completed ? stats::status_class(std::min(outcome.status, 599)) : stats::StatusClass::kAborted;
-  sheet.add(stats::kRequests, outcome.result, status);
-  if (state.site != nullptr) count_for_site(outcome, status, exchange.bytes_sent(), *state.use().cells);
-  sheet.add(stats::kServedBy, outcome.tier);
+  sheet.add(stats::kRequests, outcome.cache.result(), status);
+  if (facts.site != nullptr) count_for_site(outcome, status, exchange.bytes_sent(), *facts.use().cells);
+  sheet.add(stats::kServedBy, outcome.cache.tier());
   if (traffic_ != nullptr && traffic_->takes_request()) traffic_->add_request(request.caller().place());
   sheet.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
             exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
-  if (outcome.miss != http::MissReason::kNone)
-    sheet.add(stats::kMisses, stats::label<stats::MissReason>(outcome.miss));
+  if (outcome.cache.miss_reason() != http::MissReason::kNone)
+    sheet.add(stats::kMisses, stats::label<stats::MissReason>(outcome.cache.miss_reason()));
   sheet.add_n(stats::kBytesOut, exchange.bytes_sent());
   const std::int64_t duration_ms = context_.loop().now_ms() - exchange.started_ms();
-  sheet.observe(stats::kRequestDuration, duration_ms * 1000, outcome.result);
-  sheet.observe(stats::kFirstByte, outcome.first_byte_ms * 1000, outcome.result);
+  sheet.observe(stats::kRequestDuration, duration_ms * 1000, outcome.cache.result());
+  sheet.observe(stats::kFirstByte, outcome.first_byte_ms * 1000, outcome.cache.result());
 }
 
 void RequestPool::trace(Request& request, bool completed) {
   Tracer& tracer = *context_.tracer();
   Caller& caller = request.caller();
-  const http::Exchange& exchange = *request.state().exchange;
-  const bool is_notable = tracer.is_notable(exchange, request.state().outcome, completed);
+  const http::Exchange& exchange = *request.facts().exchange;
+  const bool is_notable = tracer.is_notable(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
     // Nobody else was asked for it: a hit, mostly.
     const bool is_drawn = tracer.draw();
@@ -116,20 +116,20 @@ void RequestPool::trace(Request& request, bool completed) {
 }
 
 RequestRecord RequestPool::describe(const Request& request, bool completed) const {
-  const RequestState& state = request.state();
+  const RequestFacts& facts = request.facts();
   const wire::HopAsk* const edge = request.caller().edge();
-  RequestRecord record{*state.exchange, state.outcome};
+  RequestRecord record{*facts.exchange, request.outcome()};
   record.client = request.caller().client_address();
   if (edge != nullptr) record.peer = edge->edge;
-  if (state.site != nullptr) record.site = state.site->config.name;
-  if (state.site != nullptr && state.site->access) {
-    record.clean_target = state.site->access->without_credentials(record.target());
-    record.clean_referer = state.site->access->without_credentials(record.referer());
+  if (facts.site != nullptr) record.site = facts.site->config.name;
+  if (facts.site != nullptr && facts.site->access) {
+    record.clean_target = facts.site->access->without_credentials(record.target());
+    record.clean_referer = facts.site->access->without_credentials(record.referer());
   }
   record.request_id = request.caller().request_id();
   if (const Trace* const trace = request.caller().trace()) record.trace_id = trace->id();
   record.wall_ms = context_.loop().wall_ms();
-  record.duration_ms = context_.loop().now_ms() - state.exchange->started_ms();
+  record.duration_ms = context_.loop().now_ms() - facts.exchange->started_ms();
   record.completed = completed;
   return record;
 }
@@ -137,7 +137,7 @@ RequestRecord RequestPool::describe(const Request& request, bool completed) cons
 void RequestPool::log(const Request& request, bool completed) {
   if (!log_.enabled()) return;
   const std::uint64_t sample = log_.sample();
-  const bool is_chosen = sample > 1 && request.state().outcome.status < 500;
+  const bool is_chosen = sample > 1 && request.outcome().status < 500;
   if (is_chosen && context_.random() % sample != 0) return;
   RequestRecord record = describe(request, completed);
   if (is_chosen) record.weight = static_cast<std::int64_t>(sample);
@@ -161,19 +161,19 @@ std::vector<live::PartialAnswer> RequestPool::take_answers() {
 void RequestPool::show(const Request& request, bool completed) {
   // The edge that asks shows its client's request.
   if (request.caller().edge() != nullptr) return;
-  const RequestState& state = request.state();
+  const RequestFacts& facts = request.facts();
   live::SeenRequest seen;
-  if (state.site != nullptr) seen.site = state.site->config.name;
-  seen.method = state.exchange->request().method_name;
+  if (facts.site != nullptr) seen.site = facts.site->config.name;
+  seen.method = facts.exchange->request().method_name;
   std::string memory;
   std::string clean;
-  std::string_view target = state.exchange->request().path;
-  if (state.site != nullptr && state.site->access)
-    target = clean = state.site->access->without_credentials(target);
+  std::string_view target = facts.exchange->request().path;
+  if (facts.site != nullptr && facts.site->access)
+    target = clean = facts.site->access->without_credentials(target);
   seen.path = log_.records().shown_target(target, memory);
-  seen.status = state.outcome.status;
-  seen.result = state.outcome.result;
-  seen.duration_ms = context_.loop().now_ms() - state.exchange->started_ms();
+  seen.status = request.outcome().status;
+  seen.result = request.outcome().cache.result();
+  seen.duration_ms = context_.loop().now_ms() - facts.exchange->started_ms();
   if (!live_->wants(seen)) return;
   live_->add(seen, describe(request, completed), log_.records().shown_client(request.caller().client()),
              log_.records());

@@ -7,9 +7,9 @@
 
 #include "edge/access/verified_memory.h"
 #include "edge/fill/loop_context.h"
-#include "edge/request/catch_up_queue.h"
-#include "edge/request/open_tunnels.h"
+#include "edge/request/peer/catch_up_queue.h"
 #include "edge/request/request.h"
+#include "edge/request/tunnel/open_tunnels.h"
 #include "edge/sites/client_traffic.h"
 #include "edge/telemetry/access_log.h"
 #include "edge/telemetry/live_requests.h"

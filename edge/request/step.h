@@ -1,40 +1,59 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
+#include <string_view>
 
 namespace meridian::edge {
 
-// The steps of a request, in their order. A step decides and names the next one; kWait suspends the request
-// until an event resumes it at a named step. The table of what each needs and does is Request::kSteps.
+// The steps of a request; see steps.def. A step returns the next one, or kWait to suspend the request.
 enum class Step : std::uint8_t {
-  kSite,     // finds the site of the host
-  kRules,    // applies the site's rules
-  kAccess,   // checks whether this method and body may be served here
-  kRequire,  // checks the site's requirements
-  kAdmit,    // decides whether the request bypasses the cache
-  kKey,      // makes the normalised key
-  kLookup,   // looks for a stored response
-  kRecall,   // asks the cold tiers
-  kJudge,    // decides whether the stored response may be used
-  kDeliver,  // answers from the stored object
-  kSlices,   // for a sliced body: makes sure that the first wanted slice is there
-  kAsk,      // joins a running fetch or starts one
-  kStream,   // answers from a fetch
-  kForm,     // waits until the compressed form can be made of the whole body
-  kBody,     // sends the available part of the body
-  kFinish,   // all of the response is queued
-  kTunnel,   // joins two streams after a 101
-  kRefuse,   // answers with an error page
+#define STEP(enumerator, ...) enumerator,
+#include "edge/request/steps.def"
+#undef STEP
   kWait,
 };
 
-// Lets a part of a request that has waited for an event continue the request.
-class StepWalker {
+struct StepInfo {
+  std::string_view name;
+  std::string_view description;
+  std::uint32_t successors = 0;  // one bit for each step
+};
+
+namespace step_table {
+
+using enum Step;
+static_assert(static_cast<unsigned>(kWait) <= 32);
+
+constexpr std::uint32_t bits_of(std::initializer_list<Step> steps) {
+  std::uint32_t bits = 0;
+  for (const Step step : steps) bits |= 1U << static_cast<unsigned>(step);
+  return bits;
+}
+
+inline constexpr StepInfo kRows[] = {
+#define STEP(enumerator, name, description, ...) {name, description, bits_of({__VA_ARGS__})},
+#include "edge/request/steps.def"
+#undef STEP
+};
+
+}  // namespace step_table
+
+constexpr const StepInfo& info_of(Step step) { return step_table::kRows[static_cast<std::size_t>(step)]; }
+
+constexpr bool may_follow(Step from, Step to) {
+  return (info_of(from).successors >> static_cast<unsigned>(to) & 1U) != 0;
+}
+
+// Lets a part of a request that has waited for an event resume the request.
+class StepRunner {
  public:
-  virtual void walk(Step step) = 0;
+  // Does nothing for kWait. A call from inside a step takes effect only if that step then waits.
+  virtual void resume(Step step) = 0;
 
  protected:
-  ~StepWalker() = default;
+  ~StepRunner() = default;
 };
 
 }  // namespace meridian::edge

@@ -102,12 +102,13 @@ void RecordWriter::json(const RequestRecord& record, std::string& to) const {
   member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
   member(to, "duration_ms", record.duration_ms);
   member(to, "first_byte_ms", outcome.first_byte_ms);
-  member(to, "cache", text_of(outcome.result));
-  member(to, "tier", text_of(outcome.tier));
-  if (outcome.miss != http::MissReason::kNone) member(to, "miss", http::token_of(outcome.miss));
-  if (outcome.fwd_status != 0) member(to, "origin_status", outcome.fwd_status);
+  member(to, "cache", text_of(outcome.cache.result()));
+  member(to, "tier", text_of(outcome.cache.tier()));
+  if (outcome.cache.miss_reason() != http::MissReason::kNone)
+    member(to, "miss", http::token_of(outcome.cache.miss_reason()));
+  if (outcome.cache.origin_status() != 0) member(to, "origin_status", outcome.cache.origin_status());
   if (outcome.grpc) member(to, "grpc", text_of(*outcome.grpc));
-  if (!outcome.detail.empty()) member(to, "detail", outcome.detail);
+  if (!outcome.cache.detail().empty()) member(to, "detail", outcome.cache.detail());
   if (!outcome.limit.empty()) member(to, "limit", outcome.limit);
   if (outcome.compression_limit)
     member(to, "compression_skipped", text_of(*outcome.compression_limit));

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "edge/telemetry/cache_outcome.h"
 #include "lib/http/reuse.h"
 #include "lib/http/server.h"
 #include "lib/stats/metrics.h"
@@ -14,15 +15,8 @@ namespace meridian::edge {
 
 // The outcome of a request, noted under way for the access log and metrics.
 struct RequestOutcome {
-  stats::CacheResult result = stats::CacheResult::kLocal;
-  stats::Tier tier = stats::Tier::kNone;
-  http::MissReason miss = http::MissReason::kNone;
-  int status = 0;          // 0: none was sent
-  int fwd_status = 0;      // the origin's, when it was asked
-  bool forwarded = false;  // the origin was asked, by this request or by the one that it followed
-  bool stored = false;
-  bool collapsed = false;
-  std::string_view detail;
+  CacheOutcome cache;
+  int status = 0;          // 0 until the head is sent
   std::string_view limit;  // the name of a rate limit that the request is beyond
   std::int64_t first_byte_ms = 0;
   std::string error;  // the failure, in a sentence
@@ -33,6 +27,8 @@ struct RequestOutcome {
   std::optional<stats::Uncompressed> compression_skipped = {};
   std::optional<stats::Limit> compression_limit = {};
   upstream::Phases phases = {};  // of the last attempt at the origin, or at another edge
+
+  bool has_response() const { return status != 0; }
 };
 
 // A finished request, for the access log and other consumers; see RecordWriter.

@@ -114,9 +114,11 @@ void Trace::write(const RequestRecord& record, std::int64_t ended_us, TracedFor 
   span.text("network.protocol.version", http::version_name(head.version).substr(5));
   span.text("user_agent.original", head.fields.value(http::FieldId::kUserAgent));
   span.text("meridian.site", record.site).text("meridian.peer", record.peer);
-  span.text("meridian.cache", text_of(outcome.result)).text("meridian.tier", text_of(outcome.tier));
-  if (outcome.miss != http::MissReason::kNone) span.text("meridian.miss", http::token_of(outcome.miss));
-  span.text("meridian.detail", outcome.detail).text("meridian.request_id", record.request_id);
+  span.text("meridian.cache", text_of(outcome.cache.result()))
+      .text("meridian.tier", text_of(outcome.cache.tier()));
+  if (outcome.cache.miss_reason() != http::MissReason::kNone)
+    span.text("meridian.miss", http::token_of(outcome.cache.miss_reason()));
+  span.text("meridian.detail", outcome.cache.detail()).text("meridian.request_id", record.request_id);
   span.text("meridian.traced_for", reason_text(reason));
   if (outcome.status >= 500)
     span.text("error.type", std::to_string(outcome.status)).fail(outcome.error);

@@ -24,7 +24,8 @@ std::string content_of(const std::string& path) {
 
 TEST(Pages, AreUpToDate) {
   for (const Page& page : all_pages()) {
-    EXPECT_TRUE(content_of(kRoot + "/" + std::string(page.path)) == page.text)
+    const std::string content = content_of(kRoot + "/" + std::string(page.path));
+    EXPECT_TRUE(!content.empty() && content == page.merged_into(content))
         << page.path << " is out of date: run meridian-docs --write with the root of the repository";
   }
 }

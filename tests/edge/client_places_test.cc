@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "edge/request/client_geo.h"
+#include "edge/request/client/client_geo.h"
 
 namespace meridian::edge {
 namespace {

@@ -1,4 +1,4 @@
-#include "edge/request/client_trust.h"
+#include "edge/request/client/client_trust.h"
 
 #include <gtest/gtest.h>
 

@@ -29,16 +29,18 @@ class Collector final : public FillReader {
   void on_fill_progress() override {
     ++calls;
     view = fill_->view();
-    if (!reads || (view.verdict != Fill::Verdict::kStream && view.verdict != Fill::Verdict::kAlone)) return;
+    if (!reads || (view.result != Fill::Result::kShared && view.result != Fill::Result::kPrivate)) return;
     read();
   }
-  Fill::Cursor& cursor() { return cursor_; }
+  FanoutBuffer::Cursor& cursor() { return cursor_; }
   void read() {
     Slice pieces[3];
     for (;;) {
-      const std::size_t count = fill_->read(cursor_, pieces, 3, view);
+      progress = fill_->body().read(cursor_, pieces, 3);
+      view.body = progress.state;
+      const std::size_t count = progress.pieces;
       for (std::size_t i = 0; i < count; ++i) body.append(pieces[i].view());
-      if (view.producer_waits) FillBoard::wake_producer(fill_, board_);
+      if (progress.should_wake_producer) FillBoard::wake_producer(fill_, board_);
       if (count == 0) return;
     }
   }
@@ -50,11 +52,12 @@ class Collector final : public FillReader {
   int calls = 0;
   std::string body;
   Fill::View view;
+  FanoutBuffer::Progress progress;
 
  private:
   FillBoard& board_;
   std::shared_ptr<Fill> fill_;
-  Fill::Cursor cursor_;
+  FanoutBuffer::Cursor cursor_;
 };
 
 class Producer final : public FillProducer {
@@ -66,22 +69,23 @@ class Producer final : public FillProducer {
 struct FillTest : testing::Test {
   std::unique_ptr<EventLoop> loop = *EventLoop::create();
   FillBoard board{*loop};
-  std::atomic<std::uint64_t> in_all{0};  // of LagRoom
+  std::atomic<std::uint64_t> in_all{0};  // of SlowReaderBudget
   std::shared_ptr<Fill> fill = std::make_shared<Fill>("key", board);
 
   // A body that turns out not to be stored, with so much room for slow readers.
-  void begin_lagging(int status, std::uint64_t most_bytes = Fill::kWindow,
-                     LagRoom::For readers = LagRoom::For::kAll) {
+  void begin_lagging(int status, std::uint64_t most_bytes = FanoutBuffer::kWindow,
+                     SlowReaderBudget::For readers = SlowReaderBudget::For::kAll) {
     FillHead head;
     head.status = status;
     fill->publish_head(std::move(head), true, true);
-    fill->stop_retaining(std::make_unique<LagRoom>(in_all, most_bytes, readers));
+    fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, most_bytes, readers),
+                                status == 206 ? FanoutBuffer::Proof::kNone : FanoutBuffer::Proof::kDigest);
   }
   // How much has come when the producer has to wait.
   std::size_t send_until_paused() {
     const std::string block(64 * 1024, 'x');
     std::size_t sent = 0;
-    while (!fill->should_pause() && sent < 8 * Fill::kWindow) {
+    while (!fill->body().should_pause() && sent < 8 * FanoutBuffer::kWindow) {
       fill->append(Slice::copy_of(block));
       sent += block.size();
     }
@@ -100,7 +104,7 @@ TEST_F(FillTest, EveryReaderGetsEveryByteWhenItJoins) {
   late.on_fill_progress();
   for (const Collector* reader : {&early, &middle, &late}) {
     EXPECT_EQ(reader->body, "one two ");
-    EXPECT_EQ(reader->view.body, Fill::Body::kWhole);
+    EXPECT_EQ(reader->view.body, BodyState::kComplete);
   }
 }
 
@@ -108,11 +112,11 @@ TEST_F(FillTest, ASoleReaderThatIsFurtherOnDoesNotHoldUpTheProducer) {
   fill = std::make_shared<Fill>("", board);
   Collector reader(board, fill);
   fill->publish_head({}, false, false);
-  fill->advance(reader.cursor(), 300'000);
+  fill->body().seek(reader.cursor(), 300'000);
   const std::string block(100'000, 'x');
   for (int i = 0; i < 3; ++i) {
     fill->append(Slice::copy_of(block));
-    EXPECT_FALSE(fill->should_pause()) << i;
+    EXPECT_FALSE(fill->body().should_pause()) << i;
   }
   EXPECT_EQ(reader.body, "");
   fill->append(Slice::copy_of("rest"));
@@ -122,7 +126,7 @@ TEST_F(FillTest, ASoleReaderThatIsFurtherOnDoesNotHoldUpTheProducer) {
 TEST_F(FillTest, ErrorBeforeTheHeadFailsAndAfterItBreaks) {
   Collector reader(board, fill);
   fill->publish_error({ErrorCode::kTimeout, ErrorSource::kOrigin, true, "too slow"});
-  EXPECT_EQ(reader.view.verdict, Fill::Verdict::kFailed);
+  EXPECT_EQ(reader.view.result, Fill::Result::kFailed);
   EXPECT_EQ(fill->error().context, "too slow");
 
   auto second = std::make_shared<Fill>("key", board);
@@ -131,8 +135,8 @@ TEST_F(FillTest, ErrorBeforeTheHeadFailsAndAfterItBreaks) {
   second->append(Slice::copy_of("half"));
   second->publish_error({});
   EXPECT_EQ(other.body, "half");
-  EXPECT_EQ(other.view.verdict, Fill::Verdict::kStream);
-  EXPECT_EQ(other.view.body, Fill::Body::kBroken);
+  EXPECT_EQ(other.view.result, Fill::Result::kShared);
+  EXPECT_EQ(other.view.body, BodyState::kBroken);
 }
 
 // With the body on disk as well, memory keeps a window of it, and who is slower is told to read there.
@@ -144,32 +148,36 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   const Slice elsewhere = Slice::copy_of("where");
   const std::string block(64 * 1024, 'x');
   std::uint64_t sent = 0;
-  while (sent < 8 * Fill::kWindow) {
+  while (sent < 8 * FanoutBuffer::kWindow) {
     fill->append(Slice::copy_of(block));
     sent += block.size();
-    fill->set_backing(elsewhere.owner, sent - block.size());
-    EXPECT_FALSE(fill->should_pause());
+    fill->body().set_backing(elsewhere.owner, sent - block.size());
+    EXPECT_FALSE(fill->body().should_pause());
   }
   EXPECT_EQ(fast.body.size(), sent);
 
-  Fill::Cursor cursor;
+  FanoutBuffer::Cursor cursor;
   Slice piece;
-  Fill::View view;
-  EXPECT_EQ(fill->read(cursor, &piece, 1, view), 0U);
-  EXPECT_TRUE(view.fell_behind);
-  EXPECT_EQ(fill->backing().get(), elsewhere.owner.get());
-  fill->advance(cursor, sent - Fill::kWindow);
-  EXPECT_EQ(fill->read(cursor, &piece, 1, view), 1U) << "the window is in memory";
-  EXPECT_FALSE(view.fell_behind);
+  FanoutBuffer::Progress progress;
+  progress = fill->body().read(cursor, &piece, 1);
+  EXPECT_EQ(progress.pieces, 0U);
+  EXPECT_TRUE(progress.is_in_backing);
+  EXPECT_EQ(fill->body().backing().get(), elsewhere.owner.get());
+  fill->body().seek(cursor, sent - FanoutBuffer::kWindow);
+  progress = fill->body().read(cursor, &piece, 1);
+  EXPECT_EQ(progress.pieces, 1U) << "the window is in memory";
+  EXPECT_FALSE(progress.is_in_backing);
 
   cursor.offset = sent - block.size();
-  EXPECT_EQ(fill->read(cursor, &piece, 1, view), 1U) << "all have read this, but it is nowhere else yet";
+  progress = fill->body().read(cursor, &piece, 1);
+  EXPECT_EQ(progress.pieces, 1U) << "all have read this, but it is nowhere else yet";
   Collector late(board, fill);
-  EXPECT_TRUE(late.view.fell_behind || late.body.empty()) << "it may join, and begins on disk";
-  fill->set_backing({}, 0);
+  EXPECT_TRUE(late.progress.is_in_backing || late.body.empty()) << "it may join, and begins on disk";
+  fill->body().set_backing({}, 0);
   cursor = {};
-  EXPECT_EQ(fill->read(cursor, &piece, 1, view), 0U);
-  EXPECT_EQ(view.body, Fill::Body::kBroken) << "what it needs is nowhere any more";
+  progress = fill->body().read(cursor, &piece, 1);
+  EXPECT_EQ(progress.pieces, 0U);
+  EXPECT_EQ(progress.state, BodyState::kBroken) << "what it needs is nowhere any more";
   slow.leave();
 }
 
@@ -181,22 +189,22 @@ TEST_F(FillTest, WhatIsNotKeptWaitsForItsReaderWhoWakesTheProducer) {
   fill->publish_head({}, false, false);
   const std::string block(64 * 1024, 'x');
   std::size_t sent = 0;
-  while (!fill->should_pause()) {
+  while (!fill->body().should_pause()) {
     fill->append(Slice::copy_of(block));
     sent += block.size();
-    ASSERT_LE(sent, 2 * Fill::kWindow) << "nothing bounds the backlog";
+    ASSERT_LE(sent, 2 * FanoutBuffer::kWindow) << "nothing bounds the backlog";
   }
   EXPECT_EQ(producer.calls, 0);
   reader.read();
   EXPECT_EQ(reader.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
-  EXPECT_FALSE(fill->should_pause());
+  EXPECT_FALSE(fill->body().should_pause());
   board.stop_producing(*fill);
 }
 
 // A body that turns out too large to be stored, with a reader that stands still.
 TEST_F(FillTest, NobodyWaitsForASlowReader) {
-  constexpr std::uint64_t kMost = 4 * Fill::kWindow;
+  constexpr std::uint64_t kMost = 4 * FanoutBuffer::kWindow;
   const std::string block(64 * 1024, 'x');
   std::string whole;
   Collector fast(board, fill);
@@ -204,7 +212,7 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
   const auto send = [&] {
     fill->append(Slice::copy_of(block));
     whole += block;
-    EXPECT_FALSE(fill->should_pause());
+    EXPECT_FALSE(fill->body().should_pause());
   };
   FillHead head;
   head.status = 200;
@@ -212,23 +220,23 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
   send();
   slow->reads = false;
   send();
-  fill->stop_retaining(std::make_unique<LagRoom>(in_all, kMost));
+  fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, kMost));
   while (whole.size() <= kMost) send();
   slow->read();
   EXPECT_EQ(slow->body.size(), whole.size()) << "there was room to wait for it";
   EXPECT_EQ(in_all, 0U);
 
   const std::size_t read = whole.size();
-  while (!slow->cursor().is_left && whole.size() < 4 * kMost) send();
+  while (!slow->cursor().is_dropped && whole.size() < 4 * kMost) send();
   EXPECT_GT(whole.size(), read + kMost);
-  EXPECT_LE(in_all, Fill::kWindow) << "nothing is held for it any more";
+  EXPECT_LE(in_all, FanoutBuffer::kWindow) << "nothing is held for it any more";
   slow->read();
-  EXPECT_TRUE(slow->view.is_left);
+  EXPECT_TRUE(slow->progress.is_dropped);
   EXPECT_EQ(slow->cursor().offset, read);
   RunningHash hash;
   hash.add(std::string_view(whole).substr(0, read));
-  EXPECT_EQ(slow->cursor().digest, hash.value());
-  EXPECT_EQ(fill->reader_count(), 1U);
+  EXPECT_EQ(slow->cursor().digest, (PrefixDigest{read, hash.value()}));
+  EXPECT_EQ(fill->body().reader_count(), 1U);
   EXPECT_EQ(fast.body, whole);
   slow.reset();
 }
@@ -242,19 +250,19 @@ TEST_F(FillTest, AReaderThatCannotAskForTheRestIsWaitedFor) {
   slow.reads = false;
   begin_lagging(206);
   const std::size_t sent = send_until_paused();
-  EXPECT_LE(sent, 2 * Fill::kWindow);
-  EXPECT_FALSE(slow.cursor().is_left);
+  EXPECT_LE(sent, 2 * FanoutBuffer::kWindow);
+  EXPECT_FALSE(slow.cursor().is_dropped);
   EXPECT_EQ(producer.calls, 0);
   slow.read();
   EXPECT_EQ(slow.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
-  EXPECT_FALSE(fill->should_pause());
+  EXPECT_FALSE(fill->body().should_pause());
   board.stop_producing(*fill);
 }
 
 TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
   constexpr std::size_t kSlow = 16;
-  for (const LagRoom::For readers : {LagRoom::For::kAll, LagRoom::For::kSlow}) {
+  for (const SlowReaderBudget::For readers : {SlowReaderBudget::For::kAll, SlowReaderBudget::For::kSlow}) {
     fill = std::make_shared<Fill>("key", board);
     Collector fast(board, fill);
     std::vector<std::unique_ptr<Collector>> slow;
@@ -262,25 +270,25 @@ TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
       slow.push_back(std::make_unique<Collector>(board, fill));
       slow.back()->reads = false;
     }
-    begin_lagging(200, Fill::kWindow, readers);
+    begin_lagging(200, FanoutBuffer::kWindow, readers);
     const std::size_t sent = send_until_paused();
-    const auto is_left = [](const auto& reader) { return reader->cursor().is_left; };
-    const auto left = static_cast<std::size_t>(std::count_if(slow.begin(), slow.end(), is_left));
-    if (readers == LagRoom::For::kAll) {
+    const auto is_dropped = [](const auto& reader) { return reader->cursor().is_dropped; };
+    const auto left = static_cast<std::size_t>(std::count_if(slow.begin(), slow.end(), is_dropped));
+    if (readers == SlowReaderBudget::For::kAll) {
       EXPECT_EQ(left, kSlow);
-      EXPECT_EQ(sent, 8 * Fill::kWindow);
+      EXPECT_EQ(sent, 8 * FanoutBuffer::kWindow);
       continue;
     }
     EXPECT_EQ(left, 0U) << "all of them are slow";
-    EXPECT_LE(sent, 2 * Fill::kWindow);
+    EXPECT_LE(sent, 2 * FanoutBuffer::kWindow);
     std::size_t still = 0;
-    while (fill->leave_still(slow[still]->cursor(), false)) ++still;
+    while (fill->body().drop_if_burden(slow[still]->cursor(), false)) ++still;
     EXPECT_EQ(still, (kSlow + 1) / 8) << "few of those who stand still are left at once";
-    EXPECT_TRUE(fill->leave_still(slow[still]->cursor(), true));
+    EXPECT_TRUE(fill->body().drop_if_burden(slow[still]->cursor(), true));
     for (const auto& reader : slow) {
-      if (!is_left(reader)) reader->read();
+      if (!is_dropped(reader)) reader->read();
     }
-    EXPECT_FALSE(fill->should_pause());
+    EXPECT_FALSE(fill->body().should_pause());
   }
 }
 
@@ -289,16 +297,16 @@ TEST_F(FillTest, AReaderThatTakesNothingIsLeftWhereItHoldsUpOthersOrMemory) {
   Collector fast(board, fill);
   Collector still(board, fill);
   still.reads = false;
-  Fill::Cursor& cursor = still.cursor();
+  FanoutBuffer::Cursor& cursor = still.cursor();
   FillHead head;
   head.status = 200;
   fill->publish_head(std::move(head), true, true);
-  fill->append(Slice::copy_of(std::string(Fill::kWindow / 2, 'x')));
-  EXPECT_FALSE(fill->leave_still(cursor, true)) << "all of it is kept for others";
-  fill->stop_retaining(std::make_unique<LagRoom>(in_all, 8 * Fill::kWindow));
-  EXPECT_FALSE(fill->leave_still(cursor, false)) << "nobody waits for it yet";
-  EXPECT_TRUE(fill->leave_still(cursor, true));
-  EXPECT_TRUE(cursor.is_left && cursor.digest);
+  fill->append(Slice::copy_of(std::string(FanoutBuffer::kWindow / 2, 'x')));
+  EXPECT_FALSE(fill->body().drop_if_burden(cursor, true)) << "all of it is kept for others";
+  fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, 8 * FanoutBuffer::kWindow));
+  EXPECT_FALSE(fill->body().drop_if_burden(cursor, false)) << "nobody waits for it yet";
+  EXPECT_TRUE(fill->body().drop_if_burden(cursor, true));
+  EXPECT_TRUE(cursor.is_dropped && cursor.digest);
   EXPECT_EQ(in_all, 0U);
 }
 
@@ -307,36 +315,37 @@ TEST_F(FillTest, AReaderMayJoinFurtherOnAndWaitsForNobody) {
   struct Idle final : FillReader {
     void on_fill_progress() override {}
   } late;
-  Fill::Cursor cursor{.offset = 8};
+  FanoutBuffer::Cursor cursor{.offset = 8};
   ASSERT_TRUE(board.join(fill, late, cursor));
   fill->publish_head({}, true, false);
   fill->append(Slice::copy_of("0123"));
-  EXPECT_FALSE(fill->should_pause());
+  EXPECT_FALSE(fill->body().should_pause());
   fill->append(Slice::copy_of("456789"));
   Slice piece;
-  Fill::View view;
-  ASSERT_EQ(fill->read(cursor, &piece, 1, view), 1U);
+  FanoutBuffer::Progress progress;
+  progress = fill->body().read(cursor, &piece, 1);
+  ASSERT_EQ(progress.pieces, 1U);
   EXPECT_EQ(piece.view(), "89");
-  EXPECT_FALSE(fill->has_from(2));
-  EXPECT_TRUE(fill->has_from(10));
+  EXPECT_FALSE(fill->body().has_from(2));
+  EXPECT_TRUE(fill->body().has_from(10));
   board.leave(*fill, late, cursor);
 }
 
 TEST_F(FillTest, ASlowReaderOfAWholeBodyHoldsNoMemoryThatOthersNeed) {
-  constexpr std::uint64_t kMost = 4 * Fill::kWindow;
+  constexpr std::uint64_t kMost = 4 * FanoutBuffer::kWindow;
   Collector slow(board, fill);
   {
     Collector fast(board, fill);
     slow.reads = false;
     begin_lagging(200, kMost);
-    for (std::size_t i = 0; i < 3; ++i) fill->append(Slice::copy_of(std::string(Fill::kWindow, 'x')));
-    EXPECT_FALSE(fill->should_pause());
+    for (std::size_t i = 0; i < 3; ++i) fill->append(Slice::copy_of(std::string(FanoutBuffer::kWindow, 'x')));
+    EXPECT_FALSE(fill->body().should_pause());
     fill->finish({});
   }
-  EXPECT_EQ(in_all, 3 * Fill::kWindow) << "there is room for it";
+  EXPECT_EQ(in_all, 3 * FanoutBuffer::kWindow) << "there is room for it";
   in_all += kMost;
   slow.read();
-  EXPECT_TRUE(slow.view.is_left);
+  EXPECT_TRUE(slow.progress.is_dropped);
   EXPECT_EQ(in_all, kMost);
 }
 
@@ -349,11 +358,11 @@ TEST_F(FillTest, AKeptBodyNeverPausesItsProducer) {
     const std::string part(32 * 1024, static_cast<char>('a' + i % 26));
     fill->append(Slice::copy_of(part));
     whole += part;
-    EXPECT_FALSE(fill->should_pause());
+    EXPECT_FALSE(fill->body().should_pause());
   }
   fill->finish({});
   std::string kept;
-  for (const Slice& slice : fill->take_body()) kept.append(slice.view());
+  for (const Slice& slice : fill->body().retained_pieces()) kept.append(slice.view());
   EXPECT_EQ(kept, whole);
 }
 
@@ -361,19 +370,19 @@ TEST_F(FillTest, NobodyJoinsWhenTheBeginningIsGone) {
   Collector reader(board, fill);
   fill->publish_head({}, true, true);
   fill->append(Slice::copy_of("gone"));
-  fill->stop_retaining();
+  fill->body().stop_retaining();
   struct Idle final : FillReader {
     void on_fill_progress() override {}
   } late;
-  Fill::Cursor cursor;
+  FanoutBuffer::Cursor cursor;
   EXPECT_FALSE(board.join(fill, late, cursor));
 }
 
 TEST_F(FillTest, WhoJoinsAnAbandonedFillIsToldToAskAlone) {
   fill->abandon();
   Collector late(board, fill);
-  EXPECT_EQ(fill->view().verdict, Fill::Verdict::kAlone);
-  EXPECT_EQ(fill->view().body, Fill::Body::kBroken);
+  EXPECT_EQ(fill->view().result, Fill::Result::kPrivate);
+  EXPECT_EQ(fill->view().body, BodyState::kBroken);
 }
 
 TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
@@ -384,7 +393,7 @@ TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
     void on_fill_progress() override { board.leave(*fill, *this, cursor); }
     FillBoard& board;
     std::shared_ptr<Fill> fill;
-    Fill::Cursor cursor;
+    FanoutBuffer::Cursor cursor;
   };
   Leaver first(board, fill);
   Collector second(board, fill);
@@ -392,7 +401,7 @@ TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
   fill->publish_head({}, true, true);
   fill->append(Slice::copy_of("still here"));
   EXPECT_EQ(second.body, "still here");
-  EXPECT_EQ(fill->reader_count(), 1U);
+  EXPECT_EQ(fill->body().reader_count(), 1U);
 }
 
 TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
@@ -405,13 +414,13 @@ TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
     std::unique_ptr<Collector> follower;
     struct Ends final : FillReader {
       void on_fill_progress() override {
-        if (collector->view.body == Fill::Body::kFlowing) return;
+        if (collector->view.body == BodyState::kStreaming) return;
         loop->stop();
       }
       Collector* collector = nullptr;
       EventLoop* loop = nullptr;
     } ends;
-    Fill::Cursor unused;
+    FanoutBuffer::Cursor unused;
     other_loop->post([&] {
       follower = std::make_unique<Collector>(other_board, fill);
       follower->on_fill_progress();

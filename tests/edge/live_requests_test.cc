@@ -21,7 +21,7 @@ class LiveRequestsTest : public testing::Test {
     const origin::FakeExchange exchange(*loop_, "GET", path);
     RequestOutcome outcome;
     outcome.status = status;
-    outcome.result = result;
+    outcome.cache.forwarded(result);
     const live::SeenRequest seen{"shop", "GET", exchange.request().path, status, result, 3};
     if (!live_.wants(seen)) return;
     RequestRecord record{exchange, outcome};

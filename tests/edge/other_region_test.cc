@@ -1,4 +1,4 @@
-#include "edge/request/other_region.h"
+#include "edge/request/admission/other_region.h"
 
 #include <gtest/gtest.h>
 

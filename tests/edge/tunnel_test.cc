@@ -1,4 +1,4 @@
-#include "edge/request/tunnel.h"
+#include "edge/request/tunnel/tunnel.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>

@@ -100,15 +100,16 @@ class WorkerTest : public ::testing::Test {
     ASSERT_TRUE(config) << config.error().context;
     auto table = SiteTable::make(*config, nullptr);
     ASSERT_TRUE(table) << table.error().context;
+    sites = *table;
     log = AccessLog::open(config->access_log).value();
     for (std::unique_ptr<Worker>& worker : workers) {
-      worker = std::make_unique<Worker>(
-          *loop,
-          Shared{ram, purges, miss_ratio, cold, fills, recalls, fill_bytes, nullptr, local_purges, nullptr},
-          *log, connections, registry->add_sheet(), *config);
-      worker->use_sites(*table);
+      worker = std::make_unique<Worker>(*loop, shared(), *log, connections, registry->add_sheet(), *config);
+      worker->use_sites(sites);
       worker->store().use_ssd();
     }
+  }
+  Shared shared() {
+    return {ram, purges, miss_ratio, cold, fills, recalls, fill_bytes, nullptr, local_purges, nullptr};
   }
   std::unique_ptr<MemoryClient> client(std::size_t of_worker = 0) {
     auto [far, near] = memory_stream_pair(*loop);
@@ -164,6 +165,7 @@ class WorkerTest : public ::testing::Test {
   ColdTiers cold;
   FillTable fills;
   RecallTable recalls;
+  std::shared_ptr<const SiteTable> sites;
   std::unique_ptr<AccessLog> log;
   std::atomic<std::uint64_t> connections{0};
   std::atomic<std::uint64_t> fill_bytes{0};

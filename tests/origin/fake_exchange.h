@@ -10,7 +10,7 @@
 namespace meridian::origin {
 
 // An exchange whose client is the test: what is sent piles up until take() takes it.
-class FakeExchange final : public http::Exchange {
+class FakeExchange : public http::Exchange {
  public:
   FakeExchange(EventLoop& loop, std::string method, std::string target,
                std::vector<std::pair<std::string, std::string>> fields = {})
@@ -24,6 +24,8 @@ class FakeExchange final : public http::Exchange {
     for (const auto& [name, value] : field_strings_) request_.fields.add(name, value);
     peer_ = *SocketAddress::parse("192.0.2.7:4000");
   }
+
+  virtual ~FakeExchange() = default;
 
   enum class End { kOpen, kFinished, kAborted, kTruncated };
   End end = End::kOpen;

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/fill/fill.h"
+#include "edge/tiers/object.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+// Identifies the body that a client has partly received, so that its rest can come from another source. The
+// proof is a strong validator (RFC 9110 section 8.8.1) or, without one, digests of the bytes already read.
+class BodyIdentity {
+ public:
+  // These return nullopt for a 206 that has no validator or no complete length. `via_name` is the edge's name
+  // in stored heads.
+  static std::optional<BodyIdentity> of(const FillHead& head, std::int64_t now_s);
+  static std::optional<BodyIdentity> of(const Object& object, std::string_view via_name, std::int64_t now_s);
+
+  // Empty if the body has no strong validator.
+  const std::string& validator() const { return validator_; }
+  bool allows_ranges() const { return !validator_.empty() && status_ == 200; }
+  // The offset in the whole representation at which the response's body starts. It is not 0 for a 206.
+  std::uint64_t part_offset() const { return part_offset_; }
+  // The length of the response's body, if known.
+  std::optional<std::uint64_t> part_length() const { return part_length_; }
+
+  // Another source must match every digest that was added.
+  void add(const PrefixDigest& digest);
+  // In ascending order of length.
+  const std::vector<PrefixDigest>& digests() const { return digests_; }
+
+  // Returns true if the object holds the whole representation.
+  bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
+  // Checks the answer to a request for the bytes from `offset` on. Returns the offset at which its body
+  // starts, or nullopt for another representation. The caller must still verify digests().
+  std::optional<std::uint64_t> match(const FillHead& head, std::uint64_t offset, std::int64_t now_s) const;
+
+ private:
+  static std::optional<BodyIdentity> of(int status, std::string_view block,
+                                        std::optional<std::uint64_t> length, std::int64_t now_s);
+  bool has_same_fields(const http::FieldList& fields, std::int64_t now_s) const;
+
+  int status_ = 0;  // 200 for a 206
+  std::string validator_;
+  std::string description_;              // the fields that must agree if there is no validator
+  std::optional<std::uint64_t> length_;  // of the whole representation
+  std::uint64_t part_offset_ = 0;
+  std::optional<std::uint64_t> part_length_;
+  std::vector<PrefixDigest> digests_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "edge/store/slice_plan.h"
+#include "lib/base/bytes.h"
+
+namespace meridian::edge {
+
+// The bytes of a body that a response contains, and the position reached in them: the whole body, one range,
+// or the parts of multipart/byteranges with the text between them (RFC 9110 section 14.6).
+class BodyPlan {
+ public:
+  struct Part {
+    std::string prefix;  // the text before the part
+    std::uint64_t begin = 0;
+    std::uint64_t end = 0;
+  };
+  // A new plan selects the whole body.
+  void select_range(std::uint64_t begin, std::uint64_t end) { select_parts({{{}, begin, end}}, {}); }
+  void select_parts(std::vector<Part> parts, std::string suffix);
+  void reset() {
+    if (!is_whole()) *this = BodyPlan();
+    position_ = {};
+  }
+
+  bool is_whole() const { return parts_.empty(); }
+  bool is_done() const { return position_.is_done; }
+  // Returns the rest of the current part. The plan must not be done.
+  Span wanted() const { return {position_.offset, is_whole() ? UINT64_MAX : parts_[position_.part].end}; }
+  bool is_last_part() const { return position_.part + 1 >= parts_.size(); }
+
+  // Consumes a piece that starts at wanted().begin, and calls emit(Slice) for its wanted bytes and for the
+  // text around them.
+  template <class Emit>
+  void advance(Slice&& piece, Emit&& emit);
+  // Marks the end of a whole body.
+  void end_whole() { position_.is_done = true; }
+
+  // Returns how many of the last `max_bytes` emitted bytes can be emitted again. The result is smaller if
+  // the position would lie inside a text.
+  std::uint64_t rewindable(std::uint64_t max_bytes) const { return look_back(max_bytes).second; }
+  // `bytes` must be a result of rewindable().
+  void rewind(std::uint64_t bytes);
+
+ private:
+  struct Position {
+    std::size_t part = 0;
+    std::uint64_t offset = 0;
+    bool is_after_prefix = false;
+    bool is_done = false;
+  };
+  std::pair<Position, std::uint64_t> look_back(std::uint64_t max_bytes) const;
+
+  std::vector<Part> parts_;
+  std::string suffix_;
+  Position position_;
+};
+
+template <class Emit>
+void BodyPlan::advance(Slice&& piece, Emit&& emit) {
+  if (is_whole()) {
+    position_.offset += piece.size;
+    return emit(std::move(piece));
+  }
+  const Part& part = parts_[position_.part];
+  if (!std::exchange(position_.is_after_prefix, true) && !part.prefix.empty())
+    emit(Slice::copy_of(part.prefix));
+  if (piece.size > part.end - position_.offset) piece.size = part.end - position_.offset;
+  position_.offset += piece.size;
+  emit(std::move(piece));
+  if (position_.offset < part.end) return;
+  if (!is_last_part()) {
+    position_ = {position_.part + 1, parts_[position_.part + 1].begin};
+    return;
+  }
+  position_.is_done = true;
+  if (!suffix_.empty()) emit(Slice::copy_of(suffix_));
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,121 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "lib/base/bytes.h"
+
+namespace meridian::edge {
+
+// The bytes that a reader needs next.
+struct ReadRequest {
+  std::uint64_t offset = 0;
+  std::uint64_t end = UINT64_MAX;  // of the current range
+  // The preferred piece size. 0 polls: the source reports an end or a failure, but returns no data and
+  // starts no I/O.
+  std::size_t max_bytes = SIZE_MAX;
+  bool is_last_range = true;
+
+  bool is_poll() const { return max_bytes == 0; }
+};
+
+struct BodyRead {
+  enum class Status : std::uint8_t {
+    kData,
+    kPending,  // the source wakes its listener when a new read may succeed
+    kEnd,      // the body has no byte at the requested offset
+    kFailed,   // see BodySource::error()
+  };
+  Status status = Status::kPending;
+  bool is_last = false;  // the body ends with this piece
+  // The position of the piece in the body. A source derives it from its own storage and never copies it from
+  // the request, so that the reader can detect a wrong piece.
+  std::uint64_t offset = 0;
+  Slice bytes = {};
+
+  static BodyRead pending() { return {}; }
+  static BodyRead end() { return {Status::kEnd}; }
+  static BodyRead failed() { return {Status::kFailed}; }
+  // Returns the part of `block`, which starts at `block_offset` of the body, that `wanted` asks for.
+  static BodyRead from_block(Slice block, std::uint64_t block_offset, const ReadRequest& wanted) {
+    const std::uint64_t skip =
+        std::min<std::uint64_t>(wanted.offset - std::min(wanted.offset, block_offset), block.size);
+    block.data += skip;
+    block.size = std::min<std::uint64_t>({block.size - skip, wanted.end - wanted.offset, wanted.max_bytes});
+    return {Status::kData, false, block_offset + skip, std::move(block)};
+  }
+
+  bool has_data() const { return status == Status::kData; }
+  std::uint64_t end_offset() const { return offset + bytes.size; }
+};
+
+// Limits on the bytes that may be queued for the client. They depend on the memory that those bytes pin.
+struct QueueLimits {
+  // For memory that other clients share.
+  static constexpr std::size_t kSharedBytes = std::size_t{256} << 10U;
+  // For memory that is held for one client alone.
+  static constexpr std::size_t kPrivateBytes = std::size_t{4} << 10U;
+  // For a response of unknown length, whose queued bytes cannot be taken back.
+  static constexpr std::size_t kChunkedBytes = std::size_t{16} << 10U;
+  // Up to this size, copying a body or its tail is cheaper than reading it again.
+  static constexpr std::size_t kCopyBytes = std::size_t{64} << 10U;
+
+  std::size_t read_bytes = 0;           // the reader only polls while more is queued
+  std::size_t finish_bytes = SIZE_MAX;  // the response does not finish while more is queued
+};
+
+// A client that has stopped reading.
+struct Stall {
+  std::int64_t duration_ms = 0;
+  std::size_t queued_bytes = 0;
+  bool is_finished = false;  // the whole response is queued
+
+  // Data that may have to be fetched again is released only after a long stall.
+  bool is_long() const { return duration_ms >= 8000; }
+};
+
+// The result of BodySource::release(), as an instruction for the reader.
+enum class Release : std::uint8_t {
+  kKeep,    // the source keeps its memory; the queue stays as it is
+  kRewind,  // the reader takes the queued bytes back, and reads them again later
+  kCopy,    // the source cannot repeat bytes, so the reader copies the queued ones
+  kFail,    // the body is lost; see BodySource::error()
+};
+
+class BodyListener {
+ public:
+  // A read that returned kPending may now succeed. The call may destroy the source.
+  virtual void on_body_ready() = 0;
+
+ protected:
+  ~BodyListener() = default;
+};
+
+// The body of one response, read by offset. The reader owns the position; a source only caches. Every source
+// passes tests/contract/body_source_contract.h. A source belongs to one event loop.
+class BodySource {
+ public:
+  BodySource() = default;
+  BodySource(const BodySource&) = delete;
+  BodySource& operator=(const BodySource&) = delete;
+
+  // Returns a non-empty piece that starts at `wanted.offset`. A source that cannot split its pieces may
+  // return more than `wanted` asks for.
+  virtual BodyRead read(const ReadRequest& wanted) = 0;
+  virtual QueueLimits limits() const = 0;
+  // Frees the memory that is held for a stalled client, if its bytes can be obtained again.
+  virtual Release release(const Stall& stall) = 0;
+  // Returns the trailer field lines. They are valid from the end of the body until the next call.
+  virtual std::string_view trailers() const { return {}; }
+  // Returns the cause of a failure, for the access log.
+  virtual std::string error() const { return {}; }
+
+ protected:
+  ~BodySource() = default;
+};
+
+}  // namespace meridian::edge

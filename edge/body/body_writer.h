@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "edge/body/body_plan.h"
+#include "edge/body/body_source.h"
+#include "lib/http/server.h"
+#include "lib/stats/metrics.h"
+
+namespace meridian::edge {
+
+// Copies a body from its source to the client, as fast as the client reads. It owns the position in the body
+// and checks the offset of every piece: a misplaced piece aborts the response and counts as a bug.
+class BodyWriter {
+ public:
+  explicit BodyWriter(stats::Sheet& counters) : counters_(counters) {}
+
+  // Select ranges here before start().
+  BodyPlan& plan() { return plan_; }
+  // Call this after the head is sent. `length` is the length of the source's body if the head has a
+  // Content-Length.
+  void start(http::Exchange& exchange, BodySource& source, std::optional<std::uint64_t> length) {
+    exchange_ = &exchange;
+    source_ = &source;
+    length_ = length;
+    state_ = State::kWriting;
+  }
+
+  enum class Progress : std::uint8_t {
+    kComplete,  // the whole body is queued; the caller finishes the exchange
+    kWaiting,   // for the client or the source
+    kAborted,   // the response is cut; see error()
+  };
+  Progress write();
+  // Releases memory for a client that has read nothing for `duration_ms`. This may take queued bytes back,
+  // also after kComplete; write() then continues after on_drained(). Returns false if the response is cut.
+  bool on_stalled(std::int64_t duration_ms);
+  // Returns true if write() must be called.
+  bool on_drained();
+
+  const std::string& error() const { return error_; }
+  void reset() {
+    plan_.reset();
+    state_ = State::kIdle;
+    is_paused_ = false;
+  }
+
+ private:
+  enum class State : std::uint8_t { kIdle, kWriting, kComplete, kAborted };
+  bool accept(BodyRead&& piece);
+  bool accept_end();
+  Progress wait_for_queue(std::size_t limit_bytes);
+  bool abort(std::string error);
+
+  stats::Sheet& counters_;
+  http::Exchange* exchange_ = nullptr;
+  BodySource* source_ = nullptr;
+  std::optional<std::uint64_t> length_;
+  BodyPlan plan_;
+  State state_ = State::kIdle;
+  bool is_paused_ = false;  // memory was released, and the client has read nothing since
+  std::string error_;
+};
+
+}  // namespace meridian::edge

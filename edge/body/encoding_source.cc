@@ -1,0 +1,119 @@
+#include "edge/body/encoding_source.h"
+
+#include <algorithm>
+
+#include "edge/forms/digest_fields.h"
+#include "lib/base/check.h"
+
+namespace meridian::edge {
+namespace {
+
+std::string without_digests(std::string_view trailers) {
+  http::FieldList fields;
+  http::parse_block(trailers, fields);
+  std::string others;
+  for (const http::Field& field : fields) {
+    if (!is_digest_field(field)) http::append_field(others, field.name, field.value);
+  }
+  return others;
+}
+
+}  // namespace
+
+BodyRead EncodingSource::read(const ReadRequest& wanted) {
+  for (;;) {
+    if (!read_input(wanted.is_poll())) return BodyRead::failed();
+    // The trailers arrive with this request's own end of input, even if another request was ahead.
+    if (has_all_output_) return has_all_input_ ? BodyRead::end() : BodyRead::pending();
+    if (wanted.is_poll()) return BodyRead::pending();
+    if (!form_->has(output_pieces_)) break;
+    BodyRead piece = take_output();
+    if (!piece.has_data() || piece.bytes.size > 0) return piece;
+  }
+  if (has_input_to_encode() && !std::exchange(is_encoding_, true))
+    context_.loop().at_end_of_turn(callback(&EncodingSource::encode));
+  return BodyRead::pending();
+}
+
+// Reads up to one piece beyond the encoded input. Returns false if the input has failed.
+bool EncodingSource::read_input(bool is_poll) {
+  while (!has_all_input_) {
+    const bool is_full = is_poll || input_bytes_ >= encoded_bytes_ + kPieceBytes;
+    BodyRead piece = input_.read({input_bytes_, UINT64_MAX, is_full ? 0 : kPieceBytes});
+    if (piece.status == BodyRead::Status::kPending) break;
+    if (piece.status == BodyRead::Status::kFailed) return false;
+    has_all_input_ = !piece.has_data() || piece.is_last;
+    if (has_all_input_ && !input_.trailers().empty()) trailers_ = without_digests(input_.trailers());
+    if (!piece.has_data()) break;
+    if (piece.offset != input_bytes_ || piece.bytes.size == 0) {
+      BUG_COUNT();
+      error_ = "internal error: a piece of the body reached the encoder at the wrong offset";
+      return false;
+    }
+    input_bytes_ += piece.bytes.size;
+    pending_.push_back(std::move(piece.bytes));
+    discard_encoded_input();
+  }
+  return true;
+}
+
+BodyRead EncodingSource::take_output() {
+  StreamedForm::Piece piece = form_->take(output_pieces_++);
+  if (!piece.coded) {
+    error_ = "there was no memory to compress the body";
+    return BodyRead::failed();
+  }
+  encoded_bytes_ += piece.plain_bytes;
+  discard_encoded_input();
+  const std::uint64_t offset = std::exchange(output_bytes_, output_bytes_ + piece.coded->size);
+  has_all_output_ = piece.is_last;
+  if (has_all_output_)
+    context_.sheet().add_n(stats::kCompressionSaved,
+                           encoded_bytes_ - std::min(encoded_bytes_, output_bytes_));
+  return {BodyRead::Status::kData, has_all_output_ && has_all_input_, offset, *std::move(piece.coded)};
+}
+
+void EncodingSource::encode() {
+  // Another request that shares the form may have made the piece since this call was scheduled.
+  if (has_all_output_ || form_->has(output_pieces_) || !has_input_to_encode()) return wake();
+  if (!form_->is_making()) {
+    const std::uint64_t pending_bytes = input_bytes_ - pending_offset_;
+    std::string plain;
+    plain.reserve(std::min<std::uint64_t>(pending_bytes, kPieceBytes));
+    for (const Slice& part : pending_) plain.append(part.view().substr(0, kPieceBytes - plain.size()));
+    form_->make(std::move(plain), has_all_input_ && pending_bytes <= kPieceBytes);
+  }
+  form_->await(callback(&EncodingSource::wake));
+}
+
+void EncodingSource::wake() {
+  is_encoding_ = false;
+  listener_.on_body_ready();
+}
+
+std::function<void()> EncodingSource::callback(void (EncodingSource::*function)()) {
+  return [this, function, alive = std::weak_ptr<bool>(alive_)] {
+    if (!alive.expired()) (this->*function)();
+  };
+}
+
+void EncodingSource::discard_encoded_input() {
+  auto next = pending_.begin();
+  while (pending_offset_ < encoded_bytes_ && next != pending_.end()) {
+    const std::size_t bytes = std::min<std::uint64_t>(encoded_bytes_ - pending_offset_, next->size);
+    pending_offset_ += bytes;
+    *next = next->sub(bytes, next->size - bytes);
+    if (next->size == 0) ++next;
+  }
+  pending_.erase(pending_.begin(), next);
+}
+
+Release EncodingSource::release(const Stall& stall) {
+  if (has_all_input_) return Release::kKeep;
+  const Release release = input_.release(stall);
+  if (release == Release::kKeep || release == Release::kFail) return release;
+  for (Slice& piece : pending_) piece = Slice::copy_of(piece.view());
+  return Release::kCopy;
+}
+
+}  // namespace meridian::edge

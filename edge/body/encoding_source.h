@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "edge/body/body_source.h"
+#include "edge/fill/loop_context.h"
+#include "edge/fill/streamed_form.h"
+
+namespace meridian::edge {
+
+// Compresses the body of another source while it streams. All input received by the end of a loop iteration
+// is compressed and flushed, so the encoder delays nothing that the origin has sent. Reads must be
+// sequential, because compressed bytes cannot be made again.
+class EncodingSource final : public BodySource {
+ public:
+  // The most input of one piece. Pieces of other responses wait a millisecond or two for it.
+  static constexpr std::size_t kPieceBytes = std::size_t{32} << 10U;
+
+  // Other requests may share `form`.
+  EncodingSource(LoopContext& context, BodyListener& listener, BodySource& input,
+                 std::shared_ptr<StreamedForm> form)
+      : context_(context), listener_(listener), input_(input), form_(std::move(form)) {}
+
+  BodyRead read(const ReadRequest& wanted) override;
+  QueueLimits limits() const override { return {QueueLimits::kChunkedBytes}; }
+  Release release(const Stall& stall) override;
+  std::string_view trailers() const override { return trailers_; }
+  std::string error() const override { return error_.empty() ? input_.error() : error_; }
+
+ private:
+  bool read_input(bool is_poll);
+  BodyRead take_output();
+  bool has_input_to_encode() const { return !pending_.empty() || has_all_input_; }
+  void encode();
+  void discard_encoded_input();
+  std::function<void()> callback(void (EncodingSource::*function)());
+  void wake();
+
+  LoopContext& context_;
+  BodyListener& listener_;
+  BodySource& input_;
+  const std::shared_ptr<StreamedForm> form_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::vector<Slice> pending_;  // input that no output piece covers yet
+  std::uint64_t pending_offset_ = 0;
+  std::uint64_t input_bytes_ = 0;
+  std::uint64_t encoded_bytes_ = 0;  // of input; exceeds input_bytes_ if another request is ahead
+  std::uint64_t output_bytes_ = 0;
+  std::size_t output_pieces_ = 0;
+  bool has_all_input_ = false;
+  bool has_all_output_ = false;
+  bool is_encoding_ = false;
+  std::string trailers_;
+  std::string error_;
+};
+
+}  // namespace meridian::edge

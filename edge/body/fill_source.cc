@@ -1,0 +1,71 @@
+#include "edge/body/fill_source.h"
+
+#include <utility>
+
+namespace meridian::edge {
+
+BodyRead FillSource::read(const ReadRequest& wanted) {
+  if (failure_ != Failure::kNone) return BodyRead::failed();
+  if (wanted.offset < base_) return fail(Failure::kDropped);
+  fill_.seek(wanted.offset - base_);
+  Slice piece;
+  const FanoutBuffer::Progress progress = fill_.read(&piece, wanted.is_poll() ? 0 : 1);
+  if (progress.is_in_backing) return read_backing(wanted);
+  chunks_.clear();
+  if (progress.pieces > 0) {
+    const std::uint64_t offset = base_ + fill_.offset() - piece.size;
+    return {BodyRead::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece)};
+  }
+  if (progress.state == BodyState::kComplete) return BodyRead::end();
+  if (progress.state == BodyState::kStreaming) return BodyRead::pending();
+  return fail(progress.is_dropped ? Failure::kDropped : Failure::kBroken);
+}
+
+BodyRead FillSource::read_backing(const ReadRequest& wanted) {
+  const Ref<const RefCounted> backing = fill_.fill().body().backing();
+  // The producer, on another thread, may have given up the disk just now.
+  if (!backing) return read(wanted);
+  ReadRequest in_fill = wanted;
+  in_fill.offset -= base_;
+  in_fill.end -= base_;
+  BodyRead piece = chunks_.read(static_cast<const DetachedBody&>(*backing).large(), in_fill);
+  piece.offset += base_;
+  return piece.status == BodyRead::Status::kFailed ? fail(Failure::kDisk) : piece;
+}
+
+BodyRead FillSource::fail(Failure failure) {
+  failure_ = failure;
+  return BodyRead::failed();
+}
+
+QueueLimits FillSource::limits() const {
+  const FillHead& head = fill_.fill().head();
+  if (head.stored) return {QueueLimits::kSharedBytes, head.length ? QueueLimits::kCopyBytes : SIZE_MAX};
+  const bool is_small = head.length.value_or(UINT64_MAX) <= QueueLimits::kCopyBytes;
+  return {is_small ? QueueLimits::kCopyBytes : QueueLimits::kPrivateBytes};
+}
+
+Release FillSource::release(const Stall& stall) {
+  if (fill_.fill().body().backing()) {
+    // A running read is cancelled too: it may be waiting for the buffers that this client's queue pins.
+    chunks_.clear();
+    return Release::kRewind;
+  }
+  if (!fill_.drop_if_burden(stall.is_long())) return Release::kKeep;
+  failure_ = Failure::kDropped;
+  return Release::kRewind;
+}
+
+std::string_view FillSource::trailers() const {
+  const Fill& fill = fill_.fill();
+  return fill.view().body == BodyState::kComplete ? fill.head().trailer_block : std::string_view();
+}
+
+std::string FillSource::error() const {
+  if (failure_ == Failure::kBroken) return fill_.fill().error().context;
+  if (failure_ == Failure::kDisk) return std::string(ChunkReader::kError);
+  return "the client was too slow for a shared fetch, and the edge cannot identify the response to fetch the "
+         "rest";
+}
+
+}  // namespace meridian::edge

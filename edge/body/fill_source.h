@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "edge/body/body_source.h"
+#include "edge/body/chunk_reader.h"
+#include "edge/fill/fill_subscription.h"
+
+namespace meridian::edge {
+
+// The body of a running fill: from its buffer, or from SSD for bytes that the buffer has already dropped.
+// Pieces from the buffer are not split, because the fill can give a dropped reader a digest only at a piece
+// boundary.
+class FillSource final : public BodySource {
+ public:
+  // The fill's head must be published, and `fill` must stay subscribed while this source is used. `base` is
+  // the body offset of the fill's first byte.
+  FillSource(Store& store, BodyListener& listener, FillSubscription& fill, std::uint64_t base = 0)
+      : fill_(fill), base_(base), chunks_(store, listener) {}
+
+  BodyRead read(const ReadRequest& wanted) override;
+  QueueLimits limits() const override;
+  Release release(const Stall& stall) override;
+  std::string_view trailers() const override;
+  std::string error() const override;
+
+  enum class Failure : std::uint8_t {
+    kNone,
+    kDropped,  // the fill continues without this reader
+    kBroken,   // the fetch has failed
+    kDisk,
+  };
+  Failure failure() const { return failure_; }
+
+ private:
+  BodyRead read_backing(const ReadRequest& wanted);
+  BodyRead fail(Failure failure);
+
+  FillSubscription& fill_;
+  const std::uint64_t base_;
+  ChunkReader chunks_;
+  Failure failure_ = Failure::kNone;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "edge/body/body_source.h"
+#include "edge/tiers/object.h"
+
+namespace meridian::edge {
+
+// The body of an object in memory. Reads never wait and never allocate.
+class MemorySource final : public BodySource {
+ public:
+  // `base` is the body offset of the object's first byte. It is not 0 for a slice.
+  explicit MemorySource(Ref<const Object> object, std::uint64_t base = 0)
+      : object_(std::move(object)), base_(base), piece_offset_(base) {}
+
+  BodyRead read(const ReadRequest& wanted) override;
+  // The queue only refers to the object, so a long queue costs no memory and saves system calls.
+  QueueLimits limits() const override { return {std::size_t{1} << 20U}; }
+  Release release(const Stall&) override { return Release::kKeep; }
+
+  const Ref<const Object>& object() const { return object_; }
+  bool contains(std::uint64_t offset) const { return offset >= base_ && offset < end(); }
+
+ private:
+  std::uint64_t end() const { return base_ + object_->body_size(); }
+
+  const Ref<const Object> object_;
+  const std::uint64_t base_;
+  std::size_t piece_ = 0;  // the search for the next piece starts here
+  std::uint64_t piece_offset_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "edge/body/body_source.h"
+#include "edge/fill/fanout_buffer.h"
+#include "lib/base/hash.h"
+
+namespace meridian::edge {
+
+// Reads a body that was fetched again from its start, and compares it with the digests of the first copy. The
+// last piece of a range is held back until all digests match, so a different body never completes a response.
+class PrefixVerifier {
+ public:
+  // `digests` must be in ascending order of length.
+  explicit PrefixVerifier(std::vector<PrefixDigest> digests) : digests_(std::move(digests)) {}
+
+  // Has the contract of BodySource::read(). Until the digests are verified, offsets must not decrease.
+  BodyRead read(BodySource& source, const ReadRequest& wanted);
+  // Returns true if a read has failed because the body differs.
+  bool has_mismatch() const { return has_mismatch_; }
+
+ private:
+  bool is_verified() const { return next_digest_ == digests_.size(); }
+  bool add(std::string_view bytes);
+  BodyRead mismatch();
+
+  const std::vector<PrefixDigest> digests_;
+  std::size_t next_digest_ = 0;
+  RunningHash hash_;
+  std::uint64_t hashed_bytes_ = 0;
+  BodyRead held_;
+  bool has_mismatch_ = false;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,263 @@
+#include "edge/body/resuming_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/store/stored_head.h"
+#include "edge/store/stored_object.h"
+
+namespace meridian::edge {
+namespace {
+
+// A response that stays fresh this long is unlikely to change before a stalled client continues.
+constexpr std::int64_t kStableTtlS = 60;
+
+// Makes an object of a complete fill that is still in memory or on SSD.
+Ref<const Object> object_of_fill(Fill& fill, std::string_view key, std::string_view via_name) {
+  const FillHead& head = fill.head();
+  ObjectMeta meta = head.meta;
+  const std::string packed = pack_head(head.block, head.own, via_name, meta);
+  const Ref<const RefCounted> backing = fill.body().backing();
+  if (!backing) return Object::make_large(key, meta, packed, fill.body().retained_pieces());
+  SsdLarge large = static_cast<const DetachedBody&>(*backing).large();
+  const std::uint64_t length = fill.body().size();
+  large.length = length;
+  return Object::make_detached(key, meta, packed, length,
+                               DetachedBody::of(std::make_shared<const SsdLarge>(std::move(large))));
+}
+
+}  // namespace
+
+void ResumingSource::open(Ref<const Object> object, Kind kind) {
+  is_edge_made_ = kind == Kind::kEdgeMade;
+  if (object->detached_body() == nullptr) {
+    current_ = &source_.emplace<MemorySource>(std::move(object));
+  } else if (kind == Kind::kPartial) {
+    current_ = &source_.emplace<SliceSource>(context_.loop, context_.listener, context_.slices, context_.fill,
+                                             std::move(object));
+  } else {
+    current_ = &source_.emplace<SsdSource>(context_.loop.store(), context_.listener, std::move(object));
+  }
+}
+
+void ResumingSource::open_fill() {
+  current_ = &source_.emplace<FillSource>(context_.loop.store(), context_.listener, context_.fill);
+}
+
+void ResumingSource::close() {
+  source_.emplace<std::monostate>();
+  current_ = nullptr;
+  budget_.reset();
+  if (resumption_) resumption_->verifier.reset();
+  context_.fill.leave();
+}
+
+void ResumingSource::reset() {
+  close();
+  is_edge_made_ = false;
+  resumption_.reset();
+  trailers_.clear();
+  error_.clear();
+}
+
+BodyRead ResumingSource::read(const ReadRequest& wanted) {
+  BodyRead piece = resumption_ ? read_resumed(wanted) : current_->read(wanted);
+  if (piece.status == BodyRead::Status::kFailed && replace_failed(wanted.offset)) piece = read(wanted);
+  return piece;
+}
+
+// Translates between offsets in the response's body and offsets in the whole representation.
+BodyRead ResumingSource::read_resumed(const ReadRequest& wanted) {
+  const std::uint64_t shift = resumption_->shift;
+  const std::uint64_t length = resumption_->length;
+  if (wanted.offset >= length) return BodyRead::end();
+  ReadRequest shifted = wanted;
+  shifted.offset += shift;
+  shifted.end = std::min(wanted.end, length) + shift;
+  BodyRead piece = read_replacement(shifted);
+  if (!piece.has_data()) return piece;
+  piece.offset -= shift;
+  if (piece.offset < length && piece.end_offset() >= length) {
+    piece.bytes.size = length - piece.offset;
+    piece.is_last = true;
+  }
+  return piece;
+}
+
+BodyRead ResumingSource::read_replacement(const ReadRequest& wanted) {
+  Resumption& resumption = *resumption_;
+  if (current_ == nullptr) {
+    RestFinder::Found found = resumption.finder.find(resumption.identity, wanted);
+    switch (found.kind) {
+      case RestFinder::Found::Kind::kPending:
+        return BodyRead::pending();
+      case RestFinder::Found::Kind::kFailed:
+        return fail_resumed(resumption.finder.error());
+      case RestFinder::Found::Kind::kObject:
+        open(std::move(found.object), found.is_partial ? Kind::kPartial : Kind::kComplete);
+        break;
+      case RestFinder::Found::Kind::kFill:
+        current_ =
+            &source_.emplace<FillSource>(context_.loop.store(), context_.listener, context_.fill, found.base);
+        if (resumption.identity.validator().empty())
+          resumption.verifier.emplace(resumption.identity.digests());
+        break;
+    }
+  }
+  if (!resumption.verifier) return current_->read(wanted);
+  BodyRead piece = resumption.verifier->read(*current_, wanted);
+  return resumption.verifier->has_mismatch() ? fail_resumed(RestFinder::kMismatch) : piece;
+}
+
+BodyRead ResumingSource::fail_resumed(std::string_view cause) {
+  error_ = "the client was too slow for a shared fetch, and the rest could not be fetched: ";
+  error_.append(cause);
+  return BodyRead::failed();
+}
+
+// --- failures
+
+// Returns true if the read can be repeated with another source.
+bool ResumingSource::replace_failed(std::uint64_t offset) {
+  if (!error_.empty()) return false;
+  if (const SsdSource* const ssd = std::get_if<SsdSource>(&source_))
+    return replace_lost_chunk(ssd->object(), offset + (resumption_ ? resumption_->shift : 0));
+  const FillSource* const fill = std::get_if<FillSource>(&source_);
+  if (fill == nullptr) return false;
+  if (fill->failure() == FillSource::Failure::kDropped) return leave_dropped_fill();
+  return fill->failure() == FillSource::Failure::kBroken && !resumption_ && switch_to_partial_object();
+}
+
+// Returns false if no later source could prove that it has the same body.
+bool ResumingSource::leave_dropped_fill() {
+  if (!resumption_) {
+    std::optional<BodyIdentity> identity =
+        BodyIdentity::of(context_.fill.fill().head(), context_.loop.now_s());
+    if (!identity || (identity->validator().empty() && !context_.fill.digest())) return false;
+    resumption_ = std::make_unique<Resumption>(context_, *std::move(identity));
+  }
+  BodyIdentity& identity = resumption_->identity;
+  if (identity.validator().empty()) {
+    // The client may have bytes from each source, so each source adds its digest. A digest of the whole body
+    // is enough for a reader that has gone back.
+    if (const std::optional<PrefixDigest>& digest = context_.fill.digest())
+      identity.add(*digest);
+    else if (identity.digests().back().bytes < resumption_->length)
+      return false;
+  }
+  context_.loop.sheet().add(stats::kLeftBehind);
+  close();
+  return true;
+}
+
+// A fetch that fails on its way to SSD leaves a partial object, whose missing slices can be fetched.
+bool ResumingSource::switch_to_partial_object() {
+  const FillHead& head = context_.fill.fill().head();
+  const std::int64_t now_s = context_.loop.now_s();
+  std::optional<BodyIdentity> identity = BodyIdentity::of(head, now_s);
+  if (!identity || !identity->allows_ranges() || !identity->part_length()) return false;
+  const std::string key = head.variant.empty() ? context_.rest.entry_key() : head.variant;
+  Ref<const Object> object = context_.loop.store().find(hash_of_key(key), key);
+  if (!object || object->detached_body() == nullptr || !context_.slices.can_fetch(*object) ||
+      !identity->matches(*object, context_.loop.name(), now_s))
+    return false;
+  resumption_ = std::make_unique<Resumption>(context_, *std::move(identity));
+  close();
+  open(std::move(object), Kind::kPartial);
+  return true;
+}
+
+bool ResumingSource::replace_lost_chunk(Ref<const Object> object, std::uint64_t offset) {
+  if (context_.slices.can_fetch(*object)) {
+    current_ = &source_.emplace<SliceSource>(context_.loop, context_.listener, context_.slices, context_.fill,
+                                             std::move(object), offset);
+    return true;
+  }
+  // A busy disk has lost nothing. But Store::has_body() only samples a large body, so an object that really
+  // lacks this chunk must be removed, or it would cut the next response too.
+  Store& store = context_.loop.store();
+  if (!store.has_chunk_at(*object, offset)) store.remove_if(*object);
+  return false;
+}
+
+// --- stalled clients
+
+Release ResumingSource::release(const Stall& stall) {
+  if (current_ == nullptr) return Release::kKeep;
+  if (std::holds_alternative<FillSource>(source_) && !resumption_) switch_to_fill_result();
+  if (const MemorySource* const memory = std::get_if<MemorySource>(&source_))
+    return release_object(*memory->object(), stall);
+  const Release release = current_->release(stall);
+  const FillSource* const fill = std::get_if<FillSource>(&source_);
+  const bool is_dropped = fill != nullptr && fill->failure() == FillSource::Failure::kDropped;
+  return is_dropped && !leave_dropped_fill() ? Release::kKeep : release;
+}
+
+// The buffer of a complete fill stays in memory only for its remaining readers. An object can be released.
+void ResumingSource::switch_to_fill_result() {
+  Fill& fill = context_.fill.fill();
+  if (fill.view().body != BodyState::kComplete || !(fill.body().is_retaining() || fill.body().backing()))
+    return;
+  const FillHead& head = fill.head();
+  Ref<const Object> object = object_of_fill(
+      fill, head.variant.empty() ? context_.rest.entry_key() : head.variant, context_.loop.name());
+  if (!object) return;
+  trailers_ = head.trailer_block;
+  close();
+  open(std::move(object), Kind::kComplete);
+}
+
+Release ResumingSource::release_object(const Object& object, const Stall& stall) {
+  if (object.body_size() <= QueueLimits::kCopyBytes || context_.loop.store().holds(object))
+    return Release::kKeep;
+  if (stall.is_finished && stall.queued_bytes <= QueueLimits::kCopyBytes) {
+    close();
+    return Release::kCopy;
+  }
+  if (is_edge_made_) {
+    if (hold(object)) return Release::kKeep;
+    error_ = "the client stopped reading, and there was no memory to hold its response";
+    return Release::kFail;
+  }
+  std::optional<BodyIdentity> identity =
+      BodyIdentity::of(object, context_.loop.name(), context_.loop.now_s());
+  if (!identity || !can_read_again(object, *identity, stall)) return Release::kKeep;
+  if (resumption_)
+    resumption_->identity = *std::move(identity);
+  else
+    resumption_ = std::make_unique<Resumption>(context_, *std::move(identity));
+  close();
+  return Release::kRewind;
+}
+
+// Decides about an object that RAM has evicted or replaced. A replaced body exists nowhere else, so it is
+// held as long as the budget allows.
+bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& identity, const Stall& stall) {
+  Store& store = context_.loop.store();
+  const std::int64_t now_s = context_.loop.now_s();
+  const std::uint64_t hash = object.key_hash();
+  if (const Ref<const Object> stored = store.find(hash, object.key()))
+    return identity.matches(*stored, context_.loop.name(), now_s) || !hold(object);
+  const bool is_stable = times_of(object.meta()).ttl_at(now_s) >= kStableTtlS;
+  return stall.is_long() || (is_stable && store.may_recall(hash));
+}
+
+// Charges the object to the budget for slow readers. Returns false if that budget is exhausted.
+bool ResumingSource::hold(const Object& object) {
+  if (!budget_) {
+    budget_.emplace(context_.loop.fill_bytes(),
+                    context_.rest.config().cache.fill_bytes / SlowReaderBudget::kShare);
+    budget_->hold(object.body_size());
+  }
+  return !budget_->is_exhausted();
+}
+
+std::string_view ResumingSource::trailers() const {
+  return !trailers_.empty() || current_ == nullptr ? trailers_ : current_->trailers();
+}
+
+std::string ResumingSource::error() const {
+  return !error_.empty() || current_ == nullptr ? error_ : current_->error();
+}
+
+}  // namespace meridian::edge

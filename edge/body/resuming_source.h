@@ -1,0 +1,90 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "edge/body/body_identity.h"
+#include "edge/body/body_source.h"
+#include "edge/body/fill_source.h"
+#include "edge/body/memory_source.h"
+#include "edge/body/prefix_verifier.h"
+#include "edge/body/rest_finder.h"
+#include "edge/body/slice_source.h"
+#include "edge/body/ssd_source.h"
+#include "edge/fill/slow_reader_budget.h"
+
+namespace meridian::edge {
+
+// Reads a body from one source, and replaces that source when it fails or is released for a stalled client.
+// A replacement is used only if it provably has the same body. The object is reused for the next response
+// after reset(), and allocates nothing until a source is replaced.
+class ResumingSource final : public BodySource {
+ public:
+  explicit ResumingSource(const SourceContext& context) : context_(context) {}
+
+  enum class Kind : std::uint8_t {
+    kComplete,
+    kPartial,   // slices are missing
+    kEdgeMade,  // an encoded variant, whose bytes the origin cannot supply again
+  };
+  void open(Ref<const Object> object, Kind kind);
+  // Opens the body of the subscribed fill.
+  void open_fill();
+
+  BodyRead read(const ReadRequest& wanted) override;
+  QueueLimits limits() const override {
+    return current_ != nullptr ? current_->limits() : QueueLimits{QueueLimits::kPrivateBytes};
+  }
+  Release release(const Stall& stall) override;
+  std::string_view trailers() const override;
+  std::string error() const override;
+
+  // Call this when the whole body is queued. An object in memory stays open, so that a later stall can still
+  // release it.
+  void finish() {
+    if (!std::holds_alternative<MemorySource>(source_)) close();
+  }
+  // Destroys the current source and leaves its fill.
+  void close();
+  void reset();
+
+ private:
+  // The state of a body that has lost its first source.
+  struct Resumption {
+    Resumption(const SourceContext& context, BodyIdentity first)
+        : identity(std::move(first)), finder(context) {}
+    BodyIdentity identity;
+    // The response's body is `length` bytes at `shift` of the whole representation, which later sources hold.
+    const std::uint64_t shift = identity.part_offset();
+    const std::uint64_t length = identity.part_length().value_or(UINT64_MAX);
+    RestFinder finder;
+    std::optional<PrefixVerifier> verifier;
+  };
+
+  BodyRead read_resumed(const ReadRequest& wanted);
+  BodyRead read_replacement(const ReadRequest& wanted);
+  bool replace_failed(std::uint64_t offset);
+  bool leave_dropped_fill();
+  bool switch_to_partial_object();
+  bool replace_lost_chunk(Ref<const Object> object, std::uint64_t offset);
+  void switch_to_fill_result();
+  Release release_object(const Object& object, const Stall& stall);
+  bool can_read_again(const Object& object, const BodyIdentity& identity, const Stall& stall);
+  bool hold(const Object& object);
+  BodyRead fail_resumed(std::string_view cause);
+
+  const SourceContext context_;
+  std::variant<std::monostate, MemorySource, SsdSource, FillSource, SliceSource> source_;
+  BodySource* current_ = nullptr;  // the member of source_
+  bool is_edge_made_ = false;
+  std::unique_ptr<Resumption> resumption_;
+  std::optional<SlowReaderBudget> budget_;  // accounts for an object that only this reader keeps alive
+  std::string trailers_;                    // of a fill that was replaced by its result
+  std::string error_;
+};
+
+}  // namespace meridian::edge

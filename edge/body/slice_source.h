@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "edge/body/body_source.h"
+#include "edge/body/chunk_reader.h"
+#include "edge/body/memory_source.h"
+#include "edge/fill/fill_subscription.h"
+#include "edge/fill/loop_context.h"
+#include "edge/store/slice_plan.h"
+
+namespace meridian::edge {
+
+// Fetches slices on behalf of a request. The request decides what may be shared and stored.
+class SliceSupplier {
+ public:
+  // Returns true if the missing parts of this object, whose body is detached, can be fetched as slices.
+  virtual bool can_fetch(const Object& object) const = 0;
+  virtual SliceGrid grid(const Object& object) const = 0;
+  // Returns true if a slice that this request fetches is expected to be stored.
+  virtual bool will_store(const Object& object) const = 0;
+  // Subscribes the request to a fetch that includes the first byte of `wanted`.
+  virtual void subscribe(const Ref<const Object>& object, const Span& wanted) = 0;
+  // Returns the bytes that the fetch of the last subscribe() brings.
+  virtual Span subscribed() const = 0;
+  // Leaves the fetch. The next subscribe() for the same slice starts a fetch that is not shared.
+  virtual void leave_shared() = 0;
+  // Starts a fetch of the slice without a subscription, if its result can be shared.
+  virtual void prefetch(const Ref<const Object>& object, const Span& slice) = 0;
+
+ protected:
+  ~SliceSupplier() = default;
+};
+
+// Returns true if the subscriber cannot use the fetch of a slice that another request has started.
+bool needs_own_fetch(const FillSubscription& fill);
+
+// A stored body of which some slices are missing. Stored slices come from RAM and SSD. Missing ones are
+// fetched in the order in which the client reads them, at most one slice ahead.
+class SliceSource final : public BodySource {
+ public:
+  // `fill` may already be subscribed through `supplier`. The disk is not asked for the chunk that contains
+  // `lost_offset`.
+  SliceSource(LoopContext& context, BodyListener& listener, SliceSupplier& supplier, FillSubscription& fill,
+              Ref<const Object> object, std::uint64_t lost_offset = UINT64_MAX)
+      : context_(context),
+        supplier_(supplier),
+        fill_(fill),
+        object_(std::move(object)),
+        chunks_(context.store(), listener),
+        lost_offset_(lost_offset) {}
+
+  BodyRead read(const ReadRequest& wanted) override;
+  QueueLimits limits() const override;
+  Release release(const Stall& stall) override;
+  std::string error() const override { return error_; }
+
+ private:
+  // These return nullopt if the bytes must come from elsewhere.
+  std::optional<BodyRead> read_fetched(const ReadRequest& wanted);
+  std::optional<BodyRead> read_stored(const ReadRequest& wanted);
+  void prefetch_after(const Span& slice, const ReadRequest& wanted);
+  BodyRead fail();
+
+  LoopContext& context_;
+  SliceSupplier& supplier_;
+  FillSubscription& fill_;
+  const Ref<const Object> object_;
+  std::optional<MemorySource> ram_slice_;
+  ChunkReader chunks_;
+  std::uint64_t lost_offset_;
+  std::uint64_t prefetched_offset_ = UINT64_MAX;
+  std::string error_;
+};
+
+}  // namespace meridian::edge

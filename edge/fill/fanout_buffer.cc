@@ -1,0 +1,228 @@
+#include "edge/fill/fanout_buffer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "edge/fill/optional_lock.h"
+#include "lib/base/check.h"
+
+namespace meridian::edge {
+
+std::uint64_t FanoutBuffer::size() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return end_offset_;
+}
+
+void FanoutBuffer::retain() {
+  const OptionalLock lock(mutex_, is_shared_);
+  is_retaining_ = true;
+}
+
+void FanoutBuffer::append(Slice piece) {
+  const OptionalLock lock(mutex_, is_shared_);
+  const std::uint64_t offset = std::exchange(end_offset_, end_offset_ + piece.size);
+  pieces_.push_back({offset, std::move(piece)});
+}
+
+bool FanoutBuffer::should_pause() {
+  const OptionalLock lock(mutex_, is_shared_);
+  if (is_retaining_) return false;
+  discard_read_pieces();
+  drop_slow_readers();
+  is_producer_paused_ = !backing_ && (producer_lead() > window() || find_burden() != nullptr);
+  return is_producer_paused_;
+}
+
+std::size_t FanoutBuffer::reader_count() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return sole_cursor_ != nullptr ? 1 : cursors_.size();
+}
+
+std::size_t FanoutBuffer::readers_so_far() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return joined_;
+}
+
+void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, Proof proof) {
+  const OptionalLock lock(mutex_, is_shared_);
+  is_retaining_ = false;
+  proof_ = proof;
+  if (is_shared_) {
+    budget_ = std::move(budget);
+    if (first_offset_ == 0 && proof != Proof::kNone) discarded_ = std::make_unique<RunningHash>();
+  }
+  discard_read_pieces();
+}
+
+void FanoutBuffer::set_backing(Ref<const RefCounted> body, std::uint64_t readable) {
+  Ref<const RefCounted> old;  // destroyed outside the lock
+  const OptionalLock lock(mutex_, is_shared_);
+  is_retaining_ = false;
+  old = std::exchange(backing_, std::move(body));
+  backing_bytes_ = readable;
+  discard_read_pieces();
+}
+
+bool FanoutBuffer::is_retaining() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return is_retaining_;
+}
+
+std::vector<Slice> FanoutBuffer::retained_pieces() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  CHECK(is_retaining_ && first_offset_ == 0);
+  std::vector<Slice> body;
+  body.reserve(pieces_.size());
+  for (const Piece& piece : pieces_) body.push_back(piece.slice);
+  return body;
+}
+
+bool FanoutBuffer::has_from(std::uint64_t offset) const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return offset >= first_offset_ || backing_;
+}
+
+bool FanoutBuffer::add_cursor(Cursor& cursor) {
+  const OptionalLock lock(mutex_, is_shared_);
+  if (cursor.offset < first_offset_ && !backing_) return false;
+  ++joined_;
+  if (is_shared_)
+    cursors_.push_back(&cursor);
+  else
+    sole_cursor_ = &cursor;
+  return true;
+}
+
+void FanoutBuffer::remove_cursor(const Cursor& cursor) {
+  const OptionalLock lock(mutex_, is_shared_);
+  if (is_shared_)
+    std::erase(cursors_, &cursor);
+  else
+    sole_cursor_ = nullptr;
+  if (!is_retaining_) discard_read_pieces();
+}
+
+FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t max) {
+  const OptionalLock lock(mutex_, is_shared_);
+  // The producer appends the last piece under the lock before it ends the body, so no piece is missed.
+  const BodyState body = state();
+  // After the end the producer no longer calls should_pause(), which enforces the budget.
+  if (budget_ && body == BodyState::kComplete) drop_slow_readers();
+  Progress progress;
+  if (cursor.is_dropped || cursor.offset < first_offset_) {
+    progress.is_in_backing = backing_ && !cursor.is_dropped;
+    progress.is_dropped = cursor.is_dropped || (!backing_ && body != BodyState::kBroken);
+    progress.state = progress.is_in_backing ? BodyState::kStreaming : BodyState::kBroken;
+    return progress;
+  }
+  const auto first = pieces_.begin() + static_cast<std::ptrdiff_t>(first_piece_);
+  auto at = std::partition_point(first, pieces_.end(), [&](const Piece& piece) {
+    return piece.offset + piece.slice.size <= cursor.offset;
+  });
+  for (; at != pieces_.end() && progress.pieces < max; ++at) {
+    const std::size_t skip = static_cast<std::size_t>(cursor.offset - at->offset);
+    to[progress.pieces++] = at->slice.sub(skip, at->slice.size - skip);
+    cursor.offset = at->offset + at->slice.size;
+  }
+  if (!is_retaining_) discard_read_pieces();
+  progress.state = cursor.offset < end_offset_ ? BodyState::kStreaming : body;
+  // The producer may have paused before this reader was far enough ahead for slow ones to be dropped.
+  if (is_producer_paused_) drop_slow_readers();
+  if (is_producer_paused_ && producer_lead() <= window() / 2 && find_burden() == nullptr) {
+    is_producer_paused_ = false;
+    progress.should_wake_producer = true;
+  }
+  return progress;
+}
+
+void FanoutBuffer::seek(Cursor& cursor, std::uint64_t offset) {
+  const OptionalLock lock(mutex_, is_shared_);
+  cursor.offset = offset;
+}
+
+Ref<const RefCounted> FanoutBuffer::backing() const {
+  const OptionalLock lock(mutex_, is_shared_);
+  return backing_;
+}
+
+bool FanoutBuffer::drop_if_burden(Cursor& cursor, bool is_long_stall) {
+  const OptionalLock lock(mutex_, is_shared_);
+  if (!is_shared_ || is_retaining_ || backing_ || cursor.is_dropped) return cursor.is_dropped;
+  constexpr std::uint64_t kMaxHeldBytes = 4 * kSoleWindow;
+  const bool is_burden =
+      find_burden() == &cursor && (is_long_stall || !budget_ || budget_->may_drop(dropped_, joined_));
+  const bool is_costly = is_long_stall && end_offset_ > cursor.offset + kMaxHeldBytes;
+  if (!(is_burden || is_costly) || !has_proof(cursor)) return false;
+  drop(cursor);
+  return true;
+}
+
+void FanoutBuffer::discard_read_pieces() {
+  if (pieces_.empty()) return;
+  std::uint64_t slowest = end_offset_;
+  if (sole_cursor_ != nullptr) slowest = std::min(slowest, sole_cursor_->offset);
+  for (const Cursor* cursor : cursors_) slowest = std::min(slowest, cursor->offset);
+  if (backing_) {
+    // Bytes that the backing lacks stay even if all readers have them, because more readers may join.
+    const std::uint64_t window_begin = end_offset_ - std::min(end_offset_, kWindow);
+    slowest = std::min(std::max(slowest, window_begin), backing_bytes_);
+  }
+  for (; first_piece_ < pieces_.size(); ++first_piece_) {
+    Piece& piece = pieces_[first_piece_];
+    if (piece.offset + piece.slice.size > slowest) break;
+    if (discarded_) discarded_->add(piece.slice.view());
+    first_offset_ = piece.offset + piece.slice.size;
+    piece.slice = {};
+  }
+  if (budget_) budget_->hold(end_offset_ - first_offset_);
+  // The vector is compacted only when half of it is unused, so each piece moves once or twice.
+  if (2 * first_piece_ < pieces_.size()) return;
+  pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_piece_));
+  first_piece_ = 0;
+}
+
+// Returns the distance from the fastest reader to the producer, or 0 if that reader waits further ahead.
+std::uint64_t FanoutBuffer::producer_lead() const {
+  if (sole_cursor_ != nullptr) return end_offset_ - std::min(end_offset_, sole_cursor_->offset);
+  if (cursors_.empty()) return 0;
+  std::uint64_t fastest = 0;
+  for (const Cursor* cursor : cursors_) fastest = std::max(fastest, cursor->offset);
+  return end_offset_ - std::min(end_offset_, fastest);
+}
+
+// Returns the slowest reader if it is more than a window behind and the budget cannot cover that.
+FanoutBuffer::Cursor* FanoutBuffer::find_burden() const {
+  if (is_retaining_ || backing_ || cursors_.empty() || (budget_ && !budget_->is_exhausted())) return nullptr;
+  const auto [slowest, fastest] =
+      std::minmax_element(cursors_.begin(), cursors_.end(),
+                          [](const Cursor* one, const Cursor* other) { return one->offset < other->offset; });
+  // The fast readers of a complete body have left, so the last window stands in for them.
+  const std::uint64_t last_window =
+      state() == BodyState::kComplete ? end_offset_ - std::min(end_offset_, kWindow) : 0;
+  const std::uint64_t front = std::max(std::min((*fastest)->offset, end_offset_), last_window);
+  return front > (*slowest)->offset + kWindow ? *slowest : nullptr;
+}
+
+bool FanoutBuffer::has_proof(const Cursor& cursor) const {
+  return proof_ == Proof::kValidator || (discarded_ && cursor.offset == first_offset_);
+}
+
+bool FanoutBuffer::may_drop(const Cursor& cursor) const {
+  // A buffer without a budget holds only a slice. Waiting cannot bring back bytes that are discarded.
+  if (!budget_ || cursor.offset < first_offset_) return true;
+  return has_proof(cursor) && !budget_->is_for_slow();
+}
+
+void FanoutBuffer::drop_slow_readers() {
+  for (Cursor* slow = find_burden(); slow != nullptr && may_drop(*slow); slow = find_burden()) drop(*slow);
+}
+
+void FanoutBuffer::drop(Cursor& cursor) {
+  cursor.is_dropped = true;
+  if (discarded_ && cursor.offset == first_offset_) cursor.digest = {first_offset_, discarded_->value()};
+  ++dropped_;
+  std::erase(cursors_, &cursor);
+  discard_read_pieces();
+}
+
+}  // namespace meridian::edge

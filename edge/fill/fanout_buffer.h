@@ -1,0 +1,130 @@
+#pragma once
+
+#include <atomic>
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "edge/fill/slow_reader_budget.h"
+#include "lib/base/bytes.h"
+#include "lib/base/hash.h"
+#include "lib/base/mutex.h"
+
+namespace meridian::edge {
+
+enum class BodyState : std::uint8_t { kStreaming, kComplete, kBroken };
+
+// The hash of the first `bytes` bytes of a body.
+struct PrefixDigest {
+  std::uint64_t bytes = 0;
+  std::uint64_t hash = 0;
+  auto operator<=>(const PrefixDigest&) const = default;
+};
+
+// A body between one producer and any number of readers, each with its own cursor. The buffer either retains
+// the whole body, or holds a window of it and decides which slow readers to drop. It wakes nobody; Fill does
+// that. Thread-safe if it is shared; otherwise it has one reader on the producer's thread and takes no lock.
+class FanoutBuffer {
+ public:
+  // The producer pauses when it is this far ahead of the fastest reader.
+  static constexpr std::uint64_t kWindow = 512 * 1024;
+  // The window for a single reader.
+  static constexpr std::uint64_t kSoleWindow = 32 * 1024;
+
+  struct Cursor {
+    std::uint64_t offset = 0;
+    bool is_dropped = false;               // the buffer continues without this reader
+    std::optional<PrefixDigest> digest{};  // of the bytes that a dropped reader has passed, if known
+  };
+  struct Progress {
+    std::size_t pieces = 0;
+    BodyState state = BodyState::kStreaming;  // for this reader, after these pieces
+    bool is_in_backing = false;               // the next bytes have left memory: read them from backing()
+    bool is_dropped = false;                  // the reader must fetch the rest itself
+    bool should_wake_producer = false;
+  };
+  // How a dropped reader can prove that a later fetch has the same body.
+  enum class Proof : std::uint8_t { kNone, kDigest, kValidator };
+
+  explicit FanoutBuffer(bool is_shared) : is_shared_(is_shared) {}
+
+  BodyState state() const { return state_.load(std::memory_order_acquire); }
+  // Returns the number of bytes appended so far.
+  std::uint64_t size() const;
+
+  // --- for the producer, which appends through Fill
+  // Returns true if the producer should pause until a reader wakes it. A retaining buffer never pauses.
+  bool should_pause();
+  std::size_t reader_count() const;
+  // Includes the readers that have left.
+  std::size_t readers_so_far() const;
+  // From now on the buffer holds only the bytes that a reader still needs. A reader may be a window behind
+  // the fastest one, or further while `budget` lasts, and is then dropped. With a budget, only readers with
+  // a proof are dropped, and the producer waits for the others.
+  void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr, Proof proof = Proof::kDigest);
+  // The first `readable` bytes can also be read from `body` (see Object::detached_body()), so slow readers
+  // no longer pause the producer. An empty `body` removes the backing.
+  void set_backing(Ref<const RefCounted> body, std::uint64_t readable);
+
+  // Returns true if all bytes appended so far are in memory and stay there.
+  bool is_retaining() const;
+  // Requires is_retaining().
+  std::vector<Slice> retained_pieces() const;
+
+  // --- for readers
+  // Returns true if a new reader can start at `offset`.
+  bool has_from(std::uint64_t offset) const;
+  // Returns false if the bytes at the cursor are gone.
+  [[nodiscard]] bool add_cursor(Cursor& cursor);
+  void remove_cursor(const Cursor& cursor);
+  // Takes up to `max` pieces at the cursor, and moves the cursor to the end of the last one.
+  Progress read(Cursor& cursor, Slice* to, std::size_t max);
+  void seek(Cursor& cursor, std::uint64_t offset);
+  Ref<const RefCounted> backing() const;
+  // Drops a stalled reader if others wait for it or, after a long stall, if memory is held for it alone.
+  // Returns true if the reader is dropped.
+  bool drop_if_burden(Cursor& cursor, bool is_long_stall);
+
+ private:
+  friend class Fill;
+  struct Piece {
+    std::uint64_t offset = 0;
+    Slice slice;
+  };
+  void retain();
+  void append(Slice piece);
+  void end(BodyState state) { state_.store(state, std::memory_order_release); }
+
+  void discard_read_pieces() REQUIRES(mutex_);
+  std::uint64_t producer_lead() const REQUIRES(mutex_);
+  Cursor* find_burden() const REQUIRES(mutex_);
+  bool has_proof(const Cursor& cursor) const REQUIRES(mutex_);
+  bool may_drop(const Cursor& cursor) const REQUIRES(mutex_);
+  void drop_slow_readers() REQUIRES(mutex_);
+  void drop(Cursor& cursor) REQUIRES(mutex_);
+  std::uint64_t window() const REQUIRES(mutex_) { return cursors_.size() < 2 ? kSoleWindow : kWindow; }
+
+  const bool is_shared_;
+  std::atomic<BodyState> state_{BodyState::kStreaming};
+  // Guards the pieces and the cursors. Held while slices are appended, taken or discarded.
+  mutable Mutex mutex_;
+  bool is_retaining_ GUARDED_BY(mutex_) = false;
+  bool is_producer_paused_ GUARDED_BY(mutex_) = false;
+  Proof proof_ GUARDED_BY(mutex_) = Proof::kNone;
+  std::vector<Piece> pieces_ GUARDED_BY(mutex_);
+  std::size_t first_piece_ GUARDED_BY(mutex_) = 0;     // the pieces before it are discarded
+  std::uint64_t first_offset_ GUARDED_BY(mutex_) = 0;  // of that piece
+  std::uint64_t end_offset_ GUARDED_BY(mutex_) = 0;
+  std::unique_ptr<RunningHash> discarded_ GUARDED_BY(mutex_);  // of all bytes before first_offset_
+  Ref<const RefCounted> backing_ GUARDED_BY(mutex_);
+  std::uint64_t backing_bytes_ GUARDED_BY(mutex_) = 0;
+  std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);
+  const Cursor* sole_cursor_ GUARDED_BY(mutex_) = nullptr;  // replaces cursors_ if the buffer is not shared
+  std::unique_ptr<SlowReaderBudget> budget_ GUARDED_BY(mutex_);
+  std::size_t joined_ GUARDED_BY(mutex_) = 0;
+  std::size_t dropped_ GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace meridian::edge

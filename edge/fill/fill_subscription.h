@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "edge/fill/fill.h"
+#include "edge/fill/fill_board.h"
+#include "edge/fill/loop_context.h"
+
+namespace meridian::edge {
+
+// One reader's subscription to a fill, with its cursor. The reader is the leader of a fill that it has
+// started, and a follower of another request's fill. The object can be reused after leave().
+class FillSubscription {
+ public:
+  FillSubscription(LoopContext& context, FillReader& reader) : context_(context), reader_(reader) {}
+  FillSubscription(const FillSubscription&) = delete;
+  FillSubscription& operator=(const FillSubscription&) = delete;
+
+  // These return false if the fill has already discarded the bytes at `offset`.
+  [[nodiscard]] bool lead(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
+    return join(std::move(fill), offset, true);
+  }
+  [[nodiscard]] bool follow(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
+    return join(std::move(fill), offset, false);
+  }
+  void leave() {
+    if (fill_) leave_fill();
+  }
+  bool is_subscribed() const { return fill_ != nullptr; }
+  bool is_leader() const { return is_leader_; }
+
+  // --- the functions below require is_subscribed(); see FanoutBuffer
+  Fill& fill() const { return *fill_; }
+  Fill::View view() const { return fill_->view(); }
+  std::uint64_t offset() const { return cursor_.offset; }
+  // Valid after the buffer has reported that it dropped this reader.
+  const std::optional<PrefixDigest>& digest() const { return cursor_.digest; }
+  FanoutBuffer::Progress read(Slice* to, std::size_t max) {
+    const FanoutBuffer::Progress progress = fill_->body().read(cursor_, to, max);
+    if (progress.should_wake_producer) FillBoard::wake_producer(fill_, context_.board());
+    return progress;
+  }
+  void seek(std::uint64_t offset) {
+    if (offset != cursor_.offset) fill_->body().seek(cursor_, offset);
+  }
+  bool drop_if_burden(bool is_long_stall) { return fill_->body().drop_if_burden(cursor_, is_long_stall); }
+
+ private:
+  bool join(std::shared_ptr<Fill> fill, std::uint64_t offset, bool is_leader);
+  void leave_fill();
+
+  LoopContext& context_;
+  FillReader& reader_;
+  std::shared_ptr<Fill> fill_;
+  FanoutBuffer::Cursor cursor_;
+  bool is_leader_ = false;
+};
+
+}  // namespace meridian::edge

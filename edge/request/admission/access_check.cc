@@ -1,0 +1,223 @@
+#include "edge/request/admission/access_check.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "config/site_settings.h"
+#include "edge/access/carriers.h"
+#include "lib/base/hash.h"
+#include "lib/http/bearer.h"
+#include "lib/signing/cloudfront.h"
+
+namespace meridian::edge {
+namespace {
+
+bool is_preflight(const RequestFacts& facts) {
+  const http::RequestHead& head = facts.head();
+  return head.method == http::Method::kOptions && head.fields.has(http::FieldId::kOrigin) &&
+         head.fields.find("Access-Control-Request-Method") != nullptr && !facts.exchange->has_request_body();
+}
+
+// Whether a client to which the rule does not apply may get what others have to prove their access for.
+bool spares_some_clients(const config::RuleConfig& rule) {
+  return !rule.when.networks.empty() || !rule.unless.networks.empty() || config::asks_for_place(rule.when) ||
+         config::asks_for_place(rule.unless) || !rule.unless.headers.empty() || !rule.unless.cookies.empty();
+}
+
+// A header or cookie that needs a password, as for a preview, asks the app for something else than the URL's
+// content.
+bool protects_variant(const config::RuleConfig* rule) {
+  return rule != nullptr && (!rule->when.headers.empty() || !rule->when.cookies.empty());
+}
+
+// The token stays, although a wider requirement has consumed it.
+void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fields,
+                 AdmittedRequest& admission) {
+  if (!http::bearer_token(fields.value(http::FieldId::kAuthorization)).empty())
+    admission.has_authorization = false;
+  std::erase(admission.parameters, jwt.query);
+  std::erase(admission.cookies, jwt.cookie);
+}
+
+// One machine has many addresses of an IPv6 network.
+std::uint64_t machine_of(const SocketAddress& client) {
+  const SocketAddress address = embedded_v4(client);
+  return address.valid()
+             ? hash_bytes(Cidr::around(address, address.family() == AF_INET ? 32 : 64).to_string())
+             : 0;
+}
+
+// RFC 6750 section 3. Empty: the refusal is not about a token.
+std::string_view bearer_challenge(AccessRefusal refusal) {
+  if (refusal == AccessRefusal::kTokenMissing) return "Bearer";
+  if (refusal == AccessRefusal::kTokenClaim) return "Bearer error=\"insufficient_scope\"";
+  return describe(refusal).token.starts_with("token-") ? "Bearer error=\"invalid_token\"" : "";
+}
+
+}  // namespace
+
+Step AccessCheck::begin() {
+  const SiteAccess& access = *facts_.site->access;
+  const bool is_clear = access.find(facts_.head().path, readings_, entries_);
+  // The edge that the client has asked has checked the credentials, and kept them.
+  if (const wire::HopAsk* const edge = caller_.edge()) {
+    if ((is_clear && entries_.empty()) || edge->access == access.digest()) return Step::kAdmit;
+    note(AccessRefusal::kOtherEdge);
+    return hops_.refuse(wire::HopRefusal::kUnable);
+  }
+  if (!is_clear) return refuse(AccessRefusal::kAmbiguousPath);
+  if (access.has_identity_headers()) {
+    const auto is_forged = [&](const http::Field& field) { return access.is_identity_header(field.name); };
+    if (std::any_of(facts_.head().fields.begin(), facts_.head().fields.end(), is_forged))
+      facts_.edit_head().fields.keep_if([&](const http::Field& field) { return !is_forged(field); });
+  }
+  std::erase_if(entries_, [&](std::uint32_t entry) {
+    const config::RuleConfig* const rule = access.at(entry).rule;
+    if (rule == nullptr || rules_.is_fulfilled(*rule)) return false;
+    facts_.is_private = facts_.is_private || spares_some_clients(*rule);
+    return true;
+  });
+  if (entries_.empty()) return Step::kAdmit;
+  for (const std::uint32_t entry : entries_) {
+    if (const Credentials::Refusal refusal = check_place(requirement(entry).config)) return refuse(*refusal);
+  }
+  if (is_preflight(facts_))
+    std::erase_if(entries_,
+                  [this](std::uint32_t entry) { return requirement(entry).config.passes_preflights; });
+  credentials_.admission().clear();
+  for (const std::uint32_t entry : entries_) {
+    if (const Credentials::Refusal refusal = check_proofs(requirement(entry))) return refuse(*refusal);
+  }
+  next_login_ = 0;
+  return check_logins();
+}
+
+Applicant AccessCheck::applicant() {
+  return {facts_.head(), caller_.scheme(), caller_.authority(), context_.now_s(),
+          facts_.edge_config().access.remember_bytes};
+}
+
+Credentials::Refusal AccessCheck::check_place(const config::RequireConfig& require) const {
+  if (!require.networks.empty()) {
+    const SocketAddress client = caller_.client();
+    const auto has_client = [&](const Cidr& network) { return network.contains(client); };
+    if (std::none_of(require.networks.begin(), require.networks.end(), has_client))
+      return AccessRefusal::kNetwork;
+  }
+  const std::vector<geo::Country>& countries = require.countries;
+  if (!countries.empty() &&
+      std::find(countries.begin(), countries.end(), caller_.place().country) == countries.end())
+    return AccessRefusal::kCountry;
+  return std::nullopt;
+}
+
+Credentials::Refusal AccessCheck::check_proofs(const Requirement& requirement) {
+  if (requirement.signature_keys) {
+    std::optional<Cidr> network;
+    if (const Credentials::Refusal refusal = credentials_.check_signature(requirement, applicant(), network))
+      return refusal;
+    if (network && !network->contains(caller_.client())) return AccessRefusal::kSignatureOtherAddress;
+  }
+  return requirement.token_keys ? credentials_.check_token(requirement, applicant()) : std::nullopt;
+}
+
+Step AccessCheck::check_logins() {
+  for (; next_login_ < entries_.size(); ++next_login_) {
+    const Requirement& required = requirement(entries_[next_login_]);
+    if (!required.users) continue;
+    std::optional<PasswordChecker::Question> question;
+    if (const Credentials::Refusal refusal = credentials_.check_login(required, applicant(), question))
+      return refuse(*refusal);
+    if (!question) continue;
+    if (context_.passwords() == nullptr) return refuse(AccessRefusal::kLoginBusy);
+    question->client = machine_of(caller_.client());
+    ticket_ = std::make_shared<AccessCheck*>(this);
+    const PasswordChecker::Answer answer =
+        context_.passwords()->ask(*std::move(question), facts_.edge_config().access, context_.loop(),
+                                  [ticket = std::weak_ptr(ticket_)](bool is_right) {
+                                    if (const auto held = ticket.lock())
+                                      (*held)->runner_.resume((*held)->take_verdict(is_right));
+                                  });
+    if (answer == PasswordChecker::Answer::kLater) return Step::kWait;
+    if (answer == PasswordChecker::Answer::kFull) {
+      context_.sheet().add(stats::kLimits, stats::Limit::kAccessHashQueue);
+      return refuse(AccessRefusal::kLoginBusy);
+    }
+    credentials_.accept_login(required, applicant());
+  }
+  return admit();
+}
+
+Step AccessCheck::take_verdict(bool is_right) {
+  if (!is_right) return refuse(AccessRefusal::kLoginWrong);
+  credentials_.accept_login(requirement(entries_[next_login_++]), applicant());
+  return check_logins();
+}
+
+Step AccessCheck::admit() {
+  AdmittedRequest& admission = credentials_.admission();
+  // The client could else have the edge drop what the edge itself says of it.
+  for (const http::Field& field : facts_.head().fields) {
+    const auto is_listed = [&](const auto& header) { return http::list_has(field.value, header.first); };
+    if (field.id == http::FieldId::kConnection &&
+        std::any_of(admission.headers.begin(), admission.headers.end(), is_listed))
+      return refuse(AccessRefusal::kIdentityHeader);
+  }
+  for (const std::uint32_t entry : entries_) {
+    const std::optional<config::RequireJwtConfig>& jwt = requirement(entry).config.jwt;
+    if (jwt && jwt->passes_token) leave_token(*jwt, facts_.head().fields, admission);
+    admission.is_personal = admission.is_personal || protects_variant(facts_.site->access->at(entry).rule);
+  }
+  if (!admission.parameters.empty()) {
+    write_without_parameters(facts_.head().path, admission.parameters, target_);
+    facts_.edit_head().path = target_;
+    facts_.is_key_made = false;
+  }
+  if (!admission.cookies.empty() && facts_.head().fields.has(http::FieldId::kCookie)) remove_cookies();
+  if (admission.has_authorization) facts_.edit_head().fields.remove(http::FieldId::kAuthorization);
+  for (const auto& [name, value] : admission.headers) facts_.edit_head().fields.add(name, value);
+  facts_.claims = std::move(admission.claims);
+  facts_.is_identified = admission.is_personal;
+  facts_.fulfilled = &entries_;
+  facts_.is_private = true;
+  return Step::kAdmit;
+}
+
+void AccessCheck::remove_cookies() {
+  const AdmittedRequest& admission = credentials_.admission();
+  cookies_.clear();
+  each_cookie(facts_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
+    const bool is_consumed =
+        (admission.has_cloudfront_cookies && name.starts_with(signing::kCloudFrontCookie)) ||
+        std::find(admission.cookies.begin(), admission.cookies.end(), name) != admission.cookies.end();
+    if (!is_consumed && !whole.empty()) cookies_.append(cookies_.empty() ? "" : "; ").append(whole);
+  });
+  http::FieldList& fields = facts_.edit_head().fields;
+  fields.remove(http::FieldId::kCookie);
+  if (!cookies_.empty()) fields.add(http::FieldId::kCookie, cookies_);
+}
+
+void AccessCheck::note(AccessRefusal refusal) {
+  context_.sheet().add(stats::kAccessRefused, stats::label<stats::AccessRefusal>(refusal));
+  refusal_.set_reason(describe(refusal).token);
+}
+
+Step AccessCheck::refuse(AccessRefusal refusal) {
+  note(refusal);
+  if (refusal == AccessRefusal::kLoginMissing || refusal == AccessRefusal::kLoginWrong) {
+    const std::string& realm = requirement(entries_[next_login_]).config.login->realm;
+    http::append_field(refusal_.lines(), "WWW-Authenticate",
+                       "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
+  } else if (const std::string_view challenge = bearer_challenge(refusal); !challenge.empty()) {
+    http::append_field(refusal_.lines(), "WWW-Authenticate", challenge);
+  }
+  const AccessRefusalText& text = describe(refusal);
+  const bool is_ours = text.status == 503;
+  // Error pages end the sentence themselves.
+  return refusal_.refuse(text.status,
+                         {ErrorCode::kRefused, is_ours ? ErrorSource::kEdge : ErrorSource::kClient, is_ours,
+                          std::string(text.explanation.substr(0, text.explanation.size() - 1))});
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "edge/fill/loop_context.h"
+#include "edge/request/admission/rule_choice.h"
+#include "edge/request/client/caller.h"
+#include "edge/request/refusal.h"
+#include "edge/request/request_facts.h"
+#include "edge/request/response/response.h"
+#include "edge/telemetry/request_record.h"
+#include "lib/http/bad_message.h"
+
+namespace meridian::edge {
+
+// Checks a site's requirements for the connection that a client's request came by: `https.only` and
+// `client_certificate`. Made for one request.
+class ConnectionCheck {
+ public:
+  ConnectionCheck(LoopContext& context, RequestFacts& facts, RequestOutcome& outcome, Refusal& refusal,
+                  Caller& caller, RuleChoice& rules, Response& response)
+      : context_(context),
+        facts_(facts),
+        outcome_(outcome),
+        refusal_(refusal),
+        caller_(caller),
+        rules_(rules),
+        response_(response) {}
+
+  // The step that answers the request; nothing: the request may go on.
+  std::optional<Step> run();
+
+ private:
+  Step send_to_https();
+  std::string https_port(bool names_port) const;
+  std::optional<Step> check_certificate();
+  std::optional<http::BadMessage> judge_certificate(const TlsInfo* tls, bool is_optional,
+                                                    std::span<const std::string> further_names) const;
+  Step refuse(http::BadMessage reason, std::string sentence);
+
+  LoopContext& context_;
+  RequestFacts& facts_;
+  RequestOutcome& outcome_;
+  Refusal& refusal_;
+  Caller& caller_;
+  RuleChoice& rules_;
+  Response& response_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/fill/fill_subscription.h"
+#include "edge/fill/recall.h"
+#include "edge/request/request_facts.h"
+#include "edge/request/step.h"
+#include "edge/store/stored_object.h"
+
+namespace meridian::edge {
+
+// Finds the stored response for a request: in RAM at once, and in the cold tiers (SSD, memcached)
+// asynchronously.
+class CacheLookup final : private FillReader, private RecallAsker {
+ public:
+  CacheLookup(LoopContext& context, const RequestFacts& facts, StepRunner& runner)
+      : context_(context), facts_(facts), runner_(runner), shared_recall_(context, *this) {}
+
+  // Looks in RAM and among the objects that cold tiers have returned.
+  Lookup find();
+  // Finds a stored 206 that no hard purge matches.
+  Lookup find_part() const;
+  // Returns the tier that holds the body of a found object.
+  stats::Tier tier_of(const Object& object) const;
+  // The key of the variant or spelling that the last find() has selected; empty for the primary key.
+  const std::string& variant() const { return variant_; }
+  std::string_view key() const { return variant_.empty() ? std::string_view(facts_.key.text) : variant_; }
+
+  // Returns true if a cold tier that was not asked yet may have the response.
+  bool wants_cold_lookup(const Lookup& miss);
+  // Returns true if the request must wait; it is then resumed at `next`. Call find() again afterwards.
+  bool start_cold_lookup(Step next);
+  bool is_waiting() const { return recall_ != nullptr || shared_recall_.is_subscribed(); }
+  // Allows every cold tier to be asked once more.
+  void allow_cold_lookups() { tried_ = 0; }
+  // Releases the objects that cold tiers have returned.
+  void release_objects() { recalled_.clear(); }
+
+  // A request restarts its lookup a limited number of times, and then fetches for itself alone.
+  bool may_restart() const { return restarts_ < kMaxRestarts; }
+  void count_restart() { ++restarts_; }
+  void forbid_restarts() { restarts_ = kMaxRestarts; }
+
+  // Cancels a running cold lookup.
+  void reset();
+
+ private:
+  static constexpr unsigned kMaxRestarts = 3;
+
+  bool is_readable(const Object& object) const;
+  bool is_invalidated(const Object& object) const;
+  bool is_untried(unsigned kind, std::uint64_t hash);
+  bool take_shared_recall();
+  // FillReader
+  void on_fill_progress() override;
+  // RecallAsker
+  void on_recalled(Ref<const Object> object) override;
+
+  LoopContext& context_;
+  const RequestFacts& facts_;
+  StepRunner& runner_;
+  std::string variant_;
+  std::vector<Ref<const Object>> recalled_;  // RAM need not have them
+  unsigned restarts_ = 0;
+  unsigned tried_ = 0;  // one bit for each kind of key
+  std::string cold_key_;
+  std::uint64_t cold_hash_ = 0;
+  Step resume_step_ = Step::kWait;
+  Recall* recall_ = nullptr;        // started by this request; owned by the loop's pool
+  FillSubscription shared_recall_;  // started by another request
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "edge/request/step.h"
+#include "edge/store/judge.h"
+#include "edge/tiers/object.h"
+#include "lib/http/reuse.h"
+#include "lib/stats/labels.h"
+
+namespace meridian::edge {
+
+// A response that a lookup has found: the candidate for delivery or validation.
+struct StoredResponse {
+  Ref<const Object> object;  // empty on a miss
+  Judged judged = {};        // the effect of purges
+  http::Reuse reuse = {};    // set by the freshness check
+  stats::Tier tier = stats::Tier::kRam;
+  bool is_partial = false;  // slices of the body may be missing
+
+  explicit operator bool() const { return static_cast<bool>(object); }
+  bool allows_stale_if_error() const { return object && reuse.stale_if_error; }
+  // Returns the step that starts the delivery.
+  Step delivery_step() const { return is_partial ? Step::kSlices : Step::kDeliver; }
+};
+
+}  // namespace meridian::edge

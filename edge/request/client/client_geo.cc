@@ -1,0 +1,39 @@
+#include "edge/request/client/client_geo.h"
+
+#include <array>
+#include <charconv>
+#include <string_view>
+
+namespace meridian::edge {
+namespace {
+
+void append_member(std::string_view name, std::string_view value, std::string& to) {
+  if (value.empty()) return;
+  if (!to.empty()) to += ", ";
+  to.append(name).append("=").append(value);
+}
+
+// A decimal has at most three digits behind its point.
+std::string degrees_text(float degrees) {
+  std::array<char, 16> text;
+  const auto end =
+      std::to_chars(text.data(), text.data() + text.size(), degrees, std::chars_format::fixed, 2).ptr;
+  return {text.data(), end};
+}
+
+}  // namespace
+
+std::string client_geo(const geo::Place& place, bool is_for_others) {
+  std::string value;
+  append_member("country", place.country.text(), value);
+  append_member("continent", place.continent, value);
+  if (is_for_others) return value;
+  if (place.asn != 0) append_member("asn", std::to_string(place.asn), value);
+  if (place.at) {
+    append_member("latitude", degrees_text(place.at->latitude), value);
+    append_member("longitude", degrees_text(place.at->longitude), value);
+  }
+  return value;
+}
+
+}  // namespace meridian::edge

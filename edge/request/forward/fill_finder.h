@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "edge/fill/fill.h"
+#include "edge/fill/loop_context.h"
+#include "edge/fill/origin_fetch.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/cache/stored_response.h"
+#include "edge/request/client/caller.h"
+#include "edge/request/request_facts.h"
+
+namespace meridian::edge {
+
+// Finds the running fill that a request may share, and starts fetches where there is none.
+class FillFinder {
+ public:
+  FillFinder(LoopContext& context, const RequestFacts& facts, Caller& caller, const CacheLookup& lookup,
+             const StoredResponse& stored)
+      : context_(context), facts_(facts), caller_(caller), lookup_(lookup), stored_(stored) {}
+
+  // Whether the request asks for a range of a response of which nothing is stored.
+  bool asks_for_range() const { return !stored_ && facts_.wants_range(); }
+  // The name under which requests find the fill that answers this one.
+  std::string shared_key() const;
+  // Whether the response is expected to be shareable. Then this request may wait for the head of another
+  // request's fetch, and others may wait for its own.
+  bool expects_shared() const;
+  // Whether the app is known to give each visitor a personal response. Then no other edge has it, and only
+  // the app can confirm the browser's copy.
+  bool expects_personal() const;
+  // The running fill of that name, or a new one: then `joined` is false, and the caller must start its
+  // fetch.
+  std::shared_ptr<Fill> join_or_make(const std::string& key, bool expects_shared, bool& joined);
+  // The same for the rest of a response, which readers share that a fill has dropped. `name` distinguishes
+  // them from readers of other bodies. This reader begins at byte `from` of the fill.
+  std::shared_ptr<Fill> join_or_make_rest(std::string_view name, std::uint64_t from, bool& joined);
+  // A new fill that no other request can find.
+  std::shared_ptr<Fill> make_alone() { return make(std::string()); }
+  // The running fill that answers this request; else nullptr.
+  std::shared_ptr<Fill> find_shared();
+  // The running fill of the whole response from which this request's range can be served soon; else nullptr.
+  std::shared_ptr<Fill> find_whole();
+  // Whether waiting is worthwhile: the response is known or expected to be shareable.
+  bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shared(); }
+  // Notes that this request has waited in vain, so that similar requests do not wait.
+  void note_vain_wait();
+  // Whether waiting for this request's range is better than asking for it.
+  bool serves_range(const Fill& fill) const;
+
+  // The part of a fetch's plan that follows from this request's key.
+  FetchPlan plan() const;
+  // Whether the client's Range goes along with a validation.
+  bool validates_range() const;
+  // The fetch that produces `fill`; it does nothing before OriginFetch::start().
+  OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
+  // Validates the stored response without having the client wait (stale-while-revalidate, RFC 5861 section
+  // 3), unless a fetch for it is running.
+  void refresh();
+
+  // The response is known to be private, so this request's fetches go directly to the origin.
+  void skip_peers() { skips_peers_ = true; }
+  // Returns the description of the request that its fetches get.
+  ClientRequest client_request();
+  void reset() { skips_peers_ = false; }
+
+ private:
+  std::string key_of_whole() const;
+  std::shared_ptr<Fill> make(std::string key);
+  bool is_overtaken(const Fill& fill) const;
+  static bool is_pending(const Fill& fill) { return fill.view().result == Fill::Result::kPending; }
+
+  LoopContext& context_;
+  const RequestFacts& facts_;
+  Caller& caller_;
+  const CacheLookup& lookup_;
+  const StoredResponse& stored_;
+  bool skips_peers_ = false;
+};
+
+}  // namespace meridian::edge

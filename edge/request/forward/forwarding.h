@@ -1,0 +1,115 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "edge/fill/asker.h"
+#include "edge/fill/fill_subscription.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/admission/limit_check.h"
+#include "edge/request/cache/cache_lookup.h"
+#include "edge/request/cache/stored_response.h"
+#include "edge/request/client/caller.h"
+#include "edge/request/forward/early_hints.h"
+#include "edge/request/forward/fill_finder.h"
+#include "edge/request/peer/hop_service.h"
+#include "edge/request/refusal.h"
+#include "edge/request/request_facts.h"
+#include "lib/net/event_loop.h"
+
+namespace meridian::edge {
+
+// Gets the head of a response from the origin, by a fetch of its own or a shared one, and forwards the
+// request body.
+class Forwarding final : private FetchAsker {
+ public:
+  struct Parts {
+    LoopContext& context;
+    const RequestFacts& facts;
+    const StoredResponse& stored;  // the response to validate, if any
+    const CacheLookup& lookup;
+    Caller& caller;
+    LimitCheck& limits;
+    HopService& hops;
+    FillFinder& finder;
+    FillSubscription& fill;
+    RequestOutcome& outcome;
+    Refusal& refusal;
+    StepRunner& runner;
+  };
+  explicit Forwarding(const Parts& parts);
+
+  // The lookup has found a hit-for-miss marker, so the request neither waits for others nor asks peers.
+  void expect_private();
+  // Step::kFetch
+  Step start();
+  // Step::kAwaitHead
+  Step await_head();
+  // For Step::kStream. Returns nullopt if the fill's response is the answer, or else the next step.
+  std::optional<Step> accept_head();
+  // For Step::kRevalidated. Returns the confirmed object and leaves the fill.
+  Ref<const Object> take_revalidated();
+
+  void send_request_body(std::string_view bytes, bool last, const http::FieldList& trailers);
+  // The origin's side of a tunnel, after a 101.
+  struct Upgrade {
+    std::unique_ptr<Stream> origin;
+    Slice early;        // bytes that followed the origin's head
+    std::string block;  // field lines of the response
+  };
+  Upgrade take_upgrade() { return std::move(upgrade_); }
+
+  // Call this when the whole response is queued.
+  void on_finished() {
+    if (fill_.is_subscribed()) note_served();
+  }
+  void leave();
+  // Call this when the exchange is over. The fetch continues if other requests need it.
+  void on_closed();
+  void reset();
+
+ private:
+  // FetchAsker
+  void on_informational(const http::ResponseHead& head) override { hints_.pass_on(head); }
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin, Slice early) override;
+  void on_request_writable() override { facts_.exchange->read_body(); }
+  void on_phases(const upstream::Phases& phases) override { outcome_.phases = phases; }
+  std::string trailers_for(const Error& error) override;
+  void on_fetch_gone() override { fetch_ = nullptr; }
+
+  bool may_collapse() const;
+  Step start_shared();
+  Step start_alone(bool may_store);
+  std::optional<Step> check_limits();
+  bool follow(std::shared_ptr<Fill> fill);
+  Step lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
+  Step fetch_again();
+  Step use_stale(std::string_view reason, int origin_status = 0);
+  Step on_timeout();
+  void note_served();
+
+  LoopContext& context_;
+  const RequestFacts& facts_;
+  const StoredResponse& stored_;
+  const CacheLookup& lookup_;
+  Caller& caller_;
+  LimitCheck& limits_;
+  HopService& hops_;
+  FillFinder& finder_;
+  FillSubscription& fill_;
+  RequestOutcome& outcome_;
+  Refusal& refusal_;
+  StepRunner& runner_;
+  EarlyHints hints_;
+  Timer head_timer_;
+  OriginFetch* fetch_ = nullptr;  // owned by its loop; set while the request body may flow to it
+  std::uint64_t request_body_bytes_ = 0;
+  bool is_hit_for_miss_ = false;    // the request does not wait for the fetches of others
+  bool fetches_own_range_ = false;  // although the whole body is being fetched
+  Upgrade upgrade_;
+};
+
+}  // namespace meridian::edge

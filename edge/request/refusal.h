@@ -1,0 +1,42 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "edge/request/step.h"
+#include "lib/base/error.h"
+
+namespace meridian::edge {
+
+// The error that a step has chosen for Step::kRefuse to send.
+class Refusal {
+ public:
+  Step refuse(int status, Error error) {
+    status_ = status;
+    error_ = std::move(error);
+    return Step::kRefuse;
+  }
+  // `reason` is a token of docs/reference/reasons.md. It replaces the name of the error code in Cache-Status.
+  void set_reason(std::string_view reason) { reason_ = reason; }
+  // Further field lines of the error response.
+  std::string& lines() { return lines_; }
+  const std::string& lines() const { return lines_; }
+
+  int status() const { return status_; }
+  const Error& error() const { return error_; }
+  std::string_view reason() const { return reason_; }
+  void reset() {
+    lines_.clear();
+    status_ = 0;
+    reason_ = {};
+  }
+
+ private:
+  int status_ = 0;
+  Error error_;
+  std::string_view reason_;
+  std::string lines_;
+};
+
+}  // namespace meridian::edge

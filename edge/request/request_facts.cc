@@ -1,0 +1,65 @@
+#include "edge/request/request_facts.h"
+
+#include <utility>
+
+#include "lib/http/cache_control.h"
+
+namespace meridian::edge {
+
+http::RequestHead& ClientFacts::edit_head() {
+  if (head_ != &edited_head_) edited_head_ = *head_;
+  head_ = &edited_head_;
+  return edited_head_;
+}
+
+void ClientFacts::set_client_geo(std::string value) {
+  client_geo_ = std::move(value);
+  http::FieldList& fields = edit_head().fields;
+  fields.remove(http::FieldId::kClientGeo);
+  if (!client_geo_.empty()) fields.add(http::FieldId::kClientGeo, client_geo_);
+}
+
+void ClientFacts::set_authority(std::string authority) {
+  authority_ = std::move(authority);
+  http::RequestHead& head = edit_head();
+  head.authority = authority_;
+  head.fields.remove(http::FieldId::kHost);
+  head.fields.add(http::FieldId::kHost, authority_);
+}
+
+void ClientFacts::reset() {
+  exchange = nullptr;
+  head_ = nullptr;
+  fulfilled = nullptr;
+  claims.reset();
+  identity_lines.clear();
+  is_identified = is_private = false;
+}
+
+void Route::forget_key() {
+  key.text.clear();
+  key.spelled.clear();
+  is_key_made = false;
+  key.host_begin = key.path_begin = 0;
+  hash = 0;
+}
+
+void Route::reset() {
+  view.reset();
+  site = limiting_site = nullptr;
+  forget_key();
+  bypass = http::MissReason::kNone;
+  is_in_region = may_redirect_to_region = false;
+}
+
+bool RequestFacts::says_no_store() const {
+  return cache().honour_client && head().fields.present().intersects(http::kRequestDirectiveFields) &&
+         http::request_directives(head().fields).no_store;
+}
+
+void RequestFacts::reset() {
+  ClientFacts::reset();
+  Route::reset();
+}
+
+}  // namespace meridian::edge

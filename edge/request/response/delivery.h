@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "edge/body/body_writer.h"
+#include "edge/body/encoding_source.h"
+#include "edge/body/resuming_source.h"
+#include "edge/request/request_facts.h"
+#include "edge/request/response/response.h"
+#include "edge/request/step.h"
+#include "edge/telemetry/request_record.h"
+
+namespace meridian::edge {
+
+// Pairs the head of a response with the source of its body, and runs the body writer. Every stored or
+// fetched body leaves the edge through this class.
+class Delivery final : private BodyListener {
+ public:
+  Delivery(LoopContext& context, const RequestFacts& facts, Response& response, FillSubscription& fill,
+           SliceSupplier& slices, RestSupplier& rest, RequestOutcome& outcome, StepRunner& runner);
+
+  // These send the head, and return kBody, or kFinish if no body follows.
+  Step send_object(const Response::Head& head, Ref<const Object> object, ResumingSource::Kind kind);
+  Step send_part(const Response::Head& head, const PartMatch& match, Ref<const Object> part);
+  // The body comes from the subscribed fill.
+  Step send_fill(const Response::Head& head);
+  Step send_encoded_fill(const Response::Head& head, std::shared_ptr<StreamedForm> form);
+
+  // Step::kBody
+  Step write();
+  // Step::kFinish, also for responses that the edge has made itself.
+  void finish();
+  bool is_finished() const { return is_finished_; }
+
+  void on_drained();
+  void on_stalled(std::int64_t duration_ms);
+  void reset();
+
+ private:
+  void on_body_ready() override { runner_.resume(Step::kBody); }
+  Step start_object(Step next, Ref<const Object> object, ResumingSource::Kind kind);
+  void on_aborted();
+
+  LoopContext& context_;
+  const RequestFacts& facts_;
+  Response& response_;
+  RequestOutcome& outcome_;
+  StepRunner& runner_;
+  ResumingSource source_;
+  std::unique_ptr<EncodingSource> encoder_;  // wraps source_
+  BodyWriter writer_;
+  std::string trailers_;
+  bool is_finished_ = false;
+};
+
+}  // namespace meridian::edge

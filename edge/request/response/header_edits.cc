@@ -1,0 +1,91 @@
+#include "edge/request/response/header_edits.h"
+
+#include <algorithm>
+
+#include "lib/http/cache_control.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+namespace {
+
+// A browser that may keep a file for a year must not keep the error that came in its place.
+bool applies(const config::HeaderValue& edit, int status) {
+  if (status < 400) return true;
+  const http::FieldId id = http::field_id(edit.name);
+  if (id == http::FieldId::kExpires) return false;
+  if (id != http::FieldId::kCacheControl && id != http::FieldId::kCdnCacheControl) return true;
+  http::CacheControl control;
+  http::parse_cache_control(edit.value, control);
+  return control.max_age_s.value_or(0) == 0 && control.s_maxage_s.value_or(0) == 0;
+}
+
+// Fields that tell shared caches a lifetime of their own, such as CDN-Cache-Control (RFC 9213).
+bool is_for_shared_caches(std::string_view name) {
+  constexpr std::string_view kEnd = "-Cache-Control";
+  return name.size() > kEnd.size() &&
+         (http::equals_ignoring_case(name.substr(name.size() - kEnd.size()), kEnd) ||
+          http::equals_ignoring_case(name, "Surrogate-Control") ||
+          http::equals_ignoring_case(name, "X-Accel-Expires"));
+}
+
+void append_browser_directives(std::string_view value, std::string& to) {
+  http::for_each_member(value, [&](std::string_view directive) {
+    const std::string_view name = directive.substr(0, directive.find('='));
+    if (!http::equals_ignoring_case(name, "public") && !http::equals_ignoring_case(name, "private") &&
+        !http::equals_ignoring_case(name, "s-maxage"))
+      to.append(", ").append(directive);
+    return true;
+  });
+}
+
+}  // namespace
+
+void append_unedited(std::string_view block, const config::HeaderValues::Value& edits, int status,
+                     std::string& to) {
+  std::size_t kept = 0;  // the first line that is neither copied nor left out
+  for (std::size_t line = 0; line < block.size();) {
+    const std::string_view name = block.substr(line, block.find(':', line) - line);
+    const std::size_t next = std::min(block.find('\n', line), block.size() - 1) + 1;
+    if (std::any_of(edits.begin(), edits.end(), [&](const config::HeaderValue& edit) {
+          return http::equals_ignoring_case(edit.name, name) && applies(edit, status);
+        })) {
+      to.append(block.substr(kept, line - kept));
+      kept = next;
+    }
+    line = next;
+  }
+  to.append(block.substr(kept));
+}
+
+void append_edits(const config::HeaderValues::Value& edits, int status, std::string& to) {
+  for (const config::HeaderValue& edit : edits) {
+    if (!edit.value.empty() && applies(edit, status)) http::append_field(to, edit.name, edit.value);
+  }
+}
+
+// Each Cache-Control line gets a `private` of its own: some caches read only one of them.
+void write_private(std::string_view block, std::string& to) {
+  constexpr std::string_view kName = "Cache-Control";
+  constexpr std::string_view kPrivate = "Cache-Control: private";
+  to.clear();
+  bool is_marked = false;
+  std::size_t kept = 0;  // the first line that is neither copied nor left out
+  for (std::size_t line = 0, next = 0; line < block.size(); line = next) {
+    next = std::min(block.find('\n', line), block.size() - 1) + 1;
+    const std::string_view name = block.substr(line, block.find(':', line) - line);
+    const bool is_control = name.size() == kName.size() && http::equals_ignoring_case(name, kName);
+    if (!is_control && !is_for_shared_caches(name)) continue;
+    to.append(block.substr(kept, line - kept));
+    kept = next;
+    if (!is_control) continue;
+    is_marked = true;
+    const std::size_t value = line + name.size() + 1;
+    append_browser_directives(block.substr(value, next - 2 - value), to.append(kPrivate));
+    to.append("\r\n");
+  }
+  to.append(block.substr(kept));
+  if (!is_marked) to.append(kPrivate).append("\r\n");
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,46 @@
+#include "edge/request/response/redirect.h"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "lib/http/pattern.h"
+
+namespace meridian::edge {
+
+std::string location_of(const Site& site, const http::TargetKey& request) {
+  const std::string_view target = request.path();
+  const std::string_view path = target.substr(0, target.find('?'));
+  std::vector<std::string_view> stars;
+  for (const std::string& pattern : site.redirect_paths) {
+    if (http::match_pattern(pattern, path, stars)) break;
+  }
+  std::string location;
+  std::string_view rest = site.config.redirect->to;
+  while (!rest.empty()) {
+    const std::size_t open = std::min(rest.find('{'), rest.size());
+    location += rest.substr(0, open);
+    rest.remove_prefix(open);
+    if (rest.empty()) break;
+    // The configuration was checked: each brace is closed, and each name is known.
+    const std::string_view name = rest.substr(1, rest.find('}') - 1);
+    rest.remove_prefix(name.size() + 2);
+    if (name == "scheme") {
+      location += request.scheme();
+    } else if (name == "host") {
+      location += request.authority();
+    } else if (name == "path") {
+      location += path;
+    } else if (name == "query") {
+      location += target.substr(path.size());
+    } else if (const auto star = static_cast<std::size_t>(name[0] - '1'); star < stars.size()) {
+      location += stars[star];
+    }
+  }
+  // "//" at the beginning would name another host, chosen by who made the link.
+  if (location.starts_with("//"))
+    location.erase(0, std::min(location.find_first_not_of('/'), location.size()) - 1);
+  return location;
+}
+
+}  // namespace meridian::edge

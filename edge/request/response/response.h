@@ -1,0 +1,101 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "edge/body/body_plan.h"
+#include "edge/fill/loop_context.h"
+#include "edge/request/admission/limit_check.h"
+#include "edge/request/cache/part_match.h"
+#include "edge/request/client/caller.h"
+#include "edge/request/peer/hop_service.h"
+#include "edge/request/refusal.h"
+#include "edge/request/request_facts.h"
+#include "edge/store/slice_plan.h"
+#include "edge/telemetry/request_record.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+// Sends the head of a response: for the whole body, a range, a 304, or an answer of the edge's own. Every
+// function that sends a head returns the next step: kBody, or kFinish if no body follows.
+class Response {
+ public:
+  Response(LoopContext& context, const RequestFacts& facts, Caller& caller, const LimitCheck& limits,
+           HopService& hops, RequestOutcome& outcome, Refusal& refusal)
+      : context_(context),
+        facts_(facts),
+        caller_(caller),
+        limits_(limits),
+        hops_(hops),
+        outcome_(outcome),
+        refusal_(refusal) {}
+
+  // The head of a stored or fetched response.
+  struct Head {
+    int status = 200;
+    std::string_view phrase;           // the reason phrase; empty for the standard one
+    std::string_view block;            // field lines
+    std::int64_t response_time_s = 0;  // when the response arrived, by the wall clock
+    std::int64_t age_s = 0;
+    std::optional<std::uint64_t> length;
+    bool no_body = false;
+    bool is_sequential = false;  // the body can be read only in order, so several ranges are not served
+    bool ignores_range = false;
+  };
+  // The result is valid until the next call, and while the object lives.
+  Head describe(const Object& object, const Judged& judged);
+  // These select the requested ranges in `plan`.
+  Step begin(const Head& head, BodyPlan& plan);
+  Step begin_part(const PartMatch& part, std::int64_t age_s, BodyPlan& plan);
+  // Sends a 304 for a response with these field lines.
+  Step send_not_modified(std::string_view block, std::int64_t age_s);
+
+  Step send_error();
+  // Sends the redirect that the site, or one of its rules, sets for this request.
+  Step send_redirect();
+  Step send_redirect(int status, std::string_view location);
+  // Redirects the client to its own region.
+  Step send_to_region();
+  // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
+  Step send_options();
+  Step send_text(int status, std::string_view type, std::string_view body);
+  // The field lines of a 101, with the site's `response_headers` and HSTS.
+  std::string edit_upgrade(std::string block) const;
+
+ private:
+  std::optional<Step> begin_selected(const Head& head, BodyPlan& plan);
+  std::optional<Step> begin_range(const Head& head, const http::FieldList& fields, BodyPlan& plan);
+  Step send_not_modified(const http::FieldList& fields, std::int64_t age_s);
+  void send(int status, std::string_view block, std::optional<std::uint64_t> length, std::int64_t age_s,
+            std::string_view phrase = {});
+  Step send_call_error();
+  void begin_own(int status);
+  void send_own(std::optional<std::uint64_t> length);
+  void edit_own(const config::HeaderValues::Value& edits);
+  void start_own(std::optional<std::uint64_t> length);
+  void append_cache_status();
+  bool edits_headers() const;
+  const config::HeaderValues::Value& header_edits() const;
+
+  LoopContext& context_;
+  const RequestFacts& facts_;
+  Caller& caller_;
+  const LimitCheck& limits_;
+  HopService& hops_;
+  RequestOutcome& outcome_;
+  Refusal& refusal_;
+  std::string lines_;      // that the edge adds, or sends of its own
+  std::string head_text_;  // of the object, made whole
+  std::string edited_;     // the head as the site's `response_headers` make it
+  std::string private_;    // the head for a client that had to prove its access
+};
+
+// Returns the bytes of a stored body with these fields that Response::begin() will select.
+std::vector<Span> requested_spans(const RequestFacts& facts, const Object& object,
+                                  const http::FieldList& fields, std::int64_t now_s);
+
+}  // namespace meridian::edge

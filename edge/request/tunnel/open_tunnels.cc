@@ -1,0 +1,40 @@
+#include "edge/request/tunnel/open_tunnels.h"
+
+#include <utility>
+#include <vector>
+
+namespace meridian::edge {
+
+OpenTunnels::OpenTunnels(EventLoop& loop, stats::Sheet& sheet, std::atomic<std::uint64_t>& connections,
+                         std::function<void()> ended)
+    : loop_(loop), sheet_(sheet), connections_(connections), on_ended_(std::move(ended)) {}
+
+void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, Slice from_client,
+                      std::unique_ptr<Stream> origin, Slice to_client) {
+  sheet_.change(stats::kTunnels, +1);
+  // A stream of HTTP/2 has no socket: its connection is counted already.
+  const std::uint64_t sockets = client->fd() >= 0 ? 1 : 0;
+  connections_.fetch_add(sockets, std::memory_order_relaxed);
+  Tunnel::Options options;
+  options.idle_timeout_ms = idle_timeout_ms;
+  auto tunnel = std::make_unique<Tunnel>(
+      loop_, options, std::move(client), std::move(from_client), std::move(origin), std::move(to_client),
+      [this, sockets](Tunnel& ended, std::uint64_t up, std::uint64_t down) {
+        sheet_.change(stats::kTunnels, -1);
+        connections_.fetch_sub(sockets, std::memory_order_relaxed);
+        sheet_.add_n(stats::kBytesIn, up);
+        sheet_.add_n(stats::kBytesOut, down);
+        tunnels_.erase(&ended);
+        on_ended_();
+      });
+  Tunnel* key = tunnel.get();
+  tunnels_.emplace(key, std::move(tunnel));
+}
+
+void OpenTunnels::cut() {
+  std::vector<Tunnel*> open;
+  for (const auto& [tunnel, owned] : tunnels_) open.push_back(tunnel);
+  for (Tunnel* tunnel : open) tunnel->cut();
+}
+
+}  // namespace meridian::edge

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "edge/store/stored_head.h"
+#include "lib/http/message.h"
+
+namespace meridian::edge {
+
+// The parsed header fields of a stored response. The object must outlive this.
+class StoredFields {
+ public:
+  StoredFields(const Object& object, std::string_view via_name) {
+    http::parse_block(whole_head(object, via_name, text_), fields_);
+  }
+  StoredFields(const StoredFields&) = delete;
+  StoredFields& operator=(const StoredFields&) = delete;
+
+  const http::FieldList& get() const { return fields_; }
+
+ private:
+  std::string text_;
+  http::FieldList fields_;
+};
+
+}  // namespace meridian::edge

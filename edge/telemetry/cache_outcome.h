@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "lib/http/cache_status.h"
+#include "lib/http/reuse.h"
+#include "lib/stats/labels.h"
+
+namespace meridian::edge {
+
+// The cache's handling of one request, as Cache-Status, the access log and the metrics report it. It
+// changes only by the transitions below. Texts are views,
+// and must live as long as the request.
+class CacheOutcome {
+ public:
+  // The request bypasses the cache, or the lookup has found no response that may be used as it is.
+  void miss(http::MissReason reason, std::string_view detail = {}) {
+    miss_ = reason;
+    detail_ = detail;
+  }
+  // A stored response answers without a fetch.
+  void hit(stats::Tier tier, bool is_fresh, std::int64_t ttl_s) {
+    result_ = is_fresh ? stats::CacheResult::kHit : stats::CacheResult::kStale;
+    tier_ = tier;
+    ttl_s_ = ttl_s;
+    if (tier != stats::Tier::kRam) detail_ = tier == stats::Tier::kSsd ? "ssd" : "memcached";
+  }
+
+  // The request waits for a fetch. `result` is kMiss, kHitForMiss or kPass.
+  void forwarded(stats::CacheResult result);
+  // A rate limit or overload has prevented the fetch.
+  void throttled(std::string_view detail);
+  // After throttled(), a stale response in `tier` answers.
+  void stale_instead(stats::Tier tier, std::int64_t ttl_s);
+
+  // The answer of an origin or another edge.
+  struct Fetch {
+    int status = 0;  // 0 if there is none
+    bool is_collapsed = false;
+  };
+  // The fetch supplies the response. An empty `detail` is replaced by the name of a peer or shield tier.
+  void fetched(const Fetch& fetch, stats::Tier tier, bool is_stored, std::string_view detail);
+  // The origin has confirmed the response whose body is in `tier`.
+  void revalidated(const Fetch& fetch, stats::Tier tier);
+  // A stale response in `tier` answers, because the fetch has failed or is slow.
+  void stale(const Fetch& fetch, stats::Tier tier, std::string_view reason);
+
+  // Slices of the stored response must be fetched.
+  void partial(bool will_store, std::string_view detail);
+  void first_slice_fetched(stats::Tier tier, bool is_collapsed);
+
+  void tunneled();
+  // The edge sends a redirect of its own.
+  void redirected(std::string_view detail);
+  // The edge sends an error page.
+  void refused(std::string_view detail) { detail_ = detail; }
+  // The lookup or the fetch starts again. Only the reason for the miss stays.
+  void restarted();
+
+  bool has_result() const { return result_ != stats::CacheResult::kLocal; }
+  stats::CacheResult result() const { return result_; }
+  // The tier that has supplied the body.
+  stats::Tier tier() const { return tier_; }
+  http::MissReason miss_reason() const { return miss_; }
+  bool is_forwarded() const { return is_forwarded_; }
+  int origin_status() const { return fetch_.status; }
+  bool is_collapsed() const { return fetch_.is_collapsed; }
+  std::string_view detail() const { return detail_; }
+  // Returns the parameters of Cache-Status (RFC 9211), without the key.
+  http::CacheStatus cache_status() const {
+    http::CacheStatus status;
+    status.detail = detail_;
+    if (is_forwarded_) {
+      status.fwd = miss_;
+      status.fwd_status = fetch_.status;
+      status.stored = is_stored_;
+      status.collapsed = fetch_.is_collapsed;
+    } else if (has_result()) {
+      status.hit = true;
+      status.ttl_s = ttl_s_;
+    }
+    return status;
+  }
+
+ private:
+  stats::CacheResult result_ = stats::CacheResult::kLocal;
+  stats::Tier tier_ = stats::Tier::kNone;
+  http::MissReason miss_ = http::MissReason::kNone;
+  bool is_forwarded_ = false;
+  bool is_stored_ = false;
+  Fetch fetch_;
+  std::int64_t ttl_s_ = 0;
+  std::string_view detail_;
+};
+
+}  // namespace meridian::edge

@@ -1,0 +1,176 @@
+#pragma once
+
+#include <memory>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "edge/body/encoding_source.h"
+#include "edge/body/resuming_source.h"
+#include "tests/contract/body_source_contract.h"
+
+namespace meridian::edge::test {
+
+// The surroundings of one body source: the real store, fills and loop, and an origin that the test steps.
+class SourceRig final : public SliceSupplier, public RestSupplier {
+ public:
+  static constexpr std::uint64_t kSliceBytes = 128 << 10;
+
+  SourceRig(LoopContext& loop_context, std::string whole_body, unsigned seed)
+      : context(loop_context),
+        body(std::move(whole_body)),
+        random(seed),
+        client(context.loop(), context.sheet(), random),
+        subscription(context, client),
+        resuming({context, client, subscription, *this, *this}),
+        key_("http://a.test/" + std::to_string(seed)) {
+    config_.cache.fill_bytes = 0;
+  }
+  ~SourceRig() { resuming.reset(); }
+
+  Ref<const Object> object_in_memory() {
+    std::vector<Slice> pieces;
+    for (std::size_t at = 0; at < body.size(); at += pieces.back().size)
+      pieces.push_back(piece(at, body.size()));
+    return Object::make_large(key_, meta(), fields(), pieces);
+  }
+  // Stores each slice, with these chances in 4, in RAM or on SSD.
+  Ref<const Object> sliced_object(SsdTier& ssd, unsigned in_ram, unsigned on_ssd) {
+    Store& store = context.store();
+    store.remove(key_);
+    const auto valid = [] { return true; };
+    Ref<const Object> object =
+        store.begin_sliced(key_, meta(), fields(), body.size(), kSliceBytes, nullptr, valid);
+    for (std::size_t at = 0; at < body.size(); at += kSliceBytes) {
+      const Slice slice = Slice::copy_of(std::string_view(body).substr(at, kSliceBytes));
+      const auto draw = random() % 4;
+      if (draw < in_ram) {
+        store.put_slice(*object, at, meta(), {&slice, 1}, valid);
+      } else if (draw < in_ram + on_ssd) {
+        while (!ssd.put_chunks(Store::large_of(*object), at, {&slice, 1})) context.loop().run_once();
+      }
+    }
+    return object;
+  }
+
+  enum class Buffering { kRetained, kWindow, kDropsSlowReaders };
+  // Subscribes to a new fill of `span`, which is a 206 unless it is the whole body.
+  void start_fill(Span span, Buffering buffering, const Ref<const Object>& backing = {},
+                  std::uint64_t skip = 0) {
+    auto producer = std::make_unique<Producer>();
+    producer->fill = std::make_shared<Fill>(key_, context.board());
+    producer->rest = span;
+    producer->buffering = buffering;
+    producer->backing = backing;
+    FillHead& head = producer->fill->draft_head();
+    head.status = span.size() == body.size() ? 200 : 206;
+    head.meta = meta();
+    head.meta.status = static_cast<std::uint16_t>(head.status);
+    head.block = fields();
+    if (head.status == 206) {
+      head.block += "Content-Range: bytes " + std::to_string(span.begin) + "-" +
+                    std::to_string(span.end - 1) + "/" + std::to_string(body.size()) + "\r\n";
+    }
+    if (has_length) head.length = span.size();
+    head.stored = buffering == Buffering::kRetained || backing;
+    EXPECT_TRUE(subscription.lead(producer->fill, skip));
+    producers_.push_back(std::move(producer));
+  }
+  // Lets each fill publish its head, append a piece or finish, and runs the loop once.
+  void advance() {
+    for (const std::unique_ptr<Producer>& producer : producers_) step(*producer);
+    std::erase_if(producers_,
+                  [](const auto& each) { return each->fill->view().body != BodyState::kStreaming; });
+    context.loop().run_once();
+  }
+
+  // SliceSupplier
+  bool can_fetch(const Object&) const override { return true; }
+  SliceGrid grid(const Object& object) const override {
+    return {object.body_size(), kSliceBytes, Store::large_of(object).chunk_bytes};
+  }
+  bool will_store(const Object&) const override { return true; }
+  void subscribe(const Ref<const Object>& object, const Span& wanted) override {
+    slice_ = grid(*object).around(wanted.begin);
+    ++fetches;
+    start_fill(slice_, random() % 2 == 0 ? Buffering::kRetained : Buffering::kWindow);
+  }
+  Span subscribed() const override { return slice_; }
+  void leave_shared() override { subscription.leave(); }
+  void prefetch(const Ref<const Object>&, const Span&) override {}
+
+  // RestSupplier
+  const config::EdgeConfig& config() const override { return config_; }
+  std::string entry_key() const override { return key_; }
+  void restart_lookup() override {}
+  std::optional<Ref<const Object>> find_stored() override {
+    if (before_resuming) before_resuming();
+    return random() % 3 == 0 ? object_in_memory() : Ref<const Object>();
+  }
+  bool may_share() const override { return false; }
+  void subscribe(const Fetch& fetch) override {
+    ++fetches;
+    const bool honours_range = fetch.is_range && random() % 4 != 0;
+    start_fill({honours_range ? fetch.begin : 0, body.size()},
+               random() % 2 == 0 ? Buffering::kWindow : Buffering::kDropsSlowReaders);
+  }
+
+  LoopContext& context;
+  std::string body;
+  std::mt19937 random;
+  RandomDelivery client;
+  FillSubscription subscription;
+  ResumingSource resuming;
+  std::string etag = "\"one\"";
+  bool has_length = true;
+  std::function<void()> before_resuming;
+  int fetches = 0;
+
+ private:
+  struct Producer {
+    std::shared_ptr<Fill> fill;
+    Span rest;
+    Buffering buffering = Buffering::kRetained;
+    Ref<const Object> backing;
+    FanoutBuffer::Cursor fast_reader;
+  };
+  static ObjectMeta meta() { return {.status = 200}; }
+  std::string fields() const { return etag.empty() ? "" : "ETag: " + etag + "\r\n"; }
+  Slice piece(std::uint64_t at, std::uint64_t end) {
+    return Slice::copy_of(
+        std::string_view(body).substr(at, std::min<std::uint64_t>(1 + random() % 70'000, end - at)));
+  }
+  void publish(Producer& producer) {
+    FanoutBuffer& buffer = producer.fill->body();
+    producer.fill->publish_head(true, true);
+    if (producer.buffering == Buffering::kWindow) buffer.stop_retaining();
+    if (producer.buffering != Buffering::kDropsSlowReaders) return;
+    EXPECT_TRUE(buffer.add_cursor(producer.fast_reader));
+    buffer.stop_retaining(std::make_unique<SlowReaderBudget>(used_budget_, 0),
+                          etag.empty() ? FanoutBuffer::Proof::kDigest : FanoutBuffer::Proof::kValidator);
+  }
+  void step(Producer& producer) {
+    Fill& fill = *producer.fill;
+    const bool has_fast_reader = producer.buffering == Buffering::kDropsSlowReaders;
+    if (fill.view().result == Fill::Result::kPending) return publish(producer);
+    if (producer.rest.size() == 0) {
+      if (has_fast_reader) fill.body().remove_cursor(producer.fast_reader);
+      return fill.finish({});
+    }
+    if (fill.body().should_pause()) return;
+    Slice next = piece(producer.rest.begin, producer.rest.end);
+    producer.rest.begin += next.size;
+    fill.append(std::move(next));
+    if (has_fast_reader) fill.body().seek(producer.fast_reader, fill.body().size());
+    if (producer.backing)
+      fill.body().set_backing(Ref<const RefCounted>::share(producer.backing->detached_body()), body.size());
+  }
+
+  const std::string key_;
+  config::EdgeConfig config_;
+  std::atomic<std::uint64_t> used_budget_{1};
+  std::vector<std::unique_ptr<Producer>> producers_;
+  Span slice_;
+};
+
+}  // namespace meridian::edge::test
