@@ -25,7 +25,7 @@ void invalidate_for(const FetchScope& scope, const OriginRequest& request, const
     remove_all(context.store(), key);
     context.sheet().add(stats::kInvalidations);
   }
-  // Other spellings are known by the time of the removal; see StoredSearch.
+  // Other spellings are known by the time of the removal; see CacheLookup.
   if (!scope.plan.spelled.empty() && http::invalidates(request.head().method, head.status))
     remove_all(context.store(), scope.plan.spelled);
 }

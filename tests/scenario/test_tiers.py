@@ -131,6 +131,17 @@ def test_stale_from_ssd_is_validated_and_fresh_again(edge, app, tmp_path):
     assert app.asked_for(path)[1]["If-None-Match"] == f'"{path}"'
 
 
+@pytest.mark.parametrize("answer", [304, 503])
+def test_a_revalidated_or_stale_body_counts_for_the_tier_that_held_it(edge, app, tmp_path, answer):
+    served_edge = edge(app, top=ssd(tmp_path / "ssd"))
+    path = fill(served_edge, app, fields=(("Cache-Control", "max-age=10, stale-if-error=3600"), ("Age", "20")))[0]
+    app.say(path, Say(answer, [("ETag", f'"{path}"')]))
+    reply = served_edge.get(path)
+    assert reply.body == body_of(path) and f"fwd-status={answer}" in reply["Cache-Status"]
+    until(lambda: served(served_edge, "ssd") + served(served_edge, "ram") == 1)
+    assert served(served_edge, "ssd") == 1
+
+
 def test_variants_come_back_from_ssd(edge, app, tmp_path):
     served_edge = edge(app, top=ssd(tmp_path / "ssd"))
     fields = [("Cache-Control", "max-age=3600"), ("Vary", "Accept-Language")]

@@ -9,7 +9,7 @@ namespace meridian::edge {
 
 std::string FillFinder::key_of_whole() const {
   std::string key(lookup_.key());
-  // Variants have it already.
+  // The key of a variant already contains the selector.
   const std::optional<std::string>& selector = facts_.site->selector;
   if (selector && lookup_.variant() == facts_.key.spelled) key.append("\n\nselector ").append(*selector);
   key.append("\n\nsite ").append(std::to_string(facts_.site->id));
@@ -27,8 +27,8 @@ std::string FillFinder::shared_key() const {
   return key;
 }
 
-// With credentials or cookies only what has been shared before. A script that asks for data or events is
-// often a poll, which is answered when something happens.
+// A request with credentials or cookies waits only for kinds of URL that were shareable before. A script that
+// asks for data or events is often a poll, which is answered when something happens.
 bool FillFinder::expects_shared() const {
   if (stored_) return true;
   const AnswerKinds::Asker asker = facts_.asker();
@@ -80,18 +80,18 @@ std::shared_ptr<Fill> FillFinder::join_or_make_rest(std::string_view name, std::
       [&](const Fill& running) { return !is_overtaken(running) && running.body().has_from(from); });
 }
 
-// Which purges it has seen is settled before anybody is asked.
+// The fill records the last applied purge before the origin is asked.
 std::shared_ptr<Fill> FillFinder::make(std::string key) {
   return std::make_shared<Fill>(std::move(key), context_.board(), context_.purges().applied_seq());
 }
 
-// Whether the fill began before a purge that matches what it brings, or may do so while its tags are not
-// known: it answers those who asked before that purge, and this request is none of them.
+// Returns true if a purge after the fill's start matches its response, or may match because the tags are not
+// known yet. Such a fill answers only the requests that came before the purge.
 bool FillFinder::is_overtaken(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
   const std::uint64_t began = fill.began_seq();
   if (purges.is_newest(began)) return false;
-  // Nor would it be known of a purge that another process has acknowledged.
+  // This process may not know of a purge that another process has acknowledged.
   const ControlThread* const control = context_.control();
   if (control != nullptr ? control->is_guest() : purges.distrusts()) return true;
   const bool is_known = fill.view().result == Fill::Result::kShared;
@@ -107,7 +107,6 @@ std::shared_ptr<Fill> FillFinder::find_shared() {
   return fill;
 }
 
-// What has come of the whole is a partly filled object.
 std::shared_ptr<Fill> FillFinder::find_whole() {
   const std::string key = key_of_whole();
   std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, facts_.hash);
@@ -118,8 +117,8 @@ std::shared_ptr<Fill> FillFinder::find_whole() {
   return may ? fill : nullptr;
 }
 
-// A single range is worth waiting for, of a body of known length, that has come or begins not far behind what
-// has come. What is no answer to a range at all is shared as it is.
+// A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
+// received bytes. A response other than 200 answers any range.
 bool FillFinder::serves_range(const Fill& fill) const {
   const FillHead& fill_head = fill.head();
   if (fill_head.status != 200) return true;
@@ -150,8 +149,8 @@ FetchPlan FillFinder::plan() const {
   return plan;
 }
 
-// The validation of a body that is held in slices asks for no more of a new version than the client does.
-// What a new version means for the client's own conditions is told by the whole of it.
+// The validation of a sliced body asks for no more of a new version than the client does. A conditional
+// request needs the whole new version to evaluate its conditions.
 bool FillFinder::validates_range() const {
   return stored_ && stored_.is_partial && facts_.wants_range() &&
          !facts_.head().fields.present().intersects(http::kConditionalFields);

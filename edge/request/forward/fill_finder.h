@@ -21,40 +21,40 @@ class FillFinder {
              const StoredResponse& stored)
       : context_(context), facts_(facts), caller_(caller), lookup_(lookup), stored_(stored) {}
 
-  // Whether the request asks for a range of a response of which nothing is stored.
+  // Returns true if the request asks for a range of a response of which nothing is stored.
   bool asks_for_range() const { return !stored_ && facts_.wants_range(); }
-  // The name under which requests find the fill that answers this one.
+  // Returns the key under which requests find the fill that answers this one.
   std::string shared_key() const;
-  // Whether the response is expected to be shareable. Then this request may wait for the head of another
+  // Returns true if the response is probably shareable. Then this request may wait for the head of another
   // request's fetch, and others may wait for its own.
   bool expects_shared() const;
-  // Whether the app is known to give each visitor a personal response. Then no other edge has it, and only
-  // the app can confirm the browser's copy.
+  // Returns true if the app is known to give each visitor a personal response. Then no other edge has it, and
+  // only the app can confirm the browser's copy.
   bool expects_personal() const;
-  // The running fill of that name, or a new one: then `joined` is false, and the caller must start its
-  // fetch.
+  // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
+  // must start its fetch.
   std::shared_ptr<Fill> join_or_make(const std::string& key, bool expects_shared, bool& joined);
-  // The same for the rest of a response, which readers share that a fill has dropped. `name` distinguishes
-  // them from readers of other bodies. This reader begins at byte `from` of the fill.
+  // The same for the rest of a response, which dropped readers share. `name` identifies the body and the
+  // fetch's first byte. This reader begins at byte `from` of the fill.
   std::shared_ptr<Fill> join_or_make_rest(std::string_view name, std::uint64_t from, bool& joined);
-  // A new fill that no other request can find.
+  // Returns a new fill that no other request can find.
   std::shared_ptr<Fill> make_alone() { return make(std::string()); }
-  // The running fill that answers this request; else nullptr.
+  // Returns the running fill that answers this request, or nullptr.
   std::shared_ptr<Fill> find_shared();
-  // The running fill of the whole response from which this request's range can be served soon; else nullptr.
+  // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
   std::shared_ptr<Fill> find_whole();
-  // Whether waiting is worthwhile: the response is known or expected to be shareable.
+  // Returns true if the fill's response is known or expected to be shareable.
   bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shared(); }
-  // Notes that this request has waited in vain, so that similar requests do not wait.
+  // Records that this request's wait has timed out, so that similar requests do not wait.
   void note_vain_wait();
-  // Whether waiting for this request's range is better than asking for it.
+  // Returns true if waiting for this request's range is better than fetching it.
   bool serves_range(const Fill& fill) const;
 
-  // The part of a fetch's plan that follows from this request's key.
+  // Returns the part of a fetch's plan that follows from this request's key.
   FetchPlan plan() const;
-  // Whether the client's Range goes along with a validation.
+  // Returns true if a validation includes the client's Range.
   bool validates_range() const;
-  // The fetch that produces `fill`; it does nothing before OriginFetch::start().
+  // Creates the fetch that produces `fill`. It does nothing before OriginFetch::start().
   OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
   // Validates the stored response without having the client wait (stale-while-revalidate, RFC 5861 section
   // 3), unless a fetch for it is running.
