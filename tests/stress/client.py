@@ -10,7 +10,7 @@ import ssl
 
 import http1
 import http2
-from clock import deadline, now, pause
+from clock import deadline, extend, now, pause
 from streams import Broken, NotProcessed, disconnect
 
 PROTOCOLS = ["h1", "h1-tls", "h2", "h2-tls"]
@@ -58,6 +58,7 @@ class Request:
     id: str = dataclasses.field(default_factory=lambda: f"request-{next(_numbers):07}")
     began: float = dataclasses.field(default_factory=now)
     outages: set = dataclasses.field(default_factory=set)  # those that may have affected it
+    deadline: object = None  # set by Clients.tracked()
     answered: asyncio.Event = dataclasses.field(default_factory=asyncio.Event)  # set at the head, or at a failure before it
 
     def head(self):
@@ -95,7 +96,7 @@ class Clients:
         window = f" window {request.window}" if "h2" in request.protocol else ""
         self._run.journal.note(request.url, f"{request.id} {request.method} at {request.edge.name} by {request.protocol}{window} {shown} {request.pace}")
         with self._run.outages.watching(request), self._run.reporting(request):
-            async with deadline(f"{request.id} for {request.url}"):
+            async with deadline(f"{request.id} for {request.url}") as request.deadline:
                 yield
 
     async def fetch(self, request):
@@ -144,7 +145,7 @@ class Clients:
         return stream
 
     async def _read_body(self, stream, request, response):
-        pace, stalls, owed_s = request.pace, list(request.pace.stalls), 0
+        pace, stalls, due = request.pace, list(request.pace.stalls), now()
         while pace.abandon_at is None or len(response.body) < pace.abandon_at:
             while stalls and len(response.body) >= stalls[0][0]:
                 self._run.journal.note(request.url, f"{request.id} stalls after {len(response.body)} bytes")
@@ -154,10 +155,12 @@ class Clients:
                 response.is_complete = True
                 return
             response.body += data
-            owed_s += len(data) / pace.bytes_per_s if pace.bytes_per_s else 0
-            if owed_s >= 0.01:
-                await pause(owed_s)
-                owed_s = 0
+            extend(request.deadline)
+            if pace.bytes_per_s:
+                # Time spent waiting for the edge gives hardly any credit, as on a real line.
+                due = max(due, now() - 0.02) + len(data) / pace.bytes_per_s
+                if due - now() >= 0.01:
+                    await pause(due - now())
 
     async def _connect(self, request, receive_buffer=0):
         context = self._tls.get(request.protocol)

@@ -35,6 +35,7 @@ def _site(fleet, site, origin_url, number, rng):
         {"path": "/members/*", "require": {"jwt": jwt}, "limit": {"rate": "100000/1m", "by": "claim:sub"}},
         {"path": "/me/*", "require": {"jwt": jwt | {"headers": {"X-User": "sub"}}}},
         {"path": "/limited/*", "limit": {"name": "limited", "rate": "2/10s", "across": "region"}},
+        {"path": "/oversized/*", "cache": {"max_object": "512KiB"}},
         {"path": "/uncached/*", "cache": {"enabled": False}},
         {"path": f"/pages/{rng.randint(1, 3)}*", "when": {"header": ["Sec-Fetch-Mode"]}, "request_headers": {"X-Rule": str(number % 3)}},
     ]
@@ -63,7 +64,7 @@ def edge_file(fleet, edge, origin_urls, rng):
     certificate, key = fleet.certificate
     cache = {
         "ram": rng.choice(["6MiB", "8MiB", "12MiB"]),
-        "fills": rng.choice(["8MiB", "32MiB"]),
+        "fills": rng.choice(["4MiB", "32MiB"]),
         "ssd": {"path": edge.folder / "ssd", "size": "192MiB", "admission": "all", "copy_every": "5s", "write_buffer": "8MiB",
                 "read_buffer": "32MiB", "read_timeout": "1m", "stall_timeout": NEVER},
     }

@@ -57,6 +57,7 @@ class Fleet:
         self.control_ca_file = self.nodes[0].folder / "data/ca.pem"
         self.long_link, self.relays = Link(delay_s=0.02, bytes_per_s=10e6), {}
         self.etcd = self.memcached = None
+        self.latest_metrics = {}  # of each process that a program has had
         self._versions = 0
         self._create_secrets()
 
@@ -175,7 +176,7 @@ class Fleet:
             page = await until(lambda: self.admin_page(program, "/metrics"), f"the metrics of {program.name}")
         else:
             page = await until(lambda: asyncio.to_thread(self._node_metrics, program), f"the metrics of {program.name}")
-        metrics = Metrics(page)
+        metrics = self.latest_metrics[program, program.starts] = Metrics(page)
         if bugs := metrics.total("meridian_bugs_total"):
             self._run.journal.fail("meridian_bugs_total is not 0", f"{program.name} has counted {bugs}")
         return metrics

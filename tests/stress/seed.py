@@ -132,8 +132,10 @@ async def _exercise(run, options, figures):
         leaks.sample()
     run.ending.set()
     await asyncio.wait(loops)
-    metrics = [await run.fleet.metrics(program) for program in run.fleet.programs]
-    figures.append("edges since their last start: " + ", ".join(f"{sum(each.total(*series) for each in metrics)} {name}" for name, series in COVERAGE.items()))
+    for program in run.fleet.programs:
+        await run.fleet.metrics(program)
+    metrics = run.fleet.latest_metrics.values()
+    figures.append("edges: " + ", ".join(f"{sum(each.total(*series) for each in metrics)} {name}" for name, series in COVERAGE.items()))
     figures += await leaks.check()
     await run.fleet.stop()
 

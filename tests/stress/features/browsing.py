@@ -34,8 +34,9 @@ async def crowd(run, rng):
 
 
 async def _visit(run, rng, resource):
+    windows = WINDOWS[1:] if resource.folder == "large" else WINDOWS  # the smallest would take hundreds of round trips
     request = Request(rng.choice(run.fleet.edges), rng.choice(PROTOCOLS), resource.url, rng.choices(["GET", "HEAD", "POST"], [92, 6, 2])[0],
-                      window=rng.choice(WINDOWS), pace=Pace.draw(rng, resource.size))
+                      window=rng.choice(windows), pace=Pace.draw(rng, resource.size))
     expected = oracle.Expectation(resource)
     _negotiate(rng, request, expected)
     if resource.folder in ("members", "me"):

@@ -32,6 +32,20 @@ async def export(run, rng):
     await asyncio.gather(*downloads)
 
 
+@traffic(weight=0.7)
+async def oversized(run, rng):
+    """A shared fetch outgrows the limit for storing. It continues for the fast client; the others need the rest fetched again."""
+    delivery = {"has_length": False, "close": "", "delay_s": 0.3}
+    resource = run.catalog.create(rng.choice([H1, H2, TLS]), "oversized", rng.randint(2 * MIB, 5 * MIB), delivery=delivery,
+                                  validator=rng.choice(["strong", "weak", "none"]), content_type=rng.choice(["text/plain", "video/mp4"]))
+    edge, downloads = rng.choice(run.fleet.edges), []
+    for stall_s in (0, 0.5, 3):
+        fields = {"accept-encoding": rng.choice(["gzip", "zstd"])} if rng.random() < 0.3 else {}
+        pace = Pace(stalls=((rng.randint(0, MIB), stall_s),) if stall_s else ())
+        downloads.append(_download(run, resource, Request(edge, rng.choice(PROTOCOLS), resource.url, fields=fields, pace=pace)))
+    await asyncio.gather(*downloads)
+
+
 @traffic(weight=2)
 async def busy_worker(run, rng):
     """Slow clients read streamed responses. While the edge is frozen they ask for more and the origins close their
