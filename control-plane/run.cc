@@ -45,6 +45,8 @@ int restore_and_report(const config::ControlConfig& config, const std::string& b
 }  // namespace
 
 int run(int argc, char** argv) {
+  // A reload signal that arrives while the configuration is read must not end the process.
+  SignalWatch::block({SIGHUP});
   const auto line = parse_command_line(argc, argv);
   if (line.config && !line.restore.empty()) return restore_and_report(*line.config, line.restore);
   if (line.config) return serve(*line.config);

@@ -36,6 +36,8 @@ int run(const meridian::config::DnsConfig& config) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  // A reload signal that arrives while the configuration is read must not end the process.
+  SignalWatch::block({SIGHUP});
   const auto line = meridian::name_server::parse_command_line(argc, argv);
   if (line.config) return run(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);

@@ -51,6 +51,7 @@ Program::~Program() = default;
 
 Result<void> Program::open_zone() {
   if (Result<void> read = read_cookies(); !read) return read;
+  publish();  // Queries with a cookie need the secret before there is a zone.
   zones_ = std::make_unique<ZoneKeeper>(*loop_, [this](std::shared_ptr<const Zone> zone) {
     ++zones_taken_;
     zone_ = std::move(zone);

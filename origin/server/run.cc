@@ -35,6 +35,8 @@ int serve(const config::OriginServerConfig& config) {
 }  // namespace
 
 int run(int argc, char** argv) {
+  // A reload signal that arrives while the configuration is read must not end the process.
+  SignalWatch::block({SIGHUP});
   const auto line = parse_command_line(argc, argv);
   if (line.config) return serve(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);

@@ -13,10 +13,13 @@ import subprocess
 import tempfile
 
 import pytest
-from conftest import PATIENCE_S, WORKER, tries, until
+from conftest import PATIENCE_S, ROOT, WORKER, tries, until
 from openapi import description
 
 TOKEN_IS_IN = "the first administrator's token is in "
+# (method, path) of every route of the API.
+ROUTES = [(row.split(",")[2].strip()[1:].upper(), row.split('"')[1])
+          for row in (ROOT / "control-plane/api/routes.def").read_text().split("\nROUTE(")[1:]]
 
 
 class Control:
