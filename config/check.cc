@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 
 #include "config/check_parts.h"
 #include "config/values.h"
+#include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 #include "lib/http/message.h"
 #include "lib/wire/json.h"
@@ -69,10 +69,10 @@ void check_listeners(const EdgeConfig& config, Problems& problems) {
   if (admin.token_file.empty()) return;
   if (!admin.address.valid()) problems.add("admin.token_file", "has no effect without admin.address");
   check_readable(admin.token_file, "admin.token_file", problems);
-  std::string token;
-  std::ifstream file(admin.token_file);
-  if (file && !std::getline(file, token))
-    problems.add("admin.token_file", "the file has no token in its first line");
+  if (problems.has("admin.token_file")) return;
+  const Result<std::string> token = read_first_line(admin.token_file);
+  if (!token) return problems.add("admin.token_file", token.error().context);
+  if (token->empty()) problems.add("admin.token_file", "the file has no token in its first line");
 }
 
 // The authority of an origin's url.

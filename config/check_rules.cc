@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <unordered_set>
 
 #include "config/check_parts.h"
 #include "config/site_settings.h"
@@ -26,12 +27,12 @@ bool is_one_of(std::string_view name, const std::array<std::string_view, N>& nam
 
 void check_headers(const HeaderValues::Value& headers, bool of_request, const std::string& path,
                    Problems& problems) {
-  for (std::size_t i = 0; i < headers.size(); ++i) {
-    const std::string& name = headers[i].name;
-    const auto is_same = [&](const HeaderValue& other) {
-      return http::equals_ignoring_case(other.name, name);
-    };
-    if (std::any_of(headers.begin(), headers.begin() + static_cast<std::ptrdiff_t>(i), is_same))
+  std::unordered_set<std::string> seen;
+  for (const HeaderValue& header : headers) {
+    const std::string& name = header.name;
+    std::string lower = name;
+    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (!seen.insert(std::move(lower)).second)
       problems.add(path, "has the header " + in_quotes(name) + " twice");
     if (of_request && http::equals_ignoring_case(name, "Host")) {
       problems.add(path, "cannot change Host; use `host_header`");

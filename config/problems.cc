@@ -35,7 +35,7 @@ void Problems::add(const std::string& path, std::string_view sentence) {
 
 void Problems::add_at(Place place, const std::string& path, std::string_view sentence) {
   wrong_.insert(path);
-  lines_.push_back(line_of(place, path, sentence));
+  keep(line_of(place, path, sentence));
 }
 
 void Problems::warn_at(Place place, const std::string& path, std::string_view sentence) {
@@ -43,7 +43,7 @@ void Problems::warn_at(Place place, const std::string& path, std::string_view se
 }
 
 void Problems::promote_warnings() {
-  for (Line& warning : warnings_) lines_.push_back(std::move(warning));
+  for (Line& warning : warnings_) keep(std::move(warning));
   warnings_.clear();
 }
 
@@ -55,17 +55,22 @@ Problems::Line Problems::line_of(Place place, const std::string& path, std::stri
   return {place, text.append(sentence)};
 }
 
-std::string Problems::text() const {
-  std::vector<Line> sorted = lines_;
-  std::stable_sort(sorted.begin(), sorted.end(), [](const Line& a, const Line& b) {
+// A file may have millions of mistakes, of which only the first ones are shown.
+void Problems::keep(Line line) {
+  const auto is_before = [](const Line& a, const Line& b) {
     return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;
-  });
+  };
+  const auto position = std::upper_bound(lines_.begin(), lines_.end(), line, is_before);
+  lines_.insert(position, std::move(line));
+  if (lines_.size() <= kMostShown) return;
+  lines_.pop_back();
+  ++omitted_;
+}
+
+std::string Problems::text() const {
   std::string text;
-  for (std::size_t i = 0; i < sorted.size() && i < kMostShown; ++i) {
-    if (i > 0) text += '\n';
-    text += sorted[i].text;
-  }
-  if (sorted.size() > kMostShown) text += "\nand " + std::to_string(sorted.size() - kMostShown) + " more";
+  for (const Line& line : lines_) text.append(text.empty() ? "" : "\n").append(line.text);
+  if (omitted_ > 0) text += "\nand " + std::to_string(omitted_) + " more";
   return text;
 }
 

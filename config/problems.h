@@ -54,7 +54,9 @@ class Problems {
     std::string text;
   };
   Line line_of(Place place, const std::string& path, std::string_view sentence) const;
-  std::vector<Line> lines_;
+  void keep(Line line);
+  std::vector<Line> lines_;  // the first kMostShown, in the order of the file
+  std::size_t omitted_ = 0;
   std::vector<Line> warnings_;
   std::set<std::string> wrong_;
 };

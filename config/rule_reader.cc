@@ -58,7 +58,7 @@ void warn_of_path(const YAML::Node& pattern, PathUse use, const std::string& pat
 }  // namespace
 
 void MappingReader::begin_site(SiteConfig& site) const {
-  if (state_.site_defaults) apply(*state_.site_defaults, site);
+  if (state_.default_site) site = *state_.default_site;
 }
 
 void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::string_view) {

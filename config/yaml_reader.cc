@@ -1,92 +1,12 @@
 #include "config/yaml_reader.h"
 
-#include <yaml-cpp/eventhandler.h>
-
 #include <algorithm>
 #include <cmath>
-#include <fstream>
-#include <sstream>
-#include <unordered_map>
+
+#include "lib/base/bounded_file.h"
 
 namespace meridian::config {
 namespace {
-
-// Follows a document as it is parsed, before anything is built of it. What YAML::Load builds takes some
-// hundred bytes for each value, and what is read from that copies what aliases stand for.
-class DocumentBounds final : public YAML::EventHandler {
- public:
-  // Thrown, as a parser of yaml-cpp cannot be stopped in another way; parse_document() catches it.
-  struct Broken {
-    Place place;
-    std::string sentence;
-  };
-
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    if (++documents_ > 1) throw Broken{place_of(mark), "a second document begins here; allowed: one"};
-  }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
-  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    // One that is within what it stands for has no end.
-    const auto known = anchors_.find(anchor);
-    add(mark, known == anchors_.end() ? Size{kMaxValues + 1, 0} : known->second);
-  }
-  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
-                const std::string& value) override {
-    add_leaf(mark, anchor, {1, value.size()});
-  }
-  void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
-                       YAML::EmitterStyle::value) override {
-    begin(mark, anchor);
-  }
-  void OnSequenceEnd() override { end(); }
-  void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
-                  YAML::EmitterStyle::value) override {
-    begin(mark, anchor);
-  }
-  void OnMapEnd() override { end(); }
-
- private:
-  struct Size {
-    std::size_t values = 0;
-    std::size_t bytes = 0;
-  };
-  struct Open {
-    YAML::anchor_t anchor;
-    Size before;
-  };
-
-  void add(const YAML::Mark& mark, const Size& more) {
-    total_.values += more.values;
-    total_.bytes += more.bytes;
-    if (total_.values > kMaxValues)
-      throw Broken{place_of(mark),
-                   "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
-    if (total_.bytes > kMaxFileBytes)
-      throw Broken{place_of(mark),
-                   "up to here the file has more text than allowed, with all aliases expanded: " +
-                       show(Bytes{}, kMaxFileBytes)};
-  }
-  void add_leaf(const YAML::Mark& mark, YAML::anchor_t anchor, const Size& size) {
-    add(mark, size);
-    if (anchor != YAML::NullAnchor) anchors_.emplace(anchor, size);
-  }
-  void begin(const YAML::Mark& mark, YAML::anchor_t anchor) {
-    open_.push_back({anchor, total_});
-    add(mark, {1, 0});
-  }
-  void end() {
-    const auto [anchor, before] = open_.back();
-    open_.pop_back();
-    if (anchor != YAML::NullAnchor)
-      anchors_.emplace(anchor, Size{total_.values - before.values, total_.bytes - before.bytes});
-  }
-
-  int documents_ = 0;
-  Size total_;
-  std::vector<Open> open_;
-  std::unordered_map<YAML::anchor_t, Size> anchors_;  // the size of what each alias stands for
-};
 
 constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
 constexpr std::string_view kSpaceMistake = "a no-break space, which only looks like a space";
@@ -138,12 +58,10 @@ std::string folder_of(const std::string& file) {
 }
 
 Result<std::string> read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (!file || !(text << file.rdbuf())) {
+  Result<std::string> text = read_bounded_file(path, kMaxFileBytes);
+  if (text ? text->empty() : text.error().code != ErrorCode::kTooLarge)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, path + ": cannot be read or is empty");
-  }
-  return std::move(text).str();
+  return text;
 }
 
 Failure refused(const Problems& problems) {
@@ -252,25 +170,10 @@ void MappingReader::param(std::string_view key, Location::Value& to, Location ki
 }
 
 YAML::Node parse_document(std::string_view text, Problems& problems) {
-  if (text.size() > kMaxFileBytes) {
-    problems.add("", "the file has more than " + show(Bytes{}, kMaxFileBytes));
-    return {};
-  }
   try {
-    const std::string copy(text);
-    std::istringstream stream(copy);
-    YAML::Parser parser(stream);
-    DocumentBounds bounds;
-    parser.HandleNextDocument(bounds);
-    YAML::Node document = YAML::Load(copy);
-    if (document.IsMap()) {
-      // Not by YAML::LoadAll: on some texts (a comma first) it finds documents without end.
-      parser.HandleNextDocument(bounds);
-      return document;
-    }
-    problems.add("", "found " + shown(document) + ", allowed: a mapping (key: value)");
-  } catch (const DocumentBounds::Broken& broken) {
-    problems.add_at(broken.place, "", broken.sentence);
+    YAML::Node document = load_within_limits(text, problems);
+    if (document.IsMap()) return document;
+    if (problems.empty()) problems.add("", "found " + shown(document) + ", allowed: a mapping (key: value)");
   } catch (const YAML::Exception& error) {
     const std::string blank = strange_blank(text, place_of(error.mark).line);
     problems.add_at(place_of(error.mark), "", "not YAML: " + (blank.empty() ? error.msg : blank));

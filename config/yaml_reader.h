@@ -11,23 +11,14 @@
 
 #include "config/problems.h"
 #include "config/short_forms.h"
+#include "config/site_settings.h"
 #include "config/tables.h"
 #include "config/values.h"
+#include "config/yaml_limits.h"
 
 // Reads YAML into the structs of the tables. Included by loaders only: yaml-cpp is slow to compile.
 namespace meridian::config {
 
-// Limits of a file, with each alias counted as everything that the alias stands for. A file beyond a limit is
-// refused before anything is built from it.
-inline constexpr std::size_t kMaxFileBytes = 8 * kMiB;
-inline constexpr std::size_t kMaxValues = 300'000;
-inline constexpr std::size_t kMaxListMembers = 10'000;
-inline constexpr std::size_t kMaxKeys = 1'000;
-
-inline Place place_of(const YAML::Mark& mark) {
-  return mark.is_null() ? Place{} : Place{mark.line + 1, mark.column + 1};
-}
-inline Place place_of(const YAML::Node& node) { return place_of(node.Mark()); }
 // The text that a message shows for a node.
 std::string shown(const YAML::Node& node);
 // Text relative to `folder`, unless it is absolute, empty, or "-", which stands for a stream.
@@ -45,8 +36,8 @@ struct ReadState {
   // Top-level keys that belong in another kind of file, and the message for them.
   std::span<const std::string_view> elsewhere = {};
   std::string_view where = {};
-  // The initial settings of every site, once they have been read.
-  std::shared_ptr<const SiteSettings> site_defaults = {};
+  // The initial value of every site, once `site_defaults` has been read.
+  std::optional<SiteConfig> default_site = {};
 };
 
 // The visitor (see tables.h) that fills one struct from one mapping. finish() reports the keys that no
@@ -159,7 +150,8 @@ class MappingReader {
     MappingReader reader(state_, node, path);
     visit(reader, to);
     reader.finish();
-    if constexpr (std::is_same_v<Struct, SiteDefaultsConfig>) state_.site_defaults = to.settings;
+    if constexpr (std::is_same_v<Struct, SiteDefaultsConfig>)
+      apply(*to.settings, state_.default_site.emplace());
   }
   template <class Kind>
   void scalar(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed) {

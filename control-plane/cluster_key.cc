@@ -3,8 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <fstream>
-
+#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/base/private_file.h"
 #include "lib/http/chars.h"
@@ -29,9 +28,9 @@ Result<Aes256Gcm::Key> read_key(const std::string& path) {
   if (::stat(path.c_str(), &info) != 0) return bad_key(path + ": the file of the cluster key does not exist");
   if (is_open_to_others(info))
     return bad_key(path + ": other users can read the cluster key; run: chmod 600 " + path);
-  std::ifstream file(path);
-  std::string line;
-  std::getline(file, line);
+  const Result<std::string> first_line = read_first_line(path);
+  if (!first_line) return bad_key(first_line.error().context);
+  const std::string& line = *first_line;
   Aes256Gcm::Key key{};
   if (line.size() != kDigits || !is_hex(line))
     return bad_key(path + ": a cluster key must be 64 hex digits in lower case");

@@ -1,5 +1,5 @@
 meridian_module(meridian_base UNIT lib_hot DIR base
-  COLD private_file systemd
+  COLD bounded_file private_file systemd
   LINK PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
@@ -7,7 +7,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
 endif()
 meridian_module(meridian_wire UNIT lib_hot DIR wire
   COLD area_traffic event event_lines fleet_config fleet_entries followed_edge hot_object join json_fields json_format
-    limit_counts logged_map managed_certificate purge region_drain report rollout_plan site_traffic verdict
+    limit_counts logged_map managed_certificate purge purge_retention region_drain report rollout_plan site_traffic verdict
   LINK meridian_base)
 meridian_module(meridian_stats UNIT lib_hot DIR stats
   COLD open_metrics_text process prometheus_text registry sourced_values table

@@ -35,14 +35,27 @@ Result<void> check_plan(const wire::RolloutPlan& plan) {
   return read ? Result<void>() : Failure(read.error());
 }
 
-void write_change(const config::FleetChange& change, wire::JsonWriter& to) {
+// A plan lists changed keys up to this size, because a slow client keeps the whole response in memory.
+constexpr std::size_t kMaxListedKeyBytes = std::size_t{8} * 1024 * 1024;
+
+// `budget`: the bytes that are left for keys.
+void write_change(const config::FleetChange& change, std::size_t& budget, wire::JsonWriter& to) {
+  constexpr std::size_t kSyntaxBytes = 34;
   to.begin_object().key("part").string(change.part).key("name").string(change.name);
   to.key("change").string(name_of(change.kind)).key("keys").begin_array();
+  std::size_t omitted = 0;
   for (const config::KeyChange& key : change.keys) {
+    budget -= std::min(budget, kSyntaxBytes + key.key.size() + key.before.size() + key.after.size());
+    if (budget == 0) {
+      ++omitted;
+      continue;
+    }
     to.begin_object().key("key").string(key.key).key("before").string(key.before);
     to.key("after").string(key.after).end_object();
   }
-  to.end_array().end_object();
+  to.end_array();
+  if (omitted > 0) to.key("omitted_keys").number(omitted);
+  to.end_object();
 }
 
 }  // namespace
@@ -186,7 +199,8 @@ std::string plan_text(const ConfigHistory& history, const config::FleetConfig& d
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(history.fleet().version() + 1);
   writer.key("changes").begin_array();
-  for (const config::FleetChange& change : changes) write_change(change, writer);
+  std::size_t budget = kMaxListedKeyBytes;
+  for (const config::FleetChange& change : changes) write_change(change, budget, writer);
   writer.end_array().key("stages").begin_array();
   std::vector<bool> is_taken(edges.size());
   std::size_t touched = 0;

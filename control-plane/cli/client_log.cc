@@ -14,8 +14,11 @@ Result<ClientLog> ClientLog::read(const std::string& file) {
   if (file != "-") stream.open(file, std::ios::binary);
   if (file != "-" && !stream) return wrong("cannot read " + file);
   ClientLog log;
-  std::string line;
-  while (std::getline(file == "-" ? std::cin : stream, line)) {
+  std::istream& input = file == "-" ? std::cin : stream;
+  std::string buffer(std::size_t{1024} * 1024, '\0');
+  while (input.getline(buffer.data(), static_cast<std::streamsize>(buffer.size()))) {
+    const std::string_view line(buffer.data(),
+                                static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1));
     constexpr std::string_view kGzip = "\x1F\x8B";
     if (log.requests_.empty() && line.starts_with(kGzip))
       return wrong(std::string(file)
@@ -26,6 +29,7 @@ Result<ClientLog> ClientLog::read(const std::string& file) {
     if (log.requests_.size() > kMostClients)
       return wrong(file + " has more than " + std::to_string(kMostClients) + " clients; give a part of it");
   }
+  if (!input.eof() && !input.bad()) return wrong(file + ": a line is larger than the limit of 1 MiB");
   if (log.requests_.empty())
     return wrong(file + " names no client; allowed: the access log of an edge, in either format");
   return log;

@@ -50,6 +50,8 @@ std::string plan_as_text(const wire::Json& plan) {
       const std::string after = text_of(key, "after");
       text += (after.empty() ? "none" : in_one_line(after)) + "\n";
     }
+    if (const wire::Json* const omitted = change.find("omitted_keys"))
+      text += "    " + in_one_line(omitted->text()) + " more keys are not shown\n";
   }
   if (text.empty()) return "nothing changes\n";
   std::vector<std::vector<std::string>> rows = {{"STAGE", "WAIT", "EDGES"}};

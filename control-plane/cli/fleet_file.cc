@@ -1,11 +1,10 @@
 #include "control-plane/cli/fleet_file.h"
 
-#include <fstream>
-#include <iostream>
-#include <sstream>
+#include <unistd.h>
 
 #include "config/geo_sources.h"
 #include "control-plane/cli/output.h"
+#include "lib/base/bounded_file.h"
 #include "lib/geo/database.h"
 
 namespace meridian::cli {
@@ -27,15 +26,12 @@ std::size_t fit_of(const config::HostPattern& pattern, const std::string& host) 
 }  // namespace
 
 Result<std::string> read_document(const std::string& file) {
-  std::ostringstream text;
-  if (file == "-") {
-    text << std::cin.rdbuf();
-    return text.str();
-  }
-  std::ifstream stream(file, std::ios::binary);
-  if (!stream) return wrong("cannot read " + file);
-  text << stream.rdbuf();
-  return text.str();
+  // The limit of a YAML file. A control node accepts less (wire::kMostDocumentBytes).
+  constexpr std::size_t kMaxBytes = 8 * config::kMiB;
+  Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, name_of_document(file), kMaxBytes)
+                                         : read_bounded_file(file, kMaxBytes);
+  if (!text) return wrong(text.error().context);
+  return text;
 }
 
 std::string name_of_document(const std::string& file) { return file == "-" ? "standard input" : file; }

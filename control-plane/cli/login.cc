@@ -8,11 +8,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
-#include <iostream>
-#include <sstream>
 
 #include "control-plane/cli/output.h"
+#include "lib/base/bounded_file.h"
 #include "lib/base/private_file.h"
 #include "lib/wire/json_fields.h"
 
@@ -46,12 +44,11 @@ Result<Login> read_login(const std::string& path) {
     return wrong("not logged in; run: meridian login --server http://127.0.0.1:7400 --token-file FILE");
   if ((info.st_mode & 077U) != 0)
     return wrong(path + ": other users can read this file; run: chmod 600 " + path);
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
+  const Result<std::string> text = read_bounded_file(path, kMostBytes);
+  if (!text) return wrong(text.error().context);
   wire::JsonLimits limits;
   limits.bytes = kMostBytes;
-  const Result<wire::Json> json = wire::Json::parse(text.str(), limits);
+  const Result<wire::Json> json = wire::Json::parse(*text, limits);
   if (!json) return wrong(path + ": " + json.error().context);
   wire::JsonFields fields(*json, path);
   Login login;
@@ -100,17 +97,12 @@ std::string why_no_login(const Login& login, const std::string& server, const Er
 }
 
 Result<std::string> read_token(const std::string& path) {
-  std::string line;
-  bool is_read = false;
-  if (path == "-") {
-    is_read = static_cast<bool>(std::getline(std::cin, line));
-  } else {
-    std::ifstream file(path);
-    if (!file) return wrong("cannot read " + path + ": " + std::strerror(errno));
-    is_read = static_cast<bool>(std::getline(file, line));
-  }
+  const Result<std::string> first_line =
+      path == "-" ? read_first_line_fd(STDIN_FILENO, "standard input") : read_first_line(path);
+  if (!first_line) return wrong(first_line.error().context);
+  std::string line = *first_line;
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
-  if (!is_read || line.empty()) return wrong(path + ": the first line holds no token");
+  if (line.empty()) return wrong(path + ": the first line holds no token");
   return line;
 }
 

@@ -1,10 +1,10 @@
 #include "control-plane/cli/router_config.h"
 
 #include <algorithm>
-#include <fstream>
 
 #include "config/announced.h"
 #include "control-plane/cli/output.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::cli {
 namespace {
@@ -103,10 +103,9 @@ config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) 
 
 Result<std::string> read_password(const std::string& file) {
   if (file.empty()) return std::string();
-  std::string password;
-  std::ifstream stream(file);
-  std::getline(stream, password);
-  if (password.empty() || password.find('"') != std::string::npos)
+  Result<std::string> password = read_first_line(file);
+  if (!password) return wrong(password.error().context);
+  if (password->empty() || password->find('"') != std::string::npos)
     return wrong(file + ": the first line must be a password without quotation marks");
   return password;
 }

@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <utility>
 
 #include "control-plane/cli/login.h"
 #include "control-plane/cli/output.h"
+#include "lib/base/bounded_file.h"
 #include "lib/base/clock.h"
-#include "lib/base/rest_of.h"
 #include "lib/http/target_uri.h"
 #include "lib/signing/akamai.h"
 #include "lib/signing/cloudfront.h"
@@ -29,11 +28,11 @@ std::string signing_key_file(const Options& options) {
 
 // The first key of the file that can sign.
 Result<signing::Key> read_signing_key(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  const std::string text = rest_of(file);
-  if (!file.is_open() || file.bad())
-    return wrong("cannot read the key " + path + "; name its file with --key");
-  const Result<signing::Keys> keys = signing::read_keys(text);
+  constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;  // as on an edge
+  const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
+  if (!text && text.error().code == ErrorCode::kTooLarge) return wrong(text.error().context);
+  if (!text) return wrong("cannot read the key " + path + "; name its file with --key");
+  const Result<signing::Keys> keys = signing::read_keys(*text);
   if (!keys) return wrong(path + ": " + keys.error().context);
   const auto found =
       std::find_if(keys->begin(), keys->end(), [](const auto& each) { return each.key.can_sign(); });

@@ -1,9 +1,9 @@
 #include "control-plane/dns/fleet_stream.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
+#include "lib/base/bounded_file.h"
 #include "lib/wire/region_drain.h"
 
 namespace meridian::name_server {
@@ -24,9 +24,8 @@ Failure bad_event(std::string_view why) {
 }
 
 Result<std::string> token_of(const std::string& path) {
-  std::ifstream file(path);
-  std::string line;
-  if (std::getline(file, line) && !line.empty()) return line;
+  Result<std::string> line = read_first_line(path);
+  if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
   return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
 }
 

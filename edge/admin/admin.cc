@@ -1,9 +1,8 @@
 #include "edge/admin/admin.h"
 
-#include <fstream>
-
 #include "edge/admin/status_json.h"
 #include "edge/server/version.h"
+#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/http/bearer.h"
 #include "lib/wire/json.h"
@@ -50,8 +49,10 @@ Result<void> Admin::reload_token() {
   const std::string& path = server_.config().admin.token_file;
   std::string token;
   if (!path.empty()) {
-    std::ifstream file(path);
-    if (!std::getline(file, token) || token.empty()) {
+    Result<std::string> line = read_first_line(path);
+    if (!line && line.error().code == ErrorCode::kTooLarge) return Failure(line.error());
+    if (line) token = *std::move(line);
+    if (token.empty()) {
       return fail(ErrorCode::kIo, ErrorSource::kOperator,
                   "cannot read a token from the first line of " + path);
     }

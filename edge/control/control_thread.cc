@@ -1,10 +1,10 @@
 #include "edge/control/control_thread.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include "edge/tiers/ssd/disk.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::edge {
 namespace {
@@ -14,11 +14,9 @@ constexpr const char* kNoCertificate = "cannot join the control plane or renew t
 
 Result<std::string> first_line(const std::string& path) {
   if (path.empty()) return std::string();
-  std::ifstream file(path);
-  std::string line;
-  if (!std::getline(file, line) || line.empty())
-    return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
-  return line;
+  Result<std::string> line = read_first_line(path);
+  if (line ? !line->empty() : line.error().code == ErrorCode::kTooLarge) return line;
+  return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read a token from the first line of " + path);
 }
 
 }  // namespace

@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <utility>
 
 #include "lib/base/aead.h"
+#include "lib/base/bounded_file.h"
 #include "lib/base/private_file.h"
 #include "lib/http/date.h"
 #include "lib/net/certificates.h"
@@ -180,10 +180,8 @@ void EdgeIdentity::fail_with(const std::string& sentence) {
 
 // Read each time: an operator may have put another one there.
 std::string EdgeIdentity::join_token() const {
-  std::ifstream file(options_.token_file);
-  std::string token;
-  std::getline(file, token);
-  return token;
+  const Result<std::string> token = read_first_line(options_.token_file);
+  return token ? *token : std::string();
 }
 
 Result<std::string> EdgeIdentity::joining_key() {

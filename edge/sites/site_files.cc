@@ -2,13 +2,21 @@
 
 #include <cctype>
 #include <filesystem>
-#include <fstream>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/hash.h"
-#include "lib/base/rest_of.h"
 
 namespace meridian::edge {
 namespace {
+
+constexpr std::size_t kMaxErrorPageBytes = std::size_t{16} * 1024 * 1024;
+
+// Returns 0 for a file that cannot be used. The code that loads the file reports why.
+std::uint64_t hash_of_pem_file(const std::string& path) {
+  if (path.empty() || !check_pem_file_size(path)) return 0;
+  const Result<std::string> text = read_bounded_file(path, kMaxPemFileBytes);
+  return text ? hash_bytes(*text) : 0;
+}
 
 Result<SiteFiles::Pages> read_pages(const std::string& folder) {
   SiteFiles::Pages pages;
@@ -20,13 +28,13 @@ Result<SiteFiles::Pages> read_pages(const std::string& folder) {
     const bool digits = std::isdigit(static_cast<unsigned char>(name[1])) &&
                         std::isdigit(static_cast<unsigned char>(name[2]));
     if (!whole_class && !digits) continue;
-    std::ifstream file(entry.path(), std::ios::binary);
-    std::string page = rest_of(file);
-    if (!file.is_open() || file.bad()) {
+    Result<std::string> page = read_bounded_file(entry.path().string(), kMaxErrorPageBytes);
+    if (!page && page.error().code == ErrorCode::kTooLarge) return Failure(page.error());
+    if (!page) {
       return fail(ErrorCode::kIo, ErrorSource::kOperator,
                   "cannot read the error page " + entry.path().string());
     }
-    pages[whole_class ? name[0] - '0' : std::stoi(name)] = std::move(page);
+    pages[whole_class ? name[0] - '0' : std::stoi(name)] = *std::move(page);
   }
   if (failed) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
@@ -42,10 +50,7 @@ std::uint64_t SiteFiles::hash_of(std::initializer_list<std::string_view> names) 
   std::string all;
   for (const std::string_view name : names) {
     auto known = hashes_.find(name);
-    if (known == hashes_.end()) {
-      std::ifstream file{std::string(name), std::ios::binary};
-      known = hashes_.emplace(name, name.empty() ? 0 : hash_bytes(rest_of(file))).first;
-    }
+    if (known == hashes_.end()) known = hashes_.emplace(name, hash_of_pem_file(std::string(name))).first;
     all.append(std::to_string(known->second)) += ' ';
   }
   return hash_bytes(all);

@@ -4,10 +4,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <utility>
+
+#include "lib/base/bounded_file.h"
 
 namespace meridian {
 namespace {
@@ -72,17 +74,9 @@ Result<std::optional<std::string>> read_private_file(const std::string& path, st
   if ((info.st_mode & 077U) != 0)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path + ": other users can read this file; run chmod 600 on it");
-  std::string text;
-  std::array<char, 16 * 1024> piece{};
-  while (true) {
-    const ssize_t got = ::read(file.number, piece.data(), piece.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return io_failure(path, "cannot be read", errno);
-    if (got == 0) return text;
-    text.append(piece.data(), static_cast<std::size_t>(got));
-    if (text.size() > most_bytes)
-      return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, path + ": the file is larger than allowed");
-  }
+  Result<std::string> text = read_bounded_fd(file.number, path, most_bytes);
+  if (!text) return Failure(text.error());
+  return std::optional(*std::move(text));
 }
 
 }  // namespace meridian

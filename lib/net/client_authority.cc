@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/net/client_chain.h"
 #include "lib/net/openssl.h"
@@ -68,6 +69,8 @@ Result<std::shared_ptr<const ClientAuthority>> ClientAuthority::load(const std::
     prints += fingerprint_of(authority);
     return X509_STORE_add_cert(store, authority) == 1;
   };
+  if (Result<void> size = check_pem_file_size(ca_file); !size) return Failure(size.error());
+  if (Result<void> size = check_pem_file_size(crl_file); !size) return Failure(size.error());
   if (!for_each_in_file(ca_file, PEM_read_bio_X509, take_authority))
     return tls_failure("cannot use the CA certificates in " + ca_file);
   // An authority that another one has signed may stand in the file alone.

@@ -1,10 +1,9 @@
 #include "lib/net/dns_client.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
-#include "lib/base/rest_of.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian {
 
@@ -13,8 +12,9 @@ DnsClient::DnsClient(EventLoop& loop, Options options)
 
 void DnsClient::read_configuration() {
   if (options_.nameserver.empty()) {
-    std::ifstream file(watch_.path());
-    conf_ = ResolvConf::parse(rest_of(file));
+    constexpr std::size_t kMaxBytes = std::size_t{1024} * 1024;
+    const Result<std::string> text = read_bounded_file(watch_.path(), kMaxBytes);
+    conf_ = ResolvConf::parse(text ? *text : std::string());
   } else {
     conf_.servers = {SocketAddress::parse(options_.nameserver).value()};
   }

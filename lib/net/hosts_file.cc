@@ -1,7 +1,8 @@
 #include "lib/net/hosts_file.h"
 
 #include <algorithm>
-#include <fstream>
+
+#include "lib/base/bounded_file.h"
 
 namespace meridian {
 namespace {
@@ -31,9 +32,14 @@ void HostsFile::refresh(std::int64_t now_ms) {
 
 void HostsFile::read() {
   names_.clear();
-  std::ifstream file(watch_.path());
-  for (std::string line; std::getline(file, line);)
-    add_line(std::string_view(line).substr(0, line.find('#')));
+  // Block lists make hosts files of tens of megabytes.
+  constexpr std::size_t kMaxBytes = std::size_t{256} * 1024 * 1024;
+  const Result<std::string> text = read_bounded_file(watch_.path(), kMaxBytes);
+  for (std::string_view rest = text ? std::string_view(*text) : std::string_view(); !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    add_line(line.substr(0, line.find('#')));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+  }
   for (auto& [name, addresses] : names_) {
     std::stable_partition(addresses.begin(), addresses.end(),
                           [](const SocketAddress& address) { return address.family() == AF_INET; });

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "lib/base/bounded_file.h"
 #include "lib/net/x509.h"
 
 #if defined(MERIDIAN_SANITIZED)
@@ -67,6 +68,8 @@ Result<void> set_common_options(SSL_CTX* context, const std::string& min_version
 
 Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_file,
                               const std::string& key_file) {
+  if (Result<void> size = check_pem_file_size(certificate_file); !size) return size;
+  if (Result<void> size = check_pem_file_size(key_file); !size) return size;
   ERR_clear_error();
   if (SSL_CTX_use_certificate_chain_file(context, certificate_file.c_str()) != 1) {
     return tls_failure("cannot use the certificate in " + certificate_file);

@@ -4,11 +4,13 @@
 
 #include <map>
 
+#include "lib/base/bounded_file.h"
 #include "lib/net/x509.h"
 
 namespace meridian {
 
 std::optional<Validity> first_list_to_end(const std::string& file) {
+  if (!check_pem_file_size(file)) return std::nullopt;
   std::map<unsigned long, Validity> by_issuer;
   const BioPtr bio(BIO_new_file(file.c_str(), "r"));
   while (X509_CRL* const list =

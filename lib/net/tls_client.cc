@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/mutex.h"
 #include "lib/net/address.h"
 #include "lib/net/openssl.h"
@@ -137,6 +138,7 @@ class ClientContext final : public TlsClientContext {
       return load_certificate(context.get(), options.certificate_file, options.key_file);
     }
     Result<void> set_trust(const TlsClientOptions& options) {
+      if (Result<void> size = check_pem_file_size(options.ca_file); !size) return size;
       SSL_CTX_set_verify(context.get(), verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
       ERR_clear_error();
       if (!options.ca_file.empty() && SSL_CTX_load_verify_file(context.get(), options.ca_file.c_str()) != 1)

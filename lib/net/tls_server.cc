@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
 #include "lib/base/mutex.h"
 #include "lib/net/openssl.h"
@@ -98,6 +99,7 @@ class ServerContext final : public TlsServerContext {
     if (options.client_ca_file.empty() && options.client_ca_pem.empty()) return {};
     ERR_clear_error();
     if (!options.client_ca_file.empty()) {
+      if (Result<void> size = check_pem_file_size(options.client_ca_file); !size) return size;
       STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(options.client_ca_file.c_str());
       if (names == nullptr || SSL_CTX_load_verify_file(context, options.client_ca_file.c_str()) != 1) {
         sk_X509_NAME_pop_free(names, X509_NAME_free);

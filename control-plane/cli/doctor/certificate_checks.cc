@@ -1,12 +1,11 @@
 #include <algorithm>
-#include <fstream>
 #include <set>
-#include <sstream>
 
 #include "config/certificate_end.h"
 #include "config/check.h"
 #include "config/site_settings.h"
 #include "control-plane/cli/doctor/file_checks.h"
+#include "lib/base/bounded_file.h"
 #include "lib/net/certificate_index.h"
 #include "lib/net/tls.h"
 
@@ -79,10 +78,10 @@ void collect(const Subject& subject, std::vector<Shown>& shown, std::vector<Trus
 
 // Empty: the file cannot be read, or holds none.
 std::vector<CertificateInfo> certificates_in(const std::string& file) {
-  std::ostringstream text;
-  text << std::ifstream(file, std::ios::binary).rdbuf();
+  const Result<std::string> text = read_bounded_file(file, kMaxPemFileBytes);
+  if (!text) return {};
   std::vector<CertificateInfo> found;
-  const auto all = split_certificates(text.str());
+  const auto all = split_certificates(*text);
   for (std::size_t i = 0; all && i < all->size(); ++i) {
     if (auto info = read_certificate((*all)[i])) found.push_back(*std::move(info));
   }

@@ -1,12 +1,11 @@
-#include <fstream>
 #include <map>
-#include <sstream>
 #include <utility>
 
 #include "config/check.h"
 #include "config/site_settings.h"
 #include "config/values.h"
 #include "control-plane/cli/doctor/subject.h"
+#include "lib/base/bounded_file.h"
 #include "lib/http/authority.h"
 
 // Which servers a configuration names, and how the program would connect to them.
@@ -14,9 +13,8 @@ namespace meridian::doctor {
 namespace {
 
 std::string text_of_file(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return text.str();
+  const Result<std::string> text = read_bounded_file(path, kMaxPemFileBytes);
+  return text ? *text : std::string();
 }
 
 // Nullptr: the files are wrong, which the checks of certificates say.

@@ -1,12 +1,11 @@
 #include "control-plane/cli/drill/rehearse.h"
 
 #include <algorithm>
-#include <fstream>
-#include <sstream>
 
 #include "control-plane/cli/drill/own_lab.h"
 #include "control-plane/cli/drill/progress.h"
 #include "control-plane/cli/drill/scene.h"
+#include "lib/base/bounded_file.h"
 
 namespace meridian::drill {
 namespace {
@@ -15,11 +14,12 @@ Failure refused(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource:
 
 Result<World> load_world(const std::string& folder) {
   const std::string file = folder + "/world.json";
-  std::ifstream stream(file, std::ios::binary);
-  std::ostringstream text;
-  if (!stream || !(text << stream.rdbuf()))
+  constexpr std::size_t kMaxWorldBytes = std::size_t{16} * 1024 * 1024;
+  const Result<std::string> text = read_bounded_file(file, kMaxWorldBytes);
+  if (!text && text.error().code == ErrorCode::kTooLarge) return refused(text.error().context);
+  if (!text || text->empty())
     return refused("cannot read " + file + "; start a lab with: meridian-lab --world --state " + folder);
-  return parse_world(text.str(), file);
+  return parse_world(*text, file);
 }
 
 Result<Fault> fault_named(std::string_view name) {

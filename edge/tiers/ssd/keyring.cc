@@ -1,13 +1,11 @@
 #include "edge/tiers/ssd/keyring.h"
 
-#include <cerrno>
 #include <charconv>
 #include <cstring>
-#include <fstream>
 #include <optional>
 
+#include "lib/base/bounded_file.h"
 #include "lib/base/check.h"
-#include "lib/base/rest_of.h"
 
 namespace meridian::ssd {
 namespace {
@@ -40,13 +38,9 @@ Failure bad(const std::string& name, std::size_t line, const std::string& what) 
 }  // namespace
 
 Result<Keyring> Keyring::load(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  const std::string text = rest_of(file);
-  if (!file.good() && !file.eof()) {
-    return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot read " + path + ": " + std::strerror(errno));
-  }
-  if (text.size() > kMostFileBytes) return bad(path, 1, "the file is too long for a key file");
-  return parse(text, path);
+  const Result<std::string> text = read_bounded_file(path, kMostFileBytes);
+  if (!text) return Failure(text.error());
+  return parse(*text, path);
 }
 
 Result<Keyring> Keyring::parse(std::string_view text, const std::string& name) {

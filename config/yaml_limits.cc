@@ -1,0 +1,240 @@
+#include "config/yaml_limits.h"
+
+#include <yaml-cpp/eventhandler.h>
+
+#include <algorithm>
+#include <istream>
+#include <streambuf>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace meridian::config {
+namespace {
+
+// An exception is the only way to stop yaml-cpp's parser. load_within_limits() catches it.
+struct LimitExceeded {
+  Place place;
+  std::string sentence;
+};
+
+LimitExceeded too_deep(Place place) {
+  return {place, "lists and mappings are nested deeper than allowed: " + std::to_string(kMaxNesting)};
+}
+
+LimitExceeded too_many_values(Place place) {
+  return {place, "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
+}
+
+// The parser's input. yaml-cpp queues all tokens of a flow collection that could still be a key before it
+// reports the first of them, at over 100 bytes for each. This class inspects the text before the parser gets
+// it, and bounds the punctuation between two events. It cannot tell syntax from quoted text, so its bounds
+// are far above the exact limits that DocumentBounds applies.
+class LookaheadGuard final : public std::streambuf {
+ public:
+  explicit LookaheadGuard(std::string& text) : text_(text) {}
+
+  // Called for each value that the parser reports.
+  void reset() { depth_ = cost_ = 0; }
+
+ private:
+  static constexpr std::size_t kChunkBytes = 4096;
+  static constexpr std::size_t kMaxOpenBrackets = 50'000;
+  // A value in JSON costs at most 6, or a little more with punctuation in its text.
+  static constexpr std::size_t kMaxCost = 7 * kMaxValues;
+
+  int_type underflow() override {
+    if (offset_ == text_.size()) return traits_type::eof();
+    char* const begin = text_.data() + offset_;
+    const std::size_t size = std::min(kChunkBytes, text_.size() - offset_);
+    for (const char c : std::string_view(begin, size)) inspect(c);
+    offset_ += size;
+    setg(begin, begin, begin + size);
+    return traits_type::to_int_type(*begin);
+  }
+  void inspect(char c) {
+    constexpr std::string_view kBeforeValue = "[{,", kIndicators = "]}:?&*!#", kQuotes = "\"'";
+    if (kBeforeValue.find(c) != std::string_view::npos) cost_ += 4;
+    if (kIndicators.find(c) != std::string_view::npos) cost_ += 2;
+    if (kQuotes.find(c) != std::string_view::npos) cost_ += 1;
+    if (previous_ == '-' && static_cast<unsigned char>(c) <= ' ') cost_ += 2;
+    previous_ = c;
+    if ((c == '[' || c == '{') && ++depth_ == kMaxNesting + 1) first_too_deep_ = place_;
+    if ((c == ']' || c == '}') && depth_ > 0) --depth_;
+    if (depth_ > kMaxOpenBrackets) throw too_deep(first_too_deep_);
+    if (cost_ > kMaxCost) throw too_many_values(place_);
+    place_ = c == '\n' ? Place{place_.line + 1, 1} : Place{place_.line, place_.column + 1};
+  }
+
+  std::string& text_;
+  std::size_t offset_ = 0;
+  std::size_t depth_ = 0;
+  std::size_t cost_ = 0;
+  char previous_ = 0;
+  Place place_{1, 1};
+  Place first_too_deep_;
+};
+
+// Checks the limits of a file on the parser's events, before any node is built.
+class DocumentBounds final : public YAML::EventHandler {
+ public:
+  explicit DocumentBounds(LookaheadGuard& input) : input_(input) {}
+
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    if (++documents_ > 1) throw LimitExceeded{place_of(mark), "a second document begins here; allowed: one"};
+  }
+  void OnDocumentEnd() override {}
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    // An alias inside its own anchor expands without end.
+    const auto known = anchors_.find(anchor);
+    add(mark, known == anchors_.end() ? Size{kMaxValues + 1, 0} : known->second);
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& value) override {
+    add_leaf(mark, anchor, {1, value.size() + tag_bytes(tag)});
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value) override {
+    begin(mark, anchor, tag);
+  }
+  void OnSequenceEnd() override { end(); }
+  void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value) override {
+    begin(mark, anchor, tag);
+  }
+  void OnMapEnd() override { end(); }
+
+ private:
+  struct Size {
+    std::size_t values = 0;
+    std::size_t bytes = 0;
+  };
+  struct Open {
+    YAML::anchor_t anchor;
+    Size before;
+  };
+
+  // A %TAG directive copies its prefix into every node that uses it. Untagged nodes have "?" or "!".
+  static std::size_t tag_bytes(const std::string& tag) { return tag.size() > 1 ? tag.size() : 0; }
+  void add(const YAML::Mark& mark, const Size& more) {
+    input_.reset();
+    total_.values += more.values;
+    total_.bytes += more.bytes;
+    if (total_.values > kMaxValues) throw too_many_values(place_of(mark));
+    if (total_.bytes > kMaxFileBytes)
+      throw LimitExceeded{place_of(mark),
+                          "up to here the file has more text than allowed, with all aliases expanded: " +
+                              show(Bytes{}, kMaxFileBytes)};
+  }
+  void add_leaf(const YAML::Mark& mark, YAML::anchor_t anchor, const Size& size) {
+    add(mark, size);
+    if (anchor != YAML::NullAnchor) anchors_.emplace(anchor, size);
+  }
+  void begin(const YAML::Mark& mark, YAML::anchor_t anchor, const std::string& tag) {
+    if (open_.size() == kMaxNesting) throw too_deep(place_of(mark));
+    open_.push_back({anchor, total_});
+    add(mark, {1, tag_bytes(tag)});
+  }
+  void end() {
+    const auto [anchor, before] = open_.back();
+    open_.pop_back();
+    if (anchor != YAML::NullAnchor)
+      anchors_.emplace(anchor, Size{total_.values - before.values, total_.bytes - before.bytes});
+  }
+
+  LookaheadGuard& input_;
+  int documents_ = 0;
+  Size total_;
+  std::vector<Open> open_;
+  std::unordered_map<YAML::anchor_t, Size> anchors_;  // the size of what each alias stands for
+};
+
+// The estimated memory of a part of the configuration, once it is read.
+struct ExpandedSize {
+  std::size_t bytes = 0;
+  std::size_t rules = 0;  // not included in `bytes`
+};
+
+void add_expanded_size(const YAML::Node& node, ExpandedSize& to) {
+  constexpr std::size_t kValueBytes = 32, kListedMappingBytes = 256;
+  // Aliases can nest deeper than kMaxNesting, so this does not recurse.
+  std::vector<std::pair<YAML::Node, bool>> pending = {{node, false}};  // node, whether it is inside a rule
+  while (!pending.empty()) {
+    const auto [next, in_rule] = pending.back();
+    pending.pop_back();
+    if (!in_rule) to.bytes += kValueBytes + (next.IsScalar() ? next.Scalar().size() : 0);
+    if (next.IsScalar()) continue;
+    for (const auto& member : next) {
+      if (next.IsSequence()) {
+        if (!in_rule && member.IsMap()) to.bytes += kListedMappingBytes;
+        pending.emplace_back(member, in_rule);
+        continue;
+      }
+      const bool is_rules = member.first.IsScalar() && member.first.Scalar() == "rules";
+      if (is_rules) to.rules += member.second.size();
+      pending.emplace_back(member.first, in_rule);
+      pending.emplace_back(member.second, in_rule || is_rules);
+    }
+  }
+}
+
+void check_expanded_size(const YAML::Node& document) {
+  const YAML::Node defaults = document["site_defaults"];
+  const YAML::Node sites = document["sites"];
+  const std::size_t site_count = sites.IsDefined() && sites.IsSequence() ? sites.size() : 0;
+  ExpandedSize of_defaults;
+  if (defaults.IsDefined()) add_expanded_size(defaults, of_defaults);
+  if (of_defaults.bytes * site_count > kMaxExpandedDefaultsBytes) {
+    throw LimitExceeded{place_of(defaults),
+                        "site_defaults: " + std::to_string(site_count) + " sites each get a copy of about " +
+                            std::to_string(of_defaults.bytes) + " bytes, together more than allowed: " +
+                            show(Bytes{}, kMaxExpandedDefaultsBytes)};
+  }
+  const std::string too_many_rules =
+      "up to here the file has more rules than allowed: " + std::to_string(kMaxRules);
+  std::size_t rules = of_defaults.rules;
+  if (rules > kMaxRules) throw LimitExceeded{place_of(defaults), too_many_rules};
+  std::size_t rule_bytes = 0;
+  for (std::size_t i = 0; i < site_count; ++i) {
+    ExpandedSize site = of_defaults;
+    add_expanded_size(sites[i], site);
+    rules += site.rules;
+    rule_bytes += site.rules * site.bytes;
+    if (rules > kMaxRules) throw LimitExceeded{place_of(sites[i]), too_many_rules};
+    if (rule_bytes > kMaxExpandedRulesBytes) {
+      throw LimitExceeded{place_of(sites[i]),
+                          "each rule gets a copy of its site; up to here these are larger than allowed: " +
+                              show(Bytes{}, kMaxExpandedRulesBytes)};
+    }
+  }
+}
+
+}  // namespace
+
+YAML::Node load_within_limits(std::string_view text, Problems& problems) {
+  if (text.size() > kMaxFileBytes) {
+    problems.add("", "the file has more than " + show(Bytes{}, kMaxFileBytes));
+    return {};
+  }
+  try {
+    std::string copy(text);
+    LookaheadGuard input(copy);
+    std::istream stream(&input);
+    YAML::Parser parser(stream);
+    DocumentBounds bounds(input);
+    parser.HandleNextDocument(bounds);
+    YAML::Node document = YAML::Load(copy);
+    if (!document.IsMap()) return document;
+    // YAML::LoadAll is not used: on some texts (a comma first) it finds documents without end.
+    parser.HandleNextDocument(bounds);
+    check_expanded_size(document);
+    return document;
+  } catch (const LimitExceeded& exceeded) {
+    problems.add_at(exceeded.place, "", exceeded.sentence);
+  }
+  return {};
+}
+
+}  // namespace meridian::config

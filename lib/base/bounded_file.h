@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "lib/base/result.h"
+
+// Reads files that an operator names. A regular file over the limit is refused before it is read; a pipe or a
+// device is refused once it has delivered more than the limit. Errors name the file, and kTooLarge names the
+// limit. All functions block.
+namespace meridian {
+
+inline constexpr std::size_t kMaxFirstLineBytes = std::size_t{64} * 1024;
+// Large enough for the revocation list of a public CA.
+inline constexpr std::size_t kMaxPemFileBytes = std::size_t{256} * 1024 * 1024;
+
+[[nodiscard]] Result<std::string> read_bounded_file(const std::string& path, std::size_t max_bytes);
+// Reads an open descriptor to its end. `name` stands for it in errors.
+[[nodiscard]] Result<std::string> read_bounded_fd(int fd, const std::string& name, std::size_t max_bytes);
+
+// Returns the first line without its newline, or "" for an empty file. Does not wait for the end of a pipe.
+[[nodiscard]] Result<std::string> read_first_line(const std::string& path);
+[[nodiscard]] Result<std::string> read_first_line_fd(int fd, const std::string& name);
+
+// Call before OpenSSL opens a file by its name, because OpenSSL reads without a limit. Fails for a pipe, a
+// device, or a file over kMaxPemFileBytes. A missing file passes, so that the caller reports it.
+[[nodiscard]] Result<void> check_pem_file_size(const std::string& path);
+
+}  // namespace meridian
