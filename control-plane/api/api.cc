@@ -137,6 +137,8 @@ Api::Verdict Api::authorise(const Route& route, ApiRequest& request) const {
                       (request.session_until_ms > 0 ? "session" : "token") + " has the role " +
                       std::string(name_of(request.token.role)) + ".");
   }
+  if (request.token.is_site_scoped() && !route.access.site_tokens)
+    return refuse(403, "site", "This route concerns the whole fleet; the token is limited to some sites.");
   return {};
 }
 

@@ -39,7 +39,7 @@ void write_report(const EdgeReports::Known& known, wire::JsonWriter& to) {
 
 }  // namespace
 
-void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to) const {
+void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report) const {
   const std::int64_t now_ms = loop_.now_ms();
   to.begin_object();
   write_members(edge, to);
@@ -50,7 +50,8 @@ void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to) const 
     const std::uint64_t log_seq = log_.state()->edge_seq();
     to.key("applied_seq").number(known->report.applied_seq);
     to.key("lag").number(log_seq - std::min(log_seq, known->report.applied_seq));
-    write_report(*known, to);
+    // A report has the traffic of all sites, and errors that quote the configuration.
+    if (with_report) write_report(*known, to);
   }
   to.end_object();
 }
@@ -70,7 +71,7 @@ void EdgeRoutes::list(const ApiRequest& request) {
   for (std::size_t listed = 0; each != all.end() && listed < paging.limit; ++each) {
     last = each->first;
     if (region.value && each->second.region != *region.value) continue;
-    write_edge(each->second, writer);
+    write_edge(each->second, writer, !request.token.is_site_scoped());
     ++listed;
   }
   writer.end_array();

@@ -86,7 +86,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   std::optional<ApiAnswer> why_no_joining() const;
   // Why other edges must not connect to an address; nothing when they may.
   std::optional<ApiAnswer> refusal_of_peer(const std::string& edge, const std::string& peer) const;
-  void write_edge(const EdgeRecord& edge, wire::JsonWriter& to) const;
+  void write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report = true) const;
   std::string token_text(const std::string& edge, const std::string& secret) const;
 
   EventLoop& loop_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/wire/json.h"
+#include "lib/wire/purge_retention.h"
 
 namespace meridian::control {
 namespace {
@@ -68,6 +69,15 @@ void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
 }
 
 }  // namespace
+
+bool LogFilter::takes(const Entry& entry) const {
+  const bool is_kind = kind.empty() || ("," + kind + ",").find("," + entry.kind + ",") != std::string::npos;
+  if (!is_kind || (!author.empty() && entry.author != author)) return false;
+  if (!caller.is_site_scoped()) return true;
+  if (entry.kind != "purge") return false;
+  const Result<wire::Purge> purge = wire::parse_purge(entry.payload);
+  return purge && caller.covers_all(wire::sites_of(*purge));
+}
 
 std::string public_line(const Entry& entry) {
   constexpr std::array<std::string_view, 6> kWithSecrets = {"token",

@@ -20,10 +20,8 @@ std::string public_line(const Entry& entry);
 struct LogFilter {
   std::string kind = {};    // one, or several with commas between them; empty: of every kind
   std::string author = {};  // empty: by anybody
-  bool takes(const Entry& entry) const {
-    const bool is_kind = kind.empty() || ("," + kind + ",").find("," + entry.kind + ",") != kind.npos;
-    return is_kind && (author.empty() || entry.author == author);
-  }
+  Token caller = {};        // a site-scoped token sees only the purges that it could have made
+  bool takes(const Entry& entry) const;
 };
 
 // A page of the log: {"entries": [...], "next": SEQ, "more": BOOL}. The following page begins after `next`.

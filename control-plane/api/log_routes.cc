@@ -33,14 +33,14 @@ void LogRoutes::state(const ApiRequest& request) {
   if (at.is_broken) return request.answer(problem(400, "query", "`at` must be the number of one entry."));
   if (!at.value) {
     ApiAnswer answer;
-    answer.body = parts_.log.state()->summary() + "\n";
+    answer.body = parts_.log.state()->summary(request.token) + "\n";
     return request.answer(answer);
   }
   const auto is_wanted = [call = request.call] { return call->is_open(); };
   past_states_.read(*at.value, is_wanted, [this, request](const Result<State>& state) {
     if (!state) return request.answer(problem_with_log(state.error()));
     ApiAnswer answer;
-    answer.body = state->summary() + "\n";
+    answer.body = state->summary(request.token) + "\n";
     request.answer(answer);
   });
 }
@@ -60,7 +60,7 @@ void LogRoutes::entries(const ApiRequest& request) {
                                   "The query may have after=SEQ, limit=1..., kind=NAME, author=NAME and "
                                   "follow=true, each at most once."));
   }
-  LogFilter filter{kind.value.value_or(""), author.value.value_or("")};
+  LogFilter filter{kind.value.value_or(""), author.value.value_or(""), request.token};
   if (follows && request.call->request().method != http::Method::kHead) {
     LogFollower::begin(parts_.loop, reads_, parts_.log, request.call,
                        after.value.value_or(parts_.log.state()->seq()), std::move(filter),

@@ -9,6 +9,14 @@
 #include "control-plane/api/computation.h"
 
 namespace meridian::control {
+
+// The parts of an answer to GET /v1/sites.
+struct SiteListing {
+  std::uint64_t version = 0;
+  std::vector<std::pair<std::string, std::string>> sites;  // name, JSON object
+  std::string regions;                                     // JSON array
+};
+
 namespace {
 
 using Presence = EdgeReports::Presence;
@@ -21,31 +29,32 @@ std::string rounded(double value) {
   return text.data();
 }
 
-void write_config(const State& state, wire::JsonWriter& to) {
+void write_config(const State& state, bool with_reason, wire::JsonWriter& to) {
   const wire::FleetConfig& fleet = state.config().fleet();
   to.key("config").begin_object().key("version").number(fleet.version());
   to.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
   if (const wire::Rollout* const rollout = fleet.rollout()) {
     to.key("rolling_out").number(rollout->document.version).key("halted").flag(rollout->is_halted);
-    if (rollout->is_halted) to.key("why").string(rollout->why);
+    if (rollout->is_halted && with_reason) to.key("why").string(rollout->why);
   }
   to.end_object();
 }
 
-std::string sites_text(const ConfigVersion& version) {
+SiteListing site_listing(const ConfigVersion& version) {
   const auto fleet = config::load_fleet_text(*version.text, "version " + std::to_string(version.number));
-  std::string text;
-  wire::JsonWriter writer(text);
-  writer.begin_object().key("version").number(version.number).key("sites").begin_array();
+  SiteListing listing;
+  listing.version = version.number;
   for (std::size_t i = 0; fleet && i < fleet->sites.size(); ++i) {
     const config::SiteConfig& site = fleet->sites[i];
+    wire::JsonWriter writer(listing.sites.emplace_back(site.name, "").second);
     writer.begin_object().key("name").string(site.name).key("hosts").begin_array();
     for (const auto& host : site.hosts) writer.string(config::show(host));
     writer.end_array().key("origins").begin_array();
     for (const config::OriginConfig& origin : site.origins) writer.string(origin.url);
     writer.end_array().end_object();
   }
-  writer.end_array().key("regions").begin_array();
+  wire::JsonWriter writer(listing.regions);
+  writer.begin_array();
   for (std::size_t i = 0; fleet && i < fleet->regions.size(); ++i) {
     const config::FleetRegionConfig& region = fleet->regions[i];
     writer.begin_object().key("name").string(region.name);
@@ -55,7 +64,18 @@ std::string sites_text(const ConfigVersion& version) {
     }
     writer.end_object();
   }
-  writer.end_array().end_object();
+  writer.end_array();
+  return listing;
+}
+
+std::string sites_text(const SiteListing& listing, const Token& caller) {
+  std::string text;
+  wire::JsonWriter writer(text);
+  writer.begin_object().key("version").number(listing.version).key("sites").begin_array();
+  for (const auto& [name, json] : listing.sites) {
+    if (caller.covers(name)) writer.raw(json);
+  }
+  writer.end_array().key("regions").raw(listing.regions).end_object();
   return text + "\n";
 }
 
@@ -87,8 +107,7 @@ std::vector<Finding> OverviewRoutes::look(const Regions& regions) {
   return found;
 }
 
-void OverviewRoutes::write_findings(const Regions& regions, wire::JsonWriter& to) {
-  const std::vector<Finding> found = look(regions);
+void OverviewRoutes::write_findings(const std::vector<Finding>& found, wire::JsonWriter& to) const {
   to.key("settled").flag(loop_.now_ms() >= settled_ms_);
   to.key("found").number(found.size()).key("findings").begin_array();
   for (std::size_t i = 0; i < std::min(found.size(), kMostFindings); ++i) write(found[i], to);
@@ -115,21 +134,21 @@ void OverviewRoutes::show_history(const ApiRequest& request) const {
 void OverviewRoutes::show_sites(const ApiRequest& request) {
   const ConfigVersion* const newest = log_.state()->config().newest();
   const std::uint64_t version = newest == nullptr || newest->text == nullptr ? 0 : newest->number;
-  const auto answer = [request](const std::shared_ptr<const std::string>& text) {
+  const auto answer = [request](const std::shared_ptr<const SiteListing>& listing) {
     ApiAnswer made;
-    made.body = *text;
+    made.body = sites_text(*listing, request.token);
     request.answer(made);
   };
   if (version == 0) return request.answer(problem(404, "no-config", "The fleet has no configuration yet."));
   if (sites_ != nullptr && sites_version_ == version) return answer(sites_);
   const auto read = [state = log_.state(), version] {
-    return std::make_shared<const std::string>(sites_text(*state->config().version(version)));
+    return std::make_shared<const SiteListing>(site_listing(*state->config().version(version)));
   };
   compute(reads_, thread_, request, read,
-          [this, version, answer](const std::shared_ptr<const std::string>& text) {
-            sites_ = text;
+          [this, version, answer](const std::shared_ptr<const SiteListing>& listing) {
+            sites_ = listing;
             sites_version_ = version;
-            answer(text);
+            answer(listing);
           });
 }
 
@@ -170,25 +189,27 @@ void OverviewRoutes::write_troubled(wire::JsonWriter& to) const {
 }
 
 void OverviewRoutes::show(const ApiRequest& request) {
+  if (request.token.is_site_scoped()) return request.answer(overview(false));
   const std::uint64_t seq = log_.state()->seq();
   if (made_.body.empty() || made_seq_ != seq || loop_.now_ms() - made_ms_ >= kOverviewMs) {
-    made_ = overview();
+    made_ = overview(true);
     made_seq_ = seq;
     made_ms_ = loop_.now_ms();
   }
   request.answer(made_);
 }
 
-ApiAnswer OverviewRoutes::overview() {
+ApiAnswer OverviewRoutes::overview(bool is_fleet_wide) {
   const State& state = *log_.state();
   ApiAnswer answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("now_ms").integer(loop_.wall_ms()).key("node").string(log_.node());
   writer.key("leader").string(state.leader()).key("seq").number(state.seq());
   writer.key("current").flag(log_.is_current());
-  write_config(state, writer);
-  const Regions regions = sum_by_region(state.members().edges(), reports_, loop_.now_ms());
-  write_findings(regions, writer);
+  write_config(state, is_fleet_wide, writer);
+  const Regions regions =
+      is_fleet_wide ? sum_by_region(state.members().edges(), reports_, loop_.now_ms()) : Regions();
+  write_findings(is_fleet_wide ? look(regions) : std::vector<Finding>(), writer);
   writer.key("regions").begin_array();
   for (const auto& [name, sum] : regions) write_region(name, sum, writer);
   writer.end_array();

@@ -17,6 +17,8 @@
 
 namespace meridian::control {
 
+struct SiteListing;
+
 // The fleet at a glance. Small however many edges there are, because consoles ask for it all the time. On the
 // log's loop.
 class OverviewRoutes final : public RouteHandler {
@@ -37,10 +39,11 @@ class OverviewRoutes final : public RouteHandler {
   static constexpr std::int64_t kLookMs = 2000;
 
   void show(const ApiRequest& request);
-  ApiAnswer overview();
+  // Findings, roll-out errors and the sums of regions concern all sites, so they need `is_fleet_wide`.
+  ApiAnswer overview(bool is_fleet_wide);
   using Regions = std::map<std::string, RegionSum>;
   std::vector<Finding> look(const Regions& regions);
-  void write_findings(const Regions& regions, wire::JsonWriter& to);
+  void write_findings(const std::vector<Finding>& found, wire::JsonWriter& to) const;
   void show_history(const ApiRequest& request) const;
   void show_sites(const ApiRequest& request);
   void write_region(const std::string& name, const RegionSum& sum, wire::JsonWriter& to) const;
@@ -60,8 +63,8 @@ class OverviewRoutes final : public RouteHandler {
   ApiAnswer made_;
   std::uint64_t made_seq_ = 0;
   std::int64_t made_ms_ = 0;
-  // The sites in the newest version of the fleet's document, as JSON. Read once, however many consoles ask.
-  std::shared_ptr<const std::string> sites_;
+  // The sites in the newest version of the fleet's document. Read once, however many consoles ask.
+  std::shared_ptr<const SiteListing> sites_;
   std::uint64_t sites_version_ = 0;
   WorkQueue reads_{20};
 };

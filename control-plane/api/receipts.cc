@@ -98,6 +98,9 @@ void Receipts::handle(RouteId, const ApiRequest& request) {
         "The path must end in the seq of an entry, as in /v1/purges/120; the query may have follow=true."));
   if (*seq > log_.state()->seq())
     return request.answer(problem(404, "no-such-entry", "The log has no entry with this seq yet."));
+  const wire::RetainedPurge* const purge = log_.state()->find_purge(*seq);
+  if (request.token.is_site_scoped() && (purge == nullptr || !request.token.covers_all(purge->sites)))
+    return request.answer(problem(403, "site", "This entry is not a recent purge of the token's sites."));
   const bool is_lines = follows && request.call->request().method != http::Method::kHead;
   if (is_lines && followers_.size() >= kMostFollowers)
     return request.answer(problem(

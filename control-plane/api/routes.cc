@@ -14,11 +14,12 @@ namespace {
 
 constexpr Access kOpen = {};
 constexpr Access kViewer = {Role::kViewer};
+constexpr Access kSiteViewer = {Role::kViewer, false, true};
 constexpr Access kOperator = {Role::kOperator};
 constexpr Access kAdmin = {Role::kAdmin};
 constexpr Access kEdge = {std::nullopt, true};
 constexpr Access kViewerOrEdge = {Role::kViewer, true};
-constexpr Access kPurgerOrEdge = {Role::kPurger, true};
+constexpr Access kSitePurgerOrEdge = {Role::kPurger, true, true};
 
 constexpr std::size_t kNoBody = 0;
 // Holds a join token and a certificate request, and anybody may send it.

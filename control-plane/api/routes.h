@@ -44,6 +44,8 @@ inline constexpr std::size_t kRouteGroups = 16;
 struct Access {
   std::optional<Role> role;  // the least role of a token; nothing: tokens are not accepted
   bool edges = false;        // whether edges may use it, with their certificates
+  // Whether site-scoped tokens may use it. The handler must then leave out everything about other sites.
+  bool site_tokens = false;
   bool is_open() const { return !role && !edges; }
 };
 // "viewer", "edge", "viewer or edge", "open".

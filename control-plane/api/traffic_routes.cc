@@ -53,6 +53,8 @@ std::optional<double> first_byte_ms(const FirstBytes& counts, double share) {
 
 void TrafficRoutes::handle(RouteId route, const ApiRequest& request) {
   if (route == RouteId::kTraffic) return list(request);
+  if (!request.token.covers(request.id))
+    return request.answer(problem(403, "site", "The token is limited to other sites."));
   show(request);
 }
 
@@ -63,6 +65,7 @@ void TrafficRoutes::list(const ApiRequest& request) const {
   writer.begin_object().key("until_ms").integer(history_.until_ms()).key("span_ms").integer(span_ms);
   writer.key("sites").begin_array();
   history_.for_each_recent([&](const std::string& site, const SiteCounts& counts) {
+    if (!request.token.covers(site)) return;
     writer.begin_object().key("site").string(site);
     for (const auto& [name, number] : kRates) write_rate(counts.*number, span_ms, writer.key(name));
     writer.end_object();

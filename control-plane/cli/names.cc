@@ -39,7 +39,12 @@ Result<std::vector<std::string>> names_of(Session& session, const std::string& k
     for (std::size_t i = 0; fleet && i < fleet->regions.size(); ++i) names.push_back(fleet->regions[i].name);
     return names.empty() ? listed(session, "/v1/edges", "edges", "region") : names;
   }
-  for (std::size_t i = 0; fleet && i < fleet->sites.size(); ++i) names.push_back(fleet->sites[i].name);
+  if (!fleet) {
+    // A site-scoped token cannot read the document.
+    Result<std::vector<std::string>> own = listed(session, "/v1/sites", "sites", "name");
+    return own ? *std::move(own) : names;
+  }
+  for (const config::SiteConfig& site : fleet->sites) names.push_back(site.name);
   return names;
 }
 

@@ -115,19 +115,23 @@ std::optional<NotApplied> State::apply(const Entry& entry) {
 }
 
 bool State::apply_purge(const Entry& entry) {
-  if (!wire::parse_purge(entry.payload)) return false;
-  keep_purge({entry.seq, entry.time_ms, entry.payload});
+  const Result<wire::Purge> purge = wire::parse_purge(entry.payload);
+  if (!purge) return false;
+  retention_.append(purges_, {entry.seq, entry.time_ms, entry.payload, wire::sites_of(*purge)});
   return true;
 }
 
-void State::keep_purge(KeptPurge purge) {
-  purge_bytes_ += purge.payload.size();
-  purges_.push_back(std::make_shared<const KeptPurge>(std::move(purge)));
-  while (purges_.size() > kMostPurges || purge_bytes_ > kMostPurgeBytes) {
-    purge_floor_ = purges_.front()->seq;
-    purge_bytes_ -= purges_.front()->payload.size();
-    purges_.pop_front();
+const wire::RetainedPurge* State::find_purge(std::uint64_t seq) const {
+  std::size_t low = 0;
+  for (std::size_t high = purges_.size(); low < high;) {
+    const std::size_t middle = low + (high - low) / 2;
+    if (purges_[middle]->seq < seq) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
   }
+  return low < purges_.size() && purges_[low]->seq == seq ? purges_[low].get() : nullptr;
 }
 
 bool State::apply_token(const Entry& entry) {

@@ -17,6 +17,7 @@
 #include "control-plane/log/tokens.h"
 #include "control-plane/log/verdicts.h"
 #include "lib/base/result.h"
+#include "lib/wire/purge_retention.h"
 
 namespace meridian::control {
 
@@ -30,14 +31,6 @@ enum class NotApplied : std::uint8_t {
 };
 std::string_view name_of(NotApplied reason);
 
-// A purge that some edges may not have applied yet.
-struct KeptPurge {
-  std::uint64_t seq = 0;
-  std::int64_t time_ms = 0;  // of its entry: since then the matches of a soft purge are stale
-  std::string payload;       // wire::Purge as JSON
-  bool operator==(const KeptPurge&) const = default;
-};
-
 // The state of the cluster after all entries up to `seq`. A pure fold: every node that has read the same
 // entries has the same state. A value whose copies share the large parts. One copy is made for each batch of
 // entries, and then published as shared_ptr<const State> for any thread to read.
@@ -45,9 +38,9 @@ struct KeptPurge {
 // The state's limits are constants and not parameters: two nodes that forget differently would disagree.
 class State {
  public:
-  // How many purges are kept for edges that have not applied them, and their size. The oldest are dropped
-  // first. An edge that has missed a dropped purge has to revalidate everything that it stored before
-  // (purge_floor()).
+  // How many purges are kept for edges that have not applied them, and their size. wire::PurgeRetention
+  // decides which are discarded. An edge that has missed a purge up to purge_floor() has to revalidate
+  // everything that it stored before.
   static constexpr std::size_t kMostPurges = 50'000;
   static constexpr std::size_t kMostPurgeBytes = 16 * 1024 * 1024;
 
@@ -70,13 +63,15 @@ class State {
   // The last entry that is for edges, and the checksum over all such entries (wire::next_chain).
   std::uint64_t edge_seq() const { return edge_seq_; }
   std::uint64_t chain() const { return chain_; }
-  const SharedList<std::shared_ptr<const KeptPurge>>& purges() const { return purges_; }
+  const SharedList<wire::PurgeRetention::Item>& purges() const { return purges_; }
   // When this log began, or went on after it had lost entries, in microseconds since the Unix epoch by the
   // writer's clock. Edges add the era to seqs, so that everything that they stored before it is older than
   // any later purge.
   std::uint64_t era() const { return era_; }
-  // Every purge with a larger seq is in purges().
-  std::uint64_t purge_floor() const { return purge_floor_; }
+  // Every purge with a larger seq is in purges(), or is covered by a summary there.
+  std::uint64_t purge_floor() const { return retention_.floor(); }
+  // Returns nullptr if the entry is not a purge, or is no longer kept.
+  const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
   // The configuration of the fleet, its versions and its roll-out.
   const ConfigHistory& config() const { return *config_; }
@@ -106,13 +101,14 @@ class State {
   // The whole state, for the store's base.
   std::string to_text() const;
   [[nodiscard]] static Result<State> parse(std::string_view text);
-  // For an answer of the API: without the digests of tokens, and with only the lengths of long lists.
-  std::string summary() const;
+  // For an answer of the API: without the digests of tokens, and with only the lengths of long lists. A
+  // `caller` that is limited to sites sees no token but its own.
+  std::string summary(const Token& caller = {}) const;
   // For an edge:
   // {"purges":{"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]},"config":{...},
   // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}; config as wire::FleetConfig
   // writes it, once there is one, verdicts once a region was lost, and the last two as SteeringLog writes
-  // them.
+  // them. If some purges are summarized, "purges" also has "older", with a floor and a list of its own.
   std::string for_edges() const;
 
   State();
@@ -135,18 +131,16 @@ class State {
   bool apply_drain(const Entry& entry) { return steering_.apply_drain(entry); }
   bool apply_load(const Entry& entry) { return steering_.apply_load(entry); }
   bool apply_certificate(const Entry& entry) { return certificates_.apply(entry); }
-  void keep_purge(KeptPurge purge);
 
   std::uint64_t seq_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t edge_seq_ = 0;
   std::uint64_t chain_ = 0;
-  std::uint64_t purge_floor_ = 0;
-  std::size_t purge_bytes_ = 0;
+  wire::PurgeRetention retention_{kMostPurges, kMostPurgeBytes};
   std::size_t token_bytes_ = 0;
   std::string leader_;
   std::shared_ptr<const Tokens> tokens_;
-  SharedList<std::shared_ptr<const KeptPurge>> purges_;
+  SharedList<wire::PurgeRetention::Item> purges_;
   std::shared_ptr<const ConfigHistory> config_;
   Membership members_;
   Verdicts verdicts_;

@@ -39,7 +39,7 @@ std::string State::to_text() const {
   writer.begin_object().key("format").number(kFormat).key("seq").number(seq_).key("epoch").number(epoch_);
   writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
   writer.key("chain").string(wire::chain_text(chain_)).key("era").number(era_);
-  writer.key("purge_floor").number(purge_floor_);
+  writer.key("purge_floor").number(purge_floor());
   writer.key("tokens").begin_array();
   for (const auto& [id, token] : *tokens_)
     writer.begin_array().number(token.seq).raw(serialize(token)).end_array();
@@ -47,7 +47,7 @@ std::string State::to_text() const {
   members_.write(writer);
   writer.key("purges").begin_array();
   for (std::size_t i = 0; i < purges_.size(); ++i) {
-    const KeptPurge& purge = *purges_[i];
+    const wire::RetainedPurge& purge = *purges_[i];
     writer.begin_array().number(purge.seq).raw(purge.payload).integer(purge.time_ms).end_array();
   }
   writer.end_array().key("keys").begin_array();
@@ -77,7 +77,7 @@ Result<State> State::parse(std::string_view text) {
   state.leader_ = fields.text("leader", 0, kMostNameBytes);
   state.edge_seq_ = fields.number("edge_seq");
   state.era_ = fields.number_or("era", 0);
-  state.purge_floor_ = fields.number("purge_floor");
+  state.retention_.restore_floor(fields.number("purge_floor"));
   const Result<std::uint64_t> chain = wire::parse_chain(fields.text("chain", 16, 16));
   if (chain) state.chain_ = *chain;
   auto tokens = std::make_shared<Tokens>();
@@ -94,10 +94,12 @@ Result<State> State::parse(std::string_view text) {
   state.members_.read(fields);
   if (const wire::Json* const all = rows(fields, "purges", kMostPurges, 3, 1)) {
     for (const wire::Json& row : all->items()) {
-      if (const auto purge = wire::parse_purge(row.items()[1]); !purge) return Failure(purge.error());
+      const Result<wire::Purge> purge = wire::parse_purge(row.items()[1]);
+      if (!purge) return Failure(purge.error());
       const std::uint64_t time_ms = row.items().size() == 3 ? row.items()[2].number().value_or(0) : 0;
-      state.keep_purge({row.items()[0].number().value_or(0), static_cast<std::int64_t>(time_ms),
-                        row.items()[1].to_text()});
+      state.retention_.append(state.purges_,
+                              {row.items()[0].number().value_or(0), static_cast<std::int64_t>(time_ms),
+                               row.items()[1].to_text(), wire::sites_of(*purge)});
     }
   }
   if (const wire::Json* const all = rows(fields, "keys", kMostKeysRead, 3)) {
@@ -118,20 +120,21 @@ Result<State> State::parse(std::string_view text) {
   return state;
 }
 
-std::string State::summary() const {
+std::string State::summary(const Token& caller) const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(seq_).key("epoch").number(epoch_);
   writer.key("leader").string(leader_).key("edge_seq").number(edge_seq_);
   writer.key("chain").string(wire::chain_text(chain_));
   writer.key("purges").begin_object().key("kept").number(purges_.size());
-  writer.key("floor").number(purge_floor_).end_object();
+  writer.key("floor").number(purge_floor()).end_object();
   const wire::FleetConfig& fleet = config_->fleet();
   writer.key("config").begin_object().key("version").number(fleet.version());
   if (fleet.stable() != nullptr) writer.key("stable").number(fleet.stable()->version);
   if (fleet.rollout() != nullptr) writer.key("rolling_out").number(fleet.rollout()->document.version);
   writer.end_object().key("idempotency_keys").number(keys_.size()).key("tokens").begin_array();
   for (const auto& [id, token] : *tokens_) {
+    if (caller.is_site_scoped() && id != caller.id) continue;
     writer.begin_object();
     write_members(token, writer);
     writer.key("seq").number(token.seq).end_object();
@@ -146,14 +149,24 @@ std::string State::for_edges() const {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("purges").begin_object().key("era").number(era_);
-  writer.key("floor").number(purge_floor_);
-  writer.key("kept").begin_array();
-  for (std::size_t i = 0; i < purges_.size(); ++i) {
-    const KeptPurge& purge = *purges_[i];
-    writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
-    writer.key("purge").raw(purge.payload).end_object();
+  const auto write_purges = [&](std::uint64_t floor, std::uint64_t up_to) {
+    writer.key("floor").number(floor).key("kept").begin_array();
+    for (std::size_t i = 0; i < purges_.size(); ++i) {
+      const wire::RetainedPurge& purge = *purges_[i];
+      if (purge.seq <= floor || purge.seq > up_to) continue;
+      writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
+      writer.key("purge").raw(purge.payload).end_object();
+    }
+    writer.end_array();
+  };
+  // Edges of earlier releases ignore "older", and expect every purge above "floor" unchanged.
+  write_purges(retention_.exact_after(), UINT64_MAX);
+  if (retention_.exact_after() > purge_floor()) {
+    writer.key("older").begin_object();
+    write_purges(purge_floor(), retention_.exact_after());
+    writer.end_object();
   }
-  writer.end_array().end_object();
+  writer.end_object();
   if (config_->fleet().has_any()) {
     writer.key("config");
     config_->fleet().write(writer);

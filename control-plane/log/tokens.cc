@@ -21,6 +21,16 @@ constexpr std::size_t kSecretDigits = 48;
 
 std::string_view name_of(Role role) { return kRoles[static_cast<std::size_t>(role)]; }
 
+bool Token::covers(std::string_view site) const {
+  return !is_site_scoped() || std::find(sites.begin(), sites.end(), site) != sites.end();
+}
+
+bool Token::covers_all(const std::vector<std::string>& purged_sites) const {
+  if (purged_sites.empty()) return !is_site_scoped();
+  return std::all_of(purged_sites.begin(), purged_sites.end(),
+                     [this](const std::string& site) { return covers(site); });
+}
+
 Result<Role> parse_role(std::string_view text) {
   const auto* const found = std::find(kRoles.begin(), kRoles.end(), text);
   if (found == kRoles.end())

@@ -25,10 +25,15 @@ struct Token {
   std::string id;    // 16 hex digits: the public part of the text
   std::string name;  // names the holder in the log
   Role role = Role::kViewer;
-  std::vector<std::string> sites;  // for a purger: the sites that it may purge; empty: all
+  std::vector<std::string> sites;  // for a purger: the sites that it may see and purge; empty: all
   std::string digest;              // SHA-256 of the whole text, in hex
   std::uint64_t seq = 0;           // of the entry that made it
   bool operator==(const Token&) const = default;
+
+  bool is_site_scoped() const { return !sites.empty(); }
+  bool covers(std::string_view site) const;
+  // Whether the token covers a purge of these sites (wire::sites_of). An empty list stands for every site.
+  bool covers_all(const std::vector<std::string>& purged_sites) const;
 };
 
 inline constexpr std::size_t kMostTokens = 10'000;

@@ -52,7 +52,7 @@ void ControlState::add(std::uint64_t seq, std::int64_t time_ms, std::string_view
     if (widened_.size() == wire::kMostWidened) widened_.erase(widened_.begin());
     widened_.push_back({seq, std::move(read.widened->to), std::move(read.widened->why)});
   }
-  to.push_back({seq, std::move(read.purge), time_ms / 1000});
+  to.push_back({seq, std::move(read.purge), time_ms / 1000, wire::is_purge_summary(time_ms, payload)});
 }
 
 void ControlState::forget_widened(std::uint64_t up_to_seq) {

@@ -21,7 +21,7 @@ std::uint64_t Follower::highest() const {
 // forgotten here, and our position.
 bool Follower::remembers_the_same(const StreamSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
-  const std::uint64_t from = std::max(snapshot.floor, forgotten_);
+  const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, forgotten_});
   auto ours = std::upper_bound(purges_.begin(), purges_.end(), from,
                                [](std::uint64_t seq, const Known& known) { return seq < known.seq; });
   auto theirs =
@@ -66,7 +66,7 @@ Follows Follower::decide(const wire::Event& event, const StreamSnapshot* snapsho
 void Follower::remember(std::uint64_t seq, std::string_view payload) {
   purges_.push_back({seq, hash_bytes(payload)});
   if (purges_.size() <= kMostPurges) return;
-  forgotten_ = purges_.front().seq;
+  forgotten_ = std::max(forgotten_, purges_.front().seq);
   purges_.pop_front();
 }
 
@@ -91,6 +91,7 @@ void Follower::adopt(const wire::Event& event, const StreamSnapshot& snapshot, b
     }
     while (!purges_.empty() && purges_.back().seq > snapshot.floor) purges_.pop_back();
   }
+  forgotten_ = std::max(forgotten_, snapshot.summarized);
   for (const StreamSnapshot::Kept& kept : snapshot.kept) remember(kept.seq, kept.payload);
   epoch_ = event.epoch;
   position_ = {event.seq, event.chain};

@@ -120,14 +120,12 @@ void KeptRecords::add_change(std::string_view text) {
 }
 
 void KeptRecords::add(PurgeRecord purge) {
-  bytes_ += purge.payload.size();
-  purges_.push_back(std::move(purge));
-  while (purges_.size() > most_purges_ || bytes_ > most_bytes_) {
-    floor.floor = std::max(floor.floor, floor.era + purges_.front().seq);
-    floor.forgotten = std::max(floor.forgotten, purges_.front().seq);
-    bytes_ -= purges_.front().payload.size();
-    purges_.pop_front();
-  }
+  // An unreadable purge may concern any site.
+  const Result<wire::Purge> parsed = wire::parse_purge(purge.payload);
+  retention_.append(purges_, {purge.seq, purge.time_ms, std::move(purge.payload),
+                              parsed ? wire::sites_of(*parsed) : std::vector<std::string>()});
+  if (retention_.floor() > 0) floor.floor = std::max(floor.floor, floor.era + retention_.floor());
+  floor.forgotten = std::max(floor.forgotten, retention_.exact_after());
 }
 
 std::vector<Journal::Record> KeptRecords::records() {
@@ -137,7 +135,8 @@ std::vector<Journal::Record> KeptRecords::records() {
   made.push_back({Kind::kFloor, floor_text(floor)});
   for (const auto& [name, value] : members) made.push_back({Kind::kMember, member_text(name, value)});
   for (std::string& change : changes_) made.push_back({Kind::kChange, std::move(change)});
-  for (const PurgeRecord& purge : purges_) made.push_back({Kind::kPurge, purge_text(purge)});
+  for (const auto& purge : purges_)
+    made.push_back({Kind::kPurge, purge_text({purge->seq, purge->time_ms, purge->payload})});
   position.type = wire::Event::Type::kHeartbeat;
   made.push_back({Kind::kPosition, serialize(position)});
   return made;

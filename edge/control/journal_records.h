@@ -11,6 +11,7 @@
 #include "edge/control/journal.h"
 #include "lib/base/result.h"
 #include "lib/wire/event.h"
+#include "lib/wire/purge_retention.h"
 
 namespace meridian::edge {
 
@@ -34,11 +35,10 @@ std::string purge_text(const PurgeRecord& purge);
 [[nodiscard]] Result<std::pair<std::string, std::string>> parse_member(std::string_view text);
 
 // Creates the records of a new journal from an old one or from a snapshot. Keeps the newest purges, up to a
-// number and a size; dropped purges raise the floor. A plain value.
+// number and a size, by wire::PurgeRetention. A plain value.
 class KeptRecords {
  public:
-  KeptRecords(std::size_t most_purges, std::size_t most_bytes)
-      : most_purges_(most_purges), most_bytes_(most_bytes) {}
+  KeptRecords(std::size_t most_purges, std::size_t most_bytes) : retention_(most_purges, most_bytes) {}
 
   // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
   // handled them.
@@ -61,10 +61,8 @@ class KeptRecords {
  private:
   void add_change(std::string_view text);
 
-  const std::size_t most_purges_;
-  const std::size_t most_bytes_;
-  std::deque<PurgeRecord> purges_;
-  std::size_t bytes_ = 0;
+  wire::PurgeRetention retention_;
+  std::deque<wire::PurgeRetention::Item> purges_;
   std::vector<std::string> changes_;
   std::size_t change_bytes_ = 0;
   bool is_suspect_ = false;

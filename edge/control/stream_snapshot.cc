@@ -17,6 +17,25 @@ wire::JsonLimits snapshot_limits() {
   return limits;
 }
 
+// Appends the member "kept", whose purges must be above `floor` and at most `seq`.
+Result<void> read_kept_purges(wire::JsonFields& list, std::uint64_t floor, std::uint64_t seq,
+                              std::vector<StreamSnapshot::Kept>& to) {
+  const wire::Json* const kept = list.array("kept", kMostKept);
+  std::uint64_t last = floor;
+  for (std::size_t i = 0; kept != nullptr && i < kept->items().size() && list.ok(); ++i) {
+    wire::JsonFields row(kept->items()[i], "state.purges.kept[" + std::to_string(i) + "]");
+    row.allow_unknown();
+    const std::uint64_t at = row.number("seq", seq);
+    const auto time_ms = static_cast<std::int64_t>(row.number_or("time_ms", 0, INT64_MAX));
+    const wire::Json* const purge = row.object("purge");
+    if (const auto finished = row.finish(); !finished) return Failure(finished.error());
+    if (at <= last) list.wrong("kept", "is not in the order of the log");
+    last = at;
+    to.push_back({at, time_ms, purge->to_text()});
+  }
+  return list.finish();
+}
+
 }  // namespace
 
 Result<StreamSnapshot> parse_snapshot(std::uint64_t seq, std::string_view body) {
@@ -30,21 +49,18 @@ Result<StreamSnapshot> parse_snapshot(std::uint64_t seq, std::string_view body) 
   wire::JsonFields list(*purges, "state.purges");
   list.allow_unknown();
   snapshot.era = list.number_or("era", 0, kMostEra);
-  snapshot.floor = list.number("floor", seq);
-  const wire::Json* const kept = list.array("kept", kMostKept);
-  std::uint64_t last = snapshot.floor;
-  for (std::size_t i = 0; kept != nullptr && i < kept->items().size() && list.ok(); ++i) {
-    wire::JsonFields row(kept->items()[i], "state.purges.kept[" + std::to_string(i) + "]");
-    row.allow_unknown();
-    const std::uint64_t at = row.number("seq", seq);
-    const auto time_ms = static_cast<std::int64_t>(row.number_or("time_ms", 0, INT64_MAX));
-    const wire::Json* const purge = row.object("purge");
-    if (const auto finished = row.finish(); !finished) return Failure(finished.error());
-    if (at <= last) list.wrong("kept", "is not in the order of the log");
-    last = at;
-    snapshot.kept.push_back({at, time_ms, purge->to_text()});
+  const std::uint64_t floor = list.number("floor", seq);
+  snapshot.floor = floor;
+  if (const wire::Json* const older = list.has("older") ? list.object("older") : nullptr) {
+    wire::JsonFields older_list(*older, "state.purges.older");
+    older_list.allow_unknown();
+    snapshot.floor = older_list.number("floor", floor);
+    snapshot.summarized = floor;
+    if (const auto read = read_kept_purges(older_list, snapshot.floor, floor, snapshot.kept); !read)
+      return Failure(read.error());
   }
-  if (const auto finished = list.finish(); !finished) return Failure(finished.error());
+  if (const auto read = read_kept_purges(list, floor, seq, snapshot.kept); !read)
+    return Failure(read.error());
   for (std::size_t i = 0; i < json->names().size(); ++i) {
     if (json->names()[i] != "purges")
       snapshot.members.emplace_back(json->names()[i], json->items()[i].to_text());

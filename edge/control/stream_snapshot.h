@@ -22,8 +22,9 @@ struct StreamSnapshot {
   // and an edge that is its own in milliseconds. Stored objects carry era plus seq, so that they are older
   // than every purge of a later history.
   std::uint64_t era = 0;
-  std::uint64_t floor = 0;  // every purge with a larger seq is in `kept`
+  std::uint64_t floor = 0;  // every purge with a larger seq is in `kept`, or is covered by a summary there
   std::vector<Kept> kept;   // by seq, each once, all above `floor`
+  std::uint64_t summarized = 0;  // up to this seq `kept` may have summaries (wire::is_purge_summary); 0: none
   // All other members: name and JSON ("config", "edges", "authority", what later versions say).
   std::vector<std::pair<std::string, std::string>> members;
 };

@@ -310,7 +310,7 @@ bool OriginRequest::is_usable(const http::ResponseHead& head, const wire::HopFil
   if (judged.verdict == Judgement::kStale) return judged.seq > asked_seq || fill.age_s >= fill.lifetime_s;
   // That edge may remember purges that are forgotten here.
   return judged.alive() ||
-         (judged.verdict == Judgement::kUnsure && purges.floor() <= asked_seq && !purges.distrusts());
+         (judged.verdict == Judgement::kUnsure && judged.seq <= asked_seq && !purges.distrusts());
 }
 
 }  // namespace meridian::edge

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <random>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,16 @@ std::uint64_t within(std::uint64_t folder_hash) { return ~folder_hash; }
 
 std::uint64_t newest_in(const PurgeTable::Words& words) { return std::max(words.a, words.b); }
 
+// The third word of a record holds the site that the record is restricted to, and the time of its soft purge.
+std::uint64_t pack_site_and_time(std::uint32_t site, std::int64_t time_s) {
+  return std::uint64_t{site} << 32U |
+         static_cast<std::uint64_t>(std::clamp<std::int64_t>(time_s, 0, UINT32_MAX));
+}
+std::uint32_t record_site(const PurgeTable::Words& words) {
+  return static_cast<std::uint32_t>(words.c >> 32U);
+}
+std::int64_t record_time_s(const PurgeTable::Words& words) { return static_cast<std::uint32_t>(words.c); }
+
 }  // namespace
 
 // Combines the purges that match one object into a judgement.
@@ -42,19 +53,21 @@ class PurgeIndex::Verdict {
   explicit Verdict(PurgeAge age) : age_(age) {}
   bool is_for(std::uint64_t newest) const { return newest > age_.fill_seq; }
   void take_mark(const PurgeTable::Words& words) { mark_ = std::max(mark_, words.a); }
+  void take_site_floor(const PurgeTable::Words& words) { site_floor_ = std::max(site_floor_, words.a); }
   void take(const PurgeTable::Words& words) {
     hard_ = std::max(hard_, words.a);
     if (!is_for(words.b)) return;
-    const auto since_s = static_cast<std::int64_t>(words.c);
+    const std::int64_t since_s = record_time_s(words);
     since_s_ = soft_ == 0 ? since_s : std::min(since_s_, since_s);
     soft_ = std::max(soft_, words.b);
   }
-  std::uint64_t newest() const { return std::max({hard_, soft_, mark_}); }
+  std::uint64_t newest() const { return std::max({hard_, soft_, mark_, site_floor_}); }
   Judged say(std::uint64_t floor) const {
     if (is_for(hard_)) return {Judgement::kDead, 0, hard_};
     const std::uint64_t judged_seq = std::max(age_.fill_seq, age_.vouched_seq);
     if (judged_seq < mark_) return {Judgement::kDead, 0, mark_};
     if (judged_seq < floor) return {Judgement::kUnsure, 0, floor};
+    if (judged_seq < site_floor_) return {Judgement::kUnsure, 0, site_floor_};
     if (soft_ > 0) return {Judgement::kStale, since_s_, soft_};
     return {};
   }
@@ -63,6 +76,7 @@ class PurgeIndex::Verdict {
   PurgeAge age_;
   std::uint64_t hard_ = 0;
   std::uint64_t mark_ = 0;
+  std::uint64_t site_floor_ = 0;
   std::uint64_t soft_ = 0;  // of those that are newer than the object
   std::int64_t since_s_ = 0;
 };
@@ -75,6 +89,7 @@ bool PurgeIndex::any_name(PurgeTable::View records, const PurgeSubject& subject,
   const auto is_for = [&](Kind kind) { return newest_of(kind) > fill_seq; };
   if (is_for(Kind::kAll) && look(Kind::kAll, kNameless)) return true;
   if (is_for(Kind::kMark) && look(Kind::kMark, subject.site)) return true;
+  if (is_for(Kind::kSiteFloor) && look(Kind::kSiteFloor, subject.site)) return true;
   if (look(Kind::kSite, subject.site) || look(Kind::kUrl, subject.key_hash)) return true;
   const TagWords tags = subject.tags;
   if (!tags.empty() && is_for(Kind::kTag)) {
@@ -142,7 +157,13 @@ PurgeIndex::Verdict PurgeIndex::look_at_all(const PurgeSubject& subject, PurgeAg
       for (const std::uint32_t site : {kAnySite, subject.site}) {
         PurgeTable::Words words;
         if (!records.find(key_of(kind, hash, site), words)) continue;
-        kind == Kind::kMark ? verdict.take_mark(words) : verdict.take(words);
+        if (kind == Kind::kMark) {
+          verdict.take_mark(words);
+        } else if (kind == Kind::kSiteFloor) {
+          verdict.take_site_floor(words);
+        } else {
+          verdict.take(words);
+        }
       }
       return false;
     });
@@ -192,7 +213,13 @@ void PurgeIndex::apply(std::span<const SeqPurge> purges) {
     // Purges below the floor are covered by the floor.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
     const Mark mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
-    for (const wire::PurgeTarget& target : each.purge.targets) add(target, mark);
+    for (const wire::PurgeTarget& target : each.purge.targets) {
+      if (each.is_summary) {
+        put(Kind::kSiteFloor, site_number(target.value), kAnySite, Mark{each.seq, true, 0});
+      } else {
+        add(target, mark);
+      }
+    }
     raise_newest(each.seq);
     raise(newest_purge_, each.seq);
     applied_purges_.fetch_add(1, std::memory_order_relaxed);
@@ -252,7 +279,7 @@ void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const M
   put(Kind::kPrefix, hashes.at(prefix.size()), site, mark);
   if (folder < prefix.size()) {
     other_lengths_.note(prefix.size(), mark.seq);
-    put(Kind::kWithin, within(folder_hash), kAnySite, mark);
+    put(Kind::kWithin, within(folder_hash), site, mark);
   }
   folder_lengths_.note(folder, mark.seq);
 }
@@ -272,12 +299,16 @@ void PurgeIndex::Lengths::forget_below(std::uint64_t floor) {
 
 void PurgeIndex::put(Kind kind, std::uint64_t hash, std::uint32_t site, const Mark& mark) {
   records_.update(key_of(kind, hash, site), [&](PurgeTable::Words& words) {
+    // If the keys of two sites collide, neither site may discard the record.
+    const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
+    std::int64_t time_s = record_time_s(words);
     if (mark.hard) {
       words.a = std::max(words.a, mark.seq);
     } else if (mark.seq > words.b) {
       words.b = mark.seq;
-      words.c = static_cast<std::uint64_t>(mark.time_s);
+      time_s = mark.time_s;
     }
+    words.c = pack_site_and_time(owner, time_s);
   });
   raise(newest_of_[static_cast<std::size_t>(kind)], mark.seq);
 }
@@ -328,15 +359,55 @@ void PurgeIndex::forget_below(std::uint64_t floor) {
   other_lengths_.forget_below(floor);
 }
 
-// When there are too many records, drops the older half.
+// Drops half of the site-restricted records: the oldest ones of the sites that have the most, so that a flood
+// of purges for one site does not affect the others. These sites get a floor of their own. Returns false, and
+// changes nothing, if that would make too little room.
+bool PurgeIndex::trim_heaviest_sites() {
+  std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
+  records_.for_each([&](const PurgeTable::Words& words) {
+    if (record_site(words) != kAnySite) seqs_by_site[record_site(words)].push_back(newest_in(words));
+  });
+  // A record's rank is the number of newer records of its site.
+  std::vector<std::size_t> ranks;
+  for (const auto& [site, seqs] : seqs_by_site) {
+    for (std::size_t rank = 0; rank < seqs.size(); ++rank) ranks.push_back(rank);
+  }
+  if (ranks.empty()) return false;
+  const auto median = ranks.begin() + static_cast<std::ptrdiff_t>(ranks.size() / 2);
+  std::nth_element(ranks.begin(), median, ranks.end());
+  const std::size_t share = *median;
+
+  std::unordered_map<std::uint32_t, std::uint64_t> floors;
+  std::size_t freed = 0;
+  for (auto& [site, seqs] : seqs_by_site) {
+    if (seqs.size() <= share) continue;
+    const auto newest_dropped = seqs.begin() + static_cast<std::ptrdiff_t>(share);
+    std::nth_element(seqs.begin(), newest_dropped, seqs.end(), std::greater<>());
+    floors[site] = *newest_dropped;
+    freed += seqs.size() - share - 1;  // the floor takes one record
+  }
+  if (freed <= options_.most_records / 16) return false;
+  // The floors come first, so that no reader misses the purges that are dropped afterwards.
+  for (const auto& [site, seq] : floors) put(Kind::kSiteFloor, site, kAnySite, Mark{seq, true, 0});
+  records_.sweep([&](const PurgeTable::Words& words) {
+    const auto site_floor = floors.find(record_site(words));
+    return site_floor == floors.end() || newest_in(words) > site_floor->second;
+  });
+  return true;
+}
+
+// When there are too many records, and not because of some sites' purges, drops the older half.
 void PurgeIndex::stay_bounded() {
   if (records() <= options_.most_records) return;
+  overflows_.fetch_add(1, std::memory_order_relaxed);
+  while (trim_heaviest_sites()) {
+    if (records() <= options_.most_records) return;
+  }
   std::vector<std::uint64_t> seqs;
   seqs.reserve(records());
   records_.for_each([&](const PurgeTable::Words& words) { seqs.push_back(newest_in(words)); });
   const auto middle = seqs.begin() + static_cast<std::ptrdiff_t>(seqs.size() / 2);
   std::nth_element(seqs.begin(), middle, seqs.end());
-  overflows_.fetch_add(1, std::memory_order_relaxed);
   forget_below(*middle);
 }
 

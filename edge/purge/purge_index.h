@@ -57,6 +57,8 @@ struct SeqPurge {
   wire::Purge purge;
   // When the purge was requested, wall clock: a soft purge makes objects stale from then on.
   std::int64_t time_s = 0;
+  // Stands for discarded purges of the sites that it names (wire::is_purge_summary).
+  bool is_summary = false;
 };
 
 // A site, and a purge number up to which something applies to it.
@@ -166,7 +168,7 @@ class PurgeIndex {
   std::size_t records() const { return records_.size(); }
   std::size_t footprint_bytes() const EXCLUDES(writers_);
   std::uint64_t applied_purges() const { return applied_purges_.load(std::memory_order_relaxed); }
-  // How often there were too many records, so that the floor was raised.
+  // How often there were too many records, so that the floor, or that of some sites, was raised.
   std::uint64_t overflows() const { return overflows_.load(std::memory_order_relaxed); }
 
  private:
@@ -177,15 +179,16 @@ class PurgeIndex {
     kPrefix,
     kWithin,  // a folder that contains the end of a longer prefix
     kTag,
-    kAnyTag,  // without a name: the newest purges of a tag
-    kSite,    // without a name
-    kMark,    // without a name: see forget_sites()
-    kAll,     // without a name
+    kAnyTag,     // without a name: the newest purges of a tag
+    kSite,       // without a name
+    kMark,       // without a name: see forget_sites()
+    kAll,        // without a name
+    kSiteFloor,  // without a name: purges of the site up to this one are no longer remembered
     kCount,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::kCount);
   static constexpr std::uint32_t kAnySite = 0;
-  // A purge's part in the table: hard, soft and time, as PurgeTable::Words.
+  // A purge's part in the table: hard, soft, and site with time, as PurgeTable::Words.
   struct Mark {
     std::uint64_t seq;
     bool hard;
@@ -222,6 +225,7 @@ class PurgeIndex {
   void forget_below(std::uint64_t floor) REQUIRES(writers_);
   void raise_newest(std::uint64_t seq) REQUIRES(writers_);
   void stay_bounded() REQUIRES(writers_);
+  bool trim_heaviest_sites() REQUIRES(writers_);
 
   const Options options_;
   const std::uint64_t seed_;

@@ -132,6 +132,37 @@ TEST(PurgeIndex, TagsThatAreNotListedMayBeAny) {
   EXPECT_EQ(judge(index, thing), Judgement::kDead);
 }
 
+TEST(PurgeIndex, AFloodForOneSiteMakesOnlyThatSiteUnsure) {
+  for (const PurgeScope scope : {PurgeScope::kTag, PurgeScope::kUrl, PurgeScope::kPrefix}) {
+    PurgeIndex index({.most_records = 100, .seed = kSeed});
+    index.apply(2, one(PurgeMode::kHard, PurgeScope::kTag, "everywhere"), 0);
+    index.apply(3, one(PurgeMode::kSoft, PurgeScope::kTag, "rates", "bank"), 77);
+    for (std::uint64_t seq = 4; seq <= 1000; ++seq)
+      index.apply(seq, one(PurgeMode::kHard, scope, "https://b/" + std::to_string(seq) + "/x", "blog"), 0);
+    EXPECT_LE(index.records(), 100U);
+    EXPECT_EQ(index.floor(), 0U);
+    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 1)), Judgement::kAlive);
+    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {"everywhere"}, 1)), Judgement::kDead);
+    EXPECT_EQ(index.judge(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0}).stale_since_s, 77);
+    for (std::uint64_t seq = 4; seq <= 1000; ++seq) {
+      const std::string name = "https://b/" + std::to_string(seq) + "/x";
+      const Thing purged(name, "blog", {name}, seq - 1);
+      ASSERT_NE(judge(index, purged), Judgement::kAlive) << seq;
+      ASSERT_GE(index.newest_match(purged.subject(), seq - 1), seq);
+    }
+    EXPECT_EQ(judge(index, Thing("https://b/other", "blog", {}, 999)), Judgement::kAlive);
+  }
+}
+
+TEST(PurgeIndex, ASummaryMakesOnlyOlderObjectsOfItsSiteUnsure) {
+  PurgeIndex index({.seed = kSeed});
+  const SeqPurge summary{5, one(PurgeMode::kHard, PurgeScope::kSite, "blog"), 0, true};
+  index.apply(std::span(&summary, 1));
+  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 4)), Judgement::kUnsure);
+  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 5)), Judgement::kAlive);
+  EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 4)), Judgement::kAlive);
+}
+
 TEST(PurgeIndex, TooManyRecordsRaiseTheFloor) {
   PurgeIndex index({.most_records = 100, .seed = kSeed});
   for (std::uint64_t seq = 1; seq <= 1000; ++seq)

@@ -1,0 +1,102 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "lib/wire/purge.h"
+
+namespace meridian::wire {
+
+// A purge that is retained for edges that have not applied it.
+struct RetainedPurge {
+  std::uint64_t seq = 0;
+  std::int64_t time_ms = 0;             // of its log entry; a soft purge makes objects stale from then on
+  std::string payload;                  // a Purge as JSON
+  std::vector<std::string> sites = {};  // see sites_of()
+  bool operator==(const RetainedPurge&) const = default;
+};
+
+// Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
+std::vector<std::string> sites_of(const Purge& purge);
+
+// Whether a retained purge is a summary, which stands for discarded purges of the sites that it names, up to
+// its seq. Older objects of these sites must be revalidated. A summary is a hard purge of the sites with a
+// reserved time, so that earlier releases, which do not know summaries, read it safely.
+bool is_purge_summary(std::int64_t time_ms, std::string_view payload);
+
+// Keeps a list of purges within a count and a size. Discarding the oldest purge affects every site, so when
+// site-restricted purges fill a quarter of the list, the sites with the most of them lose their oldest ones
+// instead, and get a summary. Deterministic: the same list and purge give the same result on every node.
+class PurgeRetention {
+ public:
+  using Item = std::shared_ptr<const RetainedPurge>;
+
+  PurgeRetention(std::size_t max_purges, std::size_t max_bytes)
+      : max_purges_(max_purges), max_bytes_(max_bytes) {}
+
+  // Appends to `list`, a deque-like container of Item that only this object changes.
+  template <class List>
+  void append(List& list, RetainedPurge purge) {
+    push(list, std::make_shared<const RetainedPurge>(std::move(purge)));
+    if (!is_over_limit(list.size())) return;
+    if (site_weight_ >= max_bytes_ / 4) summarize_heaviest_sites(list);
+    while (is_over_limit(list.size())) discard_oldest(list);
+  }
+
+  // The newest purge that was discarded without a summary; 0 if there is none.
+  std::uint64_t floor() const { return floor_; }
+  void restore_floor(std::uint64_t floor) { floor_ = floor; }
+  // The list holds every purge after this seq unchanged.
+  std::uint64_t exact_after() const { return std::max(floor_, newest_summary_); }
+
+ private:
+  bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
+  // The larger of a purge's shares of the two limits, in bytes.
+  std::size_t weight_of(const RetainedPurge& purge) const {
+    return std::max(purge.payload.size(), max_bytes_ / max_purges_);
+  }
+  // Returns `items` with an eighth of the limit replaced by summaries.
+  std::vector<Item> summarized(const std::vector<Item>& items) const;
+
+  template <class List>
+  void push(List& list, Item item) {
+    bytes_ += item->payload.size();
+    if (!item->sites.empty()) site_weight_ += weight_of(*item);
+    if (is_purge_summary(item->time_ms, item->payload)) newest_summary_ = item->seq;
+    list.push_back(std::move(item));
+  }
+  template <class List>
+  void discard_oldest(List& list) {
+    const RetainedPurge& oldest = *list.front();
+    floor_ = oldest.seq;
+    bytes_ -= oldest.payload.size();
+    if (!oldest.sites.empty()) site_weight_ -= weight_of(oldest);
+    list.pop_front();
+  }
+  template <class List>
+  void summarize_heaviest_sites(List& list) {
+    std::vector<Item> items;
+    items.reserve(list.size());
+    for (std::size_t i = 0; i < list.size(); ++i) items.push_back(list[i]);
+    const std::size_t target_weight = site_weight_ - max_bytes_ / 16;
+    list = List();
+    bytes_ = site_weight_ = 0;
+    for (Item& item : summarized(items)) push(list, std::move(item));
+    // Summaries gain nothing if every site has few purges. Make room anyway, or each append would try again.
+    while (site_weight_ > target_weight) discard_oldest(list);
+  }
+
+  std::size_t max_purges_;
+  std::size_t max_bytes_;
+  std::size_t bytes_ = 0;
+  std::size_t site_weight_ = 0;  // of the site-restricted purges
+  std::uint64_t floor_ = 0;
+  std::uint64_t newest_summary_ = 0;
+};
+
+}  // namespace meridian::wire
