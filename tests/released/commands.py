@@ -12,11 +12,13 @@ import subprocess
 from typing import Any
 
 import offers
-import releases
-from conftest import PATIENCE_S, ROOT, binary, until
+from conftest import PATIENCE_S, ROOT, binary, tries, until
 from control import Control
 
 FLEET = 'regions: [ { name: eu } ]\nsites:\n  - name: shop\n    hosts: ["*"]\n    origins: [ { url: "http://192.0.2.1" } ]\n'
+STEERED = FLEET.replace("{ name: eu }", "{ name: eu, country: DE, location: [50, 9], addresses: [192.0.2.1] }, "
+                        "{ name: us, country: US, location: [39, -77], addresses: [192.0.2.2] }") + (
+    "steering: { zone: cdn.test, name_servers: [ { name: ns1.cdn.test, addresses: [192.0.2.53] } ] }\n")
 CONTROL = "listen: 127.0.0.1:0\ndata: data\ntls: { own: true }\nnode: control-1\n"
 
 
@@ -26,6 +28,9 @@ def write_files(folder: pathlib.Path, node: Control, closed: str) -> None:
     (folder / "fleet-2.yaml").write_text(FLEET + "    cache: { stale_if_error: 1h }\n")
     # Longer than an entry of the log may be.
     (folder / "large.yaml").write_text(FLEET + "# much to say\n" * 10_000)
+    (folder / "steered.yaml").write_text(STEERED)
+    (folder / "dns.yaml").write_text("listen: [ { address: 127.0.0.1:0 } ]\nfleet: steered.yaml\n")
+    (folder / "clients.log").write_text("192.0.2.7 - -\n")
     (folder / "broken.yaml").write_text("nonsense: 1\n")
     (folder / "edge.yaml").write_text("listen: [ { address: 127.0.0.1:0 } ]\n" + FLEET.partition("\n")[2])
     (folder / "origin.yaml").write_text("listen: 127.0.0.1:0\n")
@@ -39,7 +44,7 @@ def write_files(folder: pathlib.Path, node: Control, closed: str) -> None:
     (folder / "ca.pem").write_text((node.data / "ca.pem").read_text())
 
 
-def run(node: Control, folder: pathlib.Path) -> list[str]:
+def run(release: pathlib.Path, node: Control, folder: pathlib.Path) -> list[str]:
     """What did not end as commands.txt says."""
     wrong = []
     # Nobody listens on a port that is held here: it is refused, and nobody else can get it meanwhile.
@@ -50,13 +55,16 @@ def run(node: Control, folder: pathlib.Path) -> list[str]:
         fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert((folder / "ca.pem").read_text())).hexdigest()
         names = {"server": "https://%s:%d" % node.address, "fingerprint": f"sha256:{fingerprint}", "closed": closed, "token": ""}
         environment = {**os.environ, "MERIDIAN_LOGIN": str(folder / "login.json"), "HOME": str(folder)}
-        for line in (releases.KEPT / "commands.txt").read_text().splitlines():
+        for line in (release / "commands.txt").read_text().splitlines():
             if line.startswith("#"):
                 continue
             expected, program, *arguments = shlex.split(line.format(**names))
-            ran = subprocess.run([binary(program), *arguments], cwd=folder, env=environment, capture_output=True, text=True,
-                                 timeout=PATIENCE_S, check=False)
-            if ran.returncode != int(expected):
+            for _ in tries(lambda line=line: f"never succeeded: {line}"):
+                ran = subprocess.run([binary(program), *arguments], cwd=folder, env=environment, capture_output=True, text=True,
+                                     timeout=PATIENCE_S, check=False)
+                if expected != "until-0" or ran.returncode == 0:
+                    break
+            if ran.returncode != int(expected.removeprefix("until-")):
                 wrong.append(f"{line}\n  ended with {ran.returncode}: {ran.stderr.strip()}")
             if ran.stdout.startswith("mer_"):
                 names["token"] = ran.stdout[4:20]

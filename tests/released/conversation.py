@@ -1,15 +1,15 @@
-"""What programs of the first release have said to each other, as spoken/ has it."""
+"""What programs of a release have said to each other, as spoken/ has it."""
 
 import json
+import pathlib
 from typing import Any
 
 import offers
-import releases
 
 
 class Conversation:
-    def __init__(self, name: str):
-        self.lines: list[dict[str, Any]] = [json.loads(line) for line in (releases.KEPT / "spoken" / f"{name}.jsonl").read_text().splitlines()]
+    def __init__(self, release: pathlib.Path, name: str):
+        self.lines: list[dict[str, Any]] = [json.loads(line) for line in (release / "spoken" / f"{name}.jsonl").read_text().splitlines()]
 
     def all(self, who: str, what: str = "") -> list[dict[str, Any]]:
         return [line for line in self.lines if who in line and str(line[who]).startswith(what)]

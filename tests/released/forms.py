@@ -26,17 +26,29 @@ SAMPLES = {
     "admin.address": ["127.0.0.1:9180", '"[::1]:9180"', '":9180"'], "sites[].name": ["shop", '"my shop"'],
     "sites[].hosts": ['["*"]', '[www.example.test, "*.example.test"]'],
     "cache_control": ["no-cache", '"public, max-age=31536000, immutable"'], "surrogate_key": ['"a b"'],
-    "prefix": ["/other/"], "server_name": ["app.example.test"], "request_id": ["X-Request-Id"],
+    "fleet": ["zone.yaml"], "prefix": ["/other/"], "server_name": ["app.example.test"], "request_id": ["X-Request-Id"],
+    "ticket_secret": ["cluster.key"], "tls.folder": ["folder"], "password_file": ["token"], "signature.keys": ["cert.pem"], "jwt.keys": ["cert.pem"],
+    "keys_url": ["https://login.example.test/keys"], "contact": ["ops@example.test"], "authorities[].directory": ["https://ca.example.test/acme"],
+    "router_id": ["192.0.2.1"], "bgp.as": ["64500"], "deltas": ["/assets/app-*.js"], "health_check.path": ["/healthz"],
+    "redirect.to": ['"https://www.example.test{path}{query}"'], "except": ['"*.css"', "[/login, /public/*]"],
+    "when.host": ["[www.example.test]"], "unless.host": ["[old.example.test]"], "method": ["[GET, POST]"], "asn": ["[3320, AS64500]"],
+    "continent": ["[EU, NA]"], "when.country": ["[DE, unknown]"], "unless.country": ["[GB]"], "require.country": ["[DE, GB]"], "countries": ["[DE]"],
+    "limit[].by": ["client"], "limit[].rate": ["100/1m", "1/1s"], "serve_from.regions": ["[eu]"], "places[].region": ["eu"], "zone": ["cdn.test"],
+    "name_servers[].name": ["ns.example.test"], "records[].name": ["info"], "records[].type": ["TXT"], "nodes": ['["https://control-2.test:7400"]'],
 }
 # What each document needs to be one, whatever else it holds.
 BASES: dict[str, Values] = {
     "edge": {"listen[].address": "127.0.0.1:8080", "sites[].hosts": '["*"]', "sites[].origins[].url": "http://127.0.0.1:3000"},
     "control": {"listen": "127.0.0.1:7400", "data": "folder"},
     "origin": {"listen": "127.0.0.1:8000"},
+    "dns": {"listen[].address": "127.0.0.1:5353", "fleet": "zone.yaml"},
     "fleet": {"regions[].name": "eu", "sites[].name": "shop", "sites[].hosts": '["*"]', "sites[].origins[].url": "http://192.0.2.1"},
 }
 # What a mapping or a key needs besides what the reference calls required.
 COMPANIONS: dict[str, Values] = {
+    "sites[].rules[]": {"sites[].rules[].shed": "false"}, "sites[].deltas": {"sites[].compress": "true"},
+    "sites[].require": {"sites[].require.network": "[10.0.0.0/8]"}, "sites[].require.jwt": {"sites[].require.jwt.keys_url": "https://login.example.test/keys"},
+    "listen[].tls": {"listen[].tls.certificate": "cert.pem", "listen[].tls.key": "key.pem"}, "places[]": {"places[].country": "DE"},
     "faults[]": {"faults[].rate": "1KiB"}, "faults[].after": {"faults[].at": "body", "faults[].cut": "reset"},
     "faults[].up": {"faults[].down": "1s"}, "faults[].down": {"faults[].up": "1s"},
     "admin.token_file": {"admin.address": "127.0.0.1:9180"},
@@ -131,7 +143,7 @@ class Packer:
             parts = path.split(".")
             for depth in range(1, len(parts) + 1):
                 for key, value in COMPANIONS.get(".".join(parts[:depth]), {}).items():
-                    if key in self.keys:
+                    if key in self.keys or key.startswith("sites[].rules[]."):  # the reference lists only a rule's own keys
                         made.setdefault(key, value)
                 folder = ".".join(parts[:depth]) + "."
                 for key, (form, is_needed) in self.keys.items():

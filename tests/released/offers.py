@@ -20,11 +20,13 @@ from typing import Any
 from conftest import until
 
 Facts = dict[str, set[str]]
-Read = Callable[[str], str]  # the text of a file of the tree, by its path
+Read = Callable[[str], str]  # the text of a file of the tree, by its path; "" if an older tree lacks it
 
-PROGRAMS = ("meridian", "meridian-control", "meridian-edge", "meridian-lab", "meridian-origin", "meridian-replay")
+PROGRAMS = ("meridian", "meridian-control", "meridian-dns", "meridian-edge", "meridian-lab", "meridian-origin", "meridian-replay")
 SCRIPTS = ("tests/run", "deploy/quickstart", "deploy/packages", "bench/run")
-PAGES = {"edge": "configuration", "control": "control", "fleet": "fleet", "origin": "origin"}
+PAGES = {"edge": "configuration", "control": "control", "fleet": "fleet", "origin": "origin", "dns": "dns"}
+# Files of tools, of which only the keys and defaults are kept.
+TOOL_PAGES = {"world": "world", "drill": "drill"}
 
 
 def write(facts: Facts) -> str:
@@ -83,7 +85,7 @@ def table_rows(page: str) -> Iterator[tuple[str, list[str]]]:
 def configuration(read: Read) -> Facts:
     """Each key with its default. Forms of values are tried on the programs (documents.py)."""
     facts: Facts = {}
-    for program, page in PAGES.items():
+    for program, page in {**PAGES, **TOOL_PAGES}.items():
         enough: dict[str, set[str]] = {}
         for heading, (key, _, default, *_) in table_rows(read(f"docs/reference/{page}.md")):
             folder = heading.strip("`") + "." if heading.startswith("`") else ""
@@ -219,7 +221,7 @@ def _help(command: tuple[str, ...]) -> str:
 def flags(folder: pathlib.Path) -> Facts:
     """Each command of each program with its flags, as `--help` lists them."""
     facts: Facts = {}
-    commands: list[tuple[str, ...]] = [(str(folder / program),) for program in PROGRAMS]
+    commands: list[tuple[str, ...]] = [(str(folder / program),) for program in PROGRAMS if (folder / program).exists()]
     with ThreadPoolExecutor(8) as pool:
         while commands:
             texts = list(pool.map(_help, commands))

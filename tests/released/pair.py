@@ -14,6 +14,12 @@ from small_fleet import Pages
 REFUSED = Say(503, [("Meridian-Fill", "refused=unable")])
 
 
+def own_question(fields: list[tuple[str, str]]) -> list[tuple[str, str]]:
+    """Returns the fields without the client's scheme, as in a request that an edge makes for itself."""
+    return [(name, ";".join(each for each in value.split(";") if not each.startswith("scheme=")) if name == "Meridian-Hop" else value)
+            for name, value in fields]
+
+
 class Pair:
     """`told`: the events that a control plane has for r1-e1."""
 

@@ -30,6 +30,7 @@ TAGGED, SOFT, PREFIX = (7, 17, 27), (11,), (2, *range(20, 30))
 SMALL_WINDOW_PURGES = 220  # with a log_window of 100 the older ones are in the base
 # A body that is kept in slices, and the part of it that was asked for.
 LARGE, LARGE_BODY, PART = "/large", b"a line of a large body\n" * 200_000, (1_500_000, 1_600_000)
+COMPRESSED = "/text"  # a page that a rule compresses, in releases after the first
 # A page that memory does not take goes to the disk as it comes.
 EDGE = """listen: [ { address: 127.0.0.1:0 } ]
 admin: { address: 127.0.0.1:0 }

@@ -14,7 +14,7 @@ from certificates import Authority
 from conftest import PATIENCE_S, until
 from control import Control
 from edge_link import applied
-from pair import Pair
+from pair import Pair, own_question
 from scripted_origin import ScriptedOrigin
 from small_fleet import HOST, ORIGIN, Pages, SmallFleet, document
 
@@ -181,7 +181,7 @@ def _edges(start: Callable[..., Any], folder: pathlib.Path, file: pathlib.Path) 
             lines.append({"answers": target, "status": got.status, "informational": [each.status for each in got.informational],
                           "fields": fields_of(got)})
         position = f"/.meridian/events?after={told[0]['seq']}&chain={told[0]['chain']}"
-        got = pair.ask(position, fields_of(asked))
+        got = pair.ask(position, own_question(fields_of(asked)))
         lines.append({"answers": position, "status": got.status, "fields": fields_of(got),
                       "events": [json.loads(line) for line in got.body.splitlines()]})
         asked = pair.asked_for_events()

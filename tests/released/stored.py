@@ -14,26 +14,35 @@ from conftest import until
 from control import Control, Etcd
 from edge_link import on_disk
 from range_origin import RangeOrigin, settled
-from scripted_origin import ScriptedOrigin
-from small_fleet import COUNT, DATE, LARGE, LARGE_BODY, ORIGIN, PART, SMALL_WINDOW_PURGES, Pages, SmallFleet, document
+from scripted_origin import Say, ScriptedOrigin
+from small_fleet import COMPRESSED, COUNT, DATE, LARGE, LARGE_BODY, ORIGIN, PART, SMALL_WINDOW_PURGES, Pages, SmallFleet, document
 
 
 def make(start: Callable[..., Any], to: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
-        _fill(start, folder)
+        _fill(start, folder, to != releases.FIRST)
         _move_to_etcd(start, folder, to)
         for each in ("edge.yaml", "control.yaml", "fleet.yaml"):
             (folder / each).unlink()
         releases.pack(folder, to / "stored.tar.xz")
 
 
-def _fill(start: Callable[..., Any], folder: pathlib.Path) -> None:
+def _with_steering(text: str) -> str:
+    """Adds what the first release lacks: rules, compression and steering."""
+    regions = "{ name: eu, location: [50, 9], addresses: [192.0.2.1] }, { name: us, location: [39, -77], addresses: [192.0.2.2] }"
+    return (text.replace("{ name: eu }, { name: us }", regions) +
+            f"    rules: [ {{ path: {COMPRESSED}, compress: true }}, {{ path: /old/*, redirect: /o/* }} ]\n"
+            "steering: { zone: cdn.test, name_servers: [ { name: ns1.cdn.test, addresses: [192.0.2.53] } ] }\n")
+
+
+def _fill(start: Callable[..., Any], folder: pathlib.Path, has_steering: bool) -> None:
     for each in ("e1", "cache"):
         (folder / each).mkdir()
     (folder / DATE).write_text(f"{int(time.time())}\n")
     origin = ScriptedOrigin(ORIGIN)
     origin.say("*", Pages("old"))
+    origin.say(COMPRESSED, Say(200, [("Cache-Control", "max-age=2000000000"), ("Content-Type", "text/plain")], Pages("old").body(COMPRESSED)))
     fleet = SmallFleet(start, folder)
     fleet.begin_control()
     assert fleet.control
@@ -45,8 +54,13 @@ def _fill(start: Callable[..., Any], folder: pathlib.Path) -> None:
     fleet.meridian("edge", "add", "e2", "--region", "us", "--address", "http://192.0.2.2:80", "--label", "canary=yes", "--weight", "3")
     (folder / "ci.token").write_text(fleet.meridian("token", "make", "--name", "ci", "--role", "purger", "--site", "app"))
     edge = fleet.begin_edge()
-    fleet.apply(document(origin.url, "    cache: { stale_if_error: 1h }\n"), "second", "--wait")
+    second = document(origin.url, "    cache: { stale_if_error: 1h }\n")
+    fleet.apply(_with_steering(second) if has_steering else second, "second", "--wait")
     fleet.until_version(2)
+    if has_steering:
+        until(lambda: fleet.run("region", "drain", "us", "--force").returncode == 0)
+        assert edge.get(COMPRESSED, [("Accept-Encoding", "gzip")]).status == 200
+        until(lambda: edge.get(COMPRESSED, [("Accept-Encoding", "gzip")])["Content-Encoding"] == "gzip")
     for number in range(COUNT):
         assert edge.get(f"/o/{number}").status == 200
     origin.say(LARGE, RangeOrigin(LARGE_BODY, fields=[("Cache-Control", "max-age=2000000000")]))

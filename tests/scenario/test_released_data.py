@@ -1,8 +1,9 @@
-"""What the first release has stored is opened by today's programs: nothing is lost, and what was purged stays so.
+"""What each release has stored is opened by today's programs: nothing is lost, and what was purged stays so.
 
 The files and how they were made: tests/released/README.md.
 """
 
+import gzip
 import json
 import socket
 import sys
@@ -13,13 +14,14 @@ from edge_fixtures import *  # noqa: F401,F403 - fixtures
 
 sys.path.insert(0, str(ROOT / "tests" / "released"))
 import releases
-from small_fleet import COUNT, HOST, LARGE, LARGE_BODY, ORIGIN, PART, PREFIX, SMALL_WINDOW_PURGES, SOFT, TAGGED, Pages, SmallFleet, document
+from releases import release  # noqa: F401 - a fixture
+from small_fleet import COMPRESSED, COUNT, HOST, LARGE, LARGE_BODY, ORIGIN, PART, PREFIX, SMALL_WINDOW_PURGES, SOFT, TAGGED, Pages, SmallFleet, document
 
 
 @pytest.fixture
-def kept(start, tmp_path):
+def kept(start, tmp_path, release):
     """The folder of a fleet of that release; nothing runs yet."""
-    releases.unpack("stored.tar.xz", tmp_path)
+    releases.unpack(release / "stored.tar.xz", tmp_path)
     # The stored configuration names this address as the origin: nobody is to answer there.
     with socket.socket() as origin:
         origin.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -103,3 +105,20 @@ def test_an_edge_without_its_control_plane_serves_what_it_has(kept):
         first, last = PART
         got = edge.get(LARGE, [("Range", f"bytes={first}-{last}")])
         assert got.hit and got.body == LARGE_BODY[first : last + 1], got["Cache-Status"]
+
+
+@pytest.mark.parametrize("release", releases.ALL[1:], ids=lambda folder: folder.name)
+def test_rules_compressed_pages_and_drains_survive_an_upgrade(kept):
+    kept.begin_control()
+    kept.use_login()
+    connection = kept.connection()
+    connection.request("GET", "/v1/stream", headers={"Authorization": "Bearer " + (kept.folder / "control" / "admin.token").read_text().strip()})
+    assert '"us"' in json.dumps(json.loads(connection.getresponse().readline())["state"]["drains"])
+    connection.close()
+    kept.meridian("region", "restore", "us")
+    edge = kept.begin_edge()
+    kept.until_version(2)
+    assert edge.get("/old/1")["Location"].endswith("/o/1")
+    got = edge.get(COMPRESSED, [("Accept-Encoding", "gzip")])
+    body = gzip.decompress(got.body) if got["Content-Encoding"] == "gzip" else got.body
+    assert got.hit and body == Pages("old").body(COMPRESSED), got["Cache-Status"]

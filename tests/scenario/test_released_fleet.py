@@ -1,4 +1,4 @@
-"""Programs of the first release beside today's: what they have said to each other is said again to today's programs, by both sides.
+"""Programs of each release beside today's: what they have said to each other is said again to today's programs, by both sides.
 
 A fleet is upgraded one program at a time. The conversations and how they were recorded: tests/released/README.md.
 """
@@ -25,18 +25,19 @@ import offers
 import releases
 from conversation import Conversation, lacks
 from etcd_keys import read_keys, write_keys
-from pair import Pair
+from pair import Pair, own_question
+from releases import release  # noqa: F401 - a fixture
 from scripted_origin import Say
 from small_fleet import ORIGIN, SMALL_WINDOW_PURGES, Pages
 
 
 @pytest.fixture
-def old():
+def old(release):
     """The configuration in this conversation names an address as the origin: nobody is to answer there."""
     with socket.socket() as origin:
         origin.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         origin.bind(ORIGIN)
-        yield Conversation("edge-and-control")
+        yield Conversation(release, "edge-and-control")
 
 
 def names(line):
@@ -163,11 +164,11 @@ def test_todays_edge_joins_as_that_release_expects(edge, app, tmp_path, old):
     node.close()
 
 
-def test_a_log_in_etcd_is_shared_with_a_node_of_that_release(control, etcd, tmp_path):
+def test_a_log_in_etcd_is_shared_with_a_node_of_that_release(control, etcd, tmp_path, release):
     """Today's node reads it, leads, and makes a new base; and all that it writes is such as the other one has written."""
-    releases.unpack("stored.tar.xz", tmp_path)
+    releases.unpack(release / "stored.tar.xz", tmp_path)
     admin = (tmp_path / "control" / "admin.token").read_text().strip()
-    kept = json.loads((releases.KEPT / "etcd.json").read_text())
+    kept = json.loads((release / "etcd.json").read_text())
     assert kept.pop("/meridian/lease").split()[0] == "n2"  # its leader has gone
     server = etcd(1).clients[0]
     write_keys(server, kept)
@@ -190,7 +191,7 @@ def test_a_log_in_etcd_is_shared_with_a_node_of_that_release(control, etcd, tmp_
 
     assert not lacks(base(kept), base(now)) and not lacks(base(now), base(kept))
     written = [json.loads(line) for key, line in now.items() if key.startswith("/meridian/log/") and int(key.rpartition("/")[2]) > begun]
-    entries = offers.read_facts((releases.KEPT / "entries.txt").read_text())
+    entries = offers.read_facts((release / "entries.txt").read_text())
     assert written and not offers.unknown(entries, commands.entry_facts(written))
     node.process.stop()  # before its store
 
@@ -204,14 +205,8 @@ def parameters(fields, name):
     return dict(each.split("=", 1) for each in value.split(";"))
 
 
-def own_question(fields):
-    """What an edge asks for itself has no client's scheme."""
-    return [(name, ";".join(each for each in value.split(";") if not each.startswith("scheme=")) if name == "Meridian-Hop" else value)
-            for name, value in fields]
-
-
-def test_todays_edge_answers_one_of_that_release(start, tmp_path):
-    old = Conversation("edges")
+def test_todays_edge_answers_one_of_that_release(start, tmp_path, release):
+    old = Conversation(release, "edges")
     asked = old.all("asks")[0]["fields"]
     with Pair(start, tmp_path, told(old)) as pair:
         for answered in old.all("answers"):
@@ -228,9 +223,9 @@ def test_todays_edge_answers_one_of_that_release(start, tmp_path):
             assert dict(answered["fields"])["Meridian-Tags"] == got["Meridian-Tags"]
 
 
-def test_todays_edge_asks_one_of_that_release(start, tmp_path):
+def test_todays_edge_asks_one_of_that_release(start, tmp_path, release):
     """The same one for the same page, in words that it knows; and takes its answer, and the purges that it has heard of."""
-    old = Conversation("edges")
+    old = Conversation(release, "edges")
     was = old.all("asks")[0]
     with Pair(start, tmp_path, told(old)[:1]) as pair:
         body = b"what the other one has"

@@ -1,0 +1,17 @@
+bodies: 8GiB
+body_timeout: 30s
+certificate_life: 5m
+command_timeout: 30s
+data: folder
+drain_timeout: 30s
+edge_late: 30s
+edge_silence: 30s
+header_timeout: 30s
+heartbeat: 30s
+idle_timeout: 30s
+join_token_life: 5m
+listen: 127.0.0.1:7400
+log_bytes: 8GiB
+stream_bytes: 8GiB
+waiting_bytes: 8GiB
+write_timeout: 30s

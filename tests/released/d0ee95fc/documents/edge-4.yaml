@@ -1,0 +1,8 @@
+access_log:
+  sample: 1000000
+listen:
+  - address: 127.0.0.1:8080
+sites:
+  - hosts: ["*"]
+    origins:
+      - url: http://127.0.0.1:3000
