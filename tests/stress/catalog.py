@@ -108,7 +108,7 @@ class Catalog:
         return rng.choices(self.permanent, cum_weights=self._cumulative_weights)[0]
 
     def create(self, site, folder, size, **properties):
-        """Returns a resource that no cache has seen, and that never changes."""
+        """Returns a resource that no cache has seen, and that no other activity changes."""
         resource = Resource(site, f"/{folder}/{len(self._by_url)}", size, **properties)
         self._by_url[resource.url] = resource
         return resource

@@ -55,6 +55,10 @@ class Run:
     def note(self, text):
         self.journal.note(FLEET, text)
 
+    def change(self, resource):
+        resource.version += 1
+        self.journal.note(resource.url, f"the origin now has version {resource.version}")
+
     @contextlib.contextmanager
     def reporting(self, request=None):
         """Turns an exception of the block into a failure of the run."""

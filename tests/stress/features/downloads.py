@@ -46,6 +46,21 @@ async def oversized(run, rng):
     await asyncio.gather(*downloads)
 
 
+@traffic(weight=0.7)
+async def replaced(run, rng):
+    """A stored body changes while its client stalls for so long that the edge frees it. The client must not get a mixture."""
+    resource = run.catalog.create(rng.choice([H1, H2, TLS]), "replaced", rng.randint(150_000, 250_000), cache_control="max-age=30",
+                                  validator=rng.choice(["strong", "weak", "none", "none"]))
+    request = Request(rng.choice(run.fleet.edges), "h2", resource.url, window=16384, pace=Pace(stalls=((rng.randint(0, 60_000), 11),)))
+    download = run.spawn(_download(run, resource, request))
+    await request.answered.wait()
+    await pause(0.5)
+    run.change(resource)
+    # A POST invalidates the stored response (RFC 9111 section 4.4).
+    await _download(run, resource, Request(request.edge, "h1", resource.url, "POST", {"content-length": "1"}, b"x"))
+    await download
+
+
 @traffic(weight=2)
 async def busy_worker(run, rng):
     """Slow clients read streamed responses. While the edge is frozen they ask for more and the origins close their

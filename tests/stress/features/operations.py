@@ -4,15 +4,10 @@ from activities import periodic
 from clock import pause
 
 
-def _change(run, resource):
-    resource.version += 1
-    run.journal.note(resource.url, f"the origin now has version {resource.version}")
-
-
 @periodic(every_s=1)
 async def change(run, rng):
     """Without a purge, both versions are correct."""
-    _change(run, run.catalog.pick(rng))
+    run.change(run.catalog.pick(rng))
 
 
 @periodic(every_s=1.5)
@@ -33,7 +28,7 @@ async def purge(run, rng):
     words += ["--soft"] if is_soft else []
     versions = {}
     for resource in filter(matches, run.catalog.permanent):
-        _change(run, resource)
+        run.change(resource)
         versions[resource] = resource.version
     run.note(f"purge {' '.join(words)} begins")
     await run.fleet.command("purge", *words, "--wait")
