@@ -169,7 +169,10 @@ export async function consoleCases(cases, browser, tool, modules) {
     const asked = "fetch('/v1/purges', { method: 'POST', headers: { 'Meridian-Console': '1' }, body: '{\"all\":true}' }).then((answer) => answer.status)";
     assert.equal(await viewer.page.evaluate(asked), 403);
     await viewer.page.getByRole('button', { name: 'Sign out' }).click();
-    await viewer.page.waitForFunction(() => document.title === 'Sign in · Meridian');
+    // waitForFunction() polls with eval(), which the console's content security policy refuses.
+    for (const deadline = Date.now() + patienceMs; (await viewer.page.title()) !== 'Sign in · Meridian'; await viewer.page.waitForTimeout(20)) {
+      assert.ok(Date.now() < deadline, 'the sign-in page does not appear');
+    }
     await viewer.end();
   });
 
