@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "config/values.h"
+
 namespace meridian::config {
 namespace {
 

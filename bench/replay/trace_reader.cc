@@ -5,15 +5,24 @@
 #include <cstring>
 #include <fstream>
 #include <iostream>
+#include <limits>
 
 #include "bench/replay/trace_line.h"
 
 namespace meridian::replay {
 
 void TraceReader::read(std::istream& from, const std::string& name) {
-  std::string text;
-  for (std::uint64_t number = 1; std::getline(from, text); ++number) {
-    add_line(text, name + ":" + std::to_string(number) + ": ");
+  // Holds one byte more than a line may have, and the terminator.
+  std::string buffer(kMostLineBytes + 2, '\0');
+  for (std::uint64_t number = 1; from.good(); ++number) {
+    from.getline(buffer.data(), static_cast<std::streamsize>(buffer.size()));
+    const auto size = static_cast<std::size_t>(from.gcount());
+    if (size == 0) break;
+    add_line({buffer.data(), size - (from.good() ? 1 : 0)}, name + ":" + std::to_string(number) + ": ");
+    if (from.rdstate() != std::ios::failbit) continue;
+    // The line filled the buffer; skip its remainder.
+    from.clear();
+    from.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
   }
 }
 
