@@ -29,6 +29,7 @@ class BodyPlan {
   }
 
   bool is_whole() const { return parts_.empty(); }
+  bool is_multipart() const { return parts_.size() > 1; }
   bool is_done() const { return position_.is_done; }
   // Returns the rest of the current part. The plan must not be done.
   Span wanted() const { return {position_.offset, is_whole() ? UINT64_MAX : parts_[position_.part].end}; }

@@ -26,8 +26,8 @@ struct ReadRequest {
 struct BodyRead {
   enum class Status : std::uint8_t {
     kData,
-    kPending,  // the source wakes its listener when a new read may succeed
-    kEnd,      // the body has no byte at the requested offset
+    kPending,  // except after a poll, the source wakes its listener when a new read may succeed
+    kEnd,      // the body has no byte at the requested offset; `offset` is its length
     kFailed,   // see BodySource::error()
   };
   Status status = Status::kPending;
@@ -38,7 +38,7 @@ struct BodyRead {
   Slice bytes = {};
 
   static BodyRead pending() { return {}; }
-  static BodyRead end() { return {Status::kEnd}; }
+  static BodyRead end(std::uint64_t length) { return {Status::kEnd, false, length}; }
   static BodyRead failed() { return {Status::kFailed}; }
   // Returns the part of `block`, which starts at `block_offset` of the body, that `wanted` asks for.
   static BodyRead from_block(Slice block, std::uint64_t block_offset, const ReadRequest& wanted) {
@@ -73,6 +73,7 @@ struct Stall {
   std::int64_t duration_ms = 0;
   std::size_t queued_bytes = 0;
   bool is_finished = false;  // the whole response is queued
+  bool has_several_ranges = false;
 
   // Data that may have to be fetched again is released only after a long stall.
   bool is_long() const { return duration_ms >= 8000; }

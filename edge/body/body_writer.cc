@@ -37,8 +37,10 @@ BodyWriter::Progress BodyWriter::write() {
 // Returns false if the response was aborted.
 bool BodyWriter::accept(BodyRead&& piece) {
   if (piece.status == BodyRead::Status::kFailed) return abort(source_->error());
-  if (piece.status == BodyRead::Status::kEnd) return accept_end();
   const std::uint64_t expected = plan_.wanted().begin;
+  if (piece.status == BodyRead::Status::kEnd)
+    return piece.offset == expected ? accept_end()
+                                    : abort("the body ends before the offset that the response needs");
   if (piece.offset != expected || piece.bytes.size == 0) [[unlikely]] {
     BUG_COUNT();
     return abort("internal error: the source returned " + std::to_string(piece.bytes.size) +
@@ -75,7 +77,8 @@ bool BodyWriter::abort(std::string error) {
 bool BodyWriter::on_stalled(std::int64_t duration_ms) {
   if (state_ != State::kWriting && state_ != State::kComplete) return true;
   const std::size_t queued = exchange_->queued_bytes();
-  const Release release = source_->release({duration_ms, queued, state_ == State::kComplete});
+  const Release release =
+      source_->release({duration_ms, queued, state_ == State::kComplete, plan_.is_multipart()});
   if (release == Release::kFail) return abort(source_->error());
   if (release == Release::kKeep) return true;
   if (!std::exchange(is_paused_, true)) counters_.add(stats::kStalled);

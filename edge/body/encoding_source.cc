@@ -24,7 +24,7 @@ BodyRead EncodingSource::read(const ReadRequest& wanted) {
   for (;;) {
     if (!read_input(wanted.is_poll())) return BodyRead::failed();
     // The trailers arrive with this request's own end of input, even if another request was ahead.
-    if (has_all_output_) return has_all_input_ ? BodyRead::end() : BodyRead::pending();
+    if (has_all_output_) return has_all_input_ ? BodyRead::end(output_bytes_) : BodyRead::pending();
     if (wanted.is_poll()) return BodyRead::pending();
     if (!form_->has(output_pieces_)) break;
     BodyRead piece = take_output();
@@ -44,7 +44,11 @@ bool EncodingSource::read_input(bool is_poll) {
     if (piece.status == BodyRead::Status::kFailed) return false;
     has_all_input_ = !piece.has_data() || piece.is_last;
     if (has_all_input_ && !input_.trailers().empty()) trailers_ = without_digests(input_.trailers());
-    if (!piece.has_data()) break;
+    if (!piece.has_data()) {
+      if (piece.offset == input_bytes_) break;
+      error_ = "the body ends before the bytes that were already sent";
+      return false;
+    }
     if (piece.offset != input_bytes_ || piece.bytes.size == 0) {
       BUG_COUNT();
       error_ = "internal error: a piece of the body reached the encoder at the wrong offset";

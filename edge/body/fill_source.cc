@@ -16,7 +16,7 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
     const std::uint64_t offset = base_ + fill_.offset() - piece.size;
     return {BodyRead::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece)};
   }
-  if (progress.state == BodyState::kComplete) return BodyRead::end();
+  if (progress.state == BodyState::kComplete) return BodyRead::end(base_ + fill_.fill().body().size());
   if (progress.state == BodyState::kStreaming) return BodyRead::pending();
   return fail(progress.is_dropped ? Failure::kDropped : Failure::kBroken);
 }
@@ -51,7 +51,7 @@ Release FillSource::release(const Stall& stall) {
     chunks_.clear();
     return Release::kRewind;
   }
-  if (!fill_.drop_if_burden(stall.is_long())) return Release::kKeep;
+  if (!fill_.drop_if_blocking(stall.is_long())) return Release::kKeep;
   failure_ = Failure::kDropped;
   return Release::kRewind;
 }

@@ -3,7 +3,7 @@
 namespace meridian::edge {
 
 BodyRead MemorySource::read(const ReadRequest& wanted) {
-  if (wanted.offset >= end()) return BodyRead::end();
+  if (wanted.offset >= end()) return BodyRead::end(end());
   if (wanted.is_poll()) return BodyRead::pending();
   if (wanted.offset < piece_offset_) {
     piece_ = 0;

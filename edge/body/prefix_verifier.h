@@ -22,9 +22,9 @@ class PrefixVerifier {
   BodyRead read(BodySource& source, const ReadRequest& wanted);
   // Returns true if a read has failed because the body differs.
   bool has_mismatch() const { return has_mismatch_; }
+  bool is_verified() const { return next_digest_ == digests_.size(); }
 
  private:
-  bool is_verified() const { return next_digest_ == digests_.size(); }
   bool add(std::string_view bytes);
   BodyRead mismatch();
 

@@ -70,14 +70,13 @@ BodyRead ResumingSource::read(const ReadRequest& wanted) {
 BodyRead ResumingSource::read_resumed(const ReadRequest& wanted) {
   const std::uint64_t shift = resumption_->shift;
   const std::uint64_t length = resumption_->length;
-  if (wanted.offset >= length) return BodyRead::end();
+  if (wanted.offset >= length) return BodyRead::end(length);
   ReadRequest shifted = wanted;
   shifted.offset += shift;
   shifted.end = std::min(wanted.end, length) + shift;
   BodyRead piece = read_replacement(shifted);
-  if (!piece.has_data()) return piece;
   piece.offset -= shift;
-  if (piece.offset < length && piece.end_offset() >= length) {
+  if (piece.has_data() && piece.offset < length && piece.end_offset() >= length) {
     piece.bytes.size = length - piece.offset;
     piece.is_last = true;
   }
@@ -138,11 +137,11 @@ bool ResumingSource::leave_dropped_fill() {
   }
   BodyIdentity& identity = resumption_->identity;
   if (identity.validator().empty()) {
-    // The client may have bytes from each source, so each source adds its digest. A digest of the whole body
-    // is enough for a reader that has gone back.
+    // The client may have bytes from each source, so each source adds its digest. A source that has matched a
+    // digest of the whole body needs none.
     if (const std::optional<PrefixDigest>& digest = context_.fill.digest())
       identity.add(*digest);
-    else if (identity.digests().back().bytes < resumption_->length)
+    else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
       return false;
   }
   context_.loop.sheet().add(stats::kLeftBehind);
@@ -235,6 +234,8 @@ Release ResumingSource::release_object(const Object& object, const Stall& stall)
 bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& identity, const Stall& stall) {
   Store& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
+  // Without a validator, each range would need its own fetch of the whole body.
+  if (stall.has_several_ranges && identity.validator().empty() && hold(object)) return false;
   const std::uint64_t hash = object.key_hash();
   if (const Ref<const Object> stored = store.find(hash, object.key()))
     return identity.matches(*stored, context_.loop.name(), now_s) || !hold(object);

@@ -15,7 +15,7 @@ bool needs_own_fetch(const FillSubscription& fill) {
 
 BodyRead SliceSource::read(const ReadRequest& wanted) {
   const std::uint64_t length = object_->body_size();
-  if (wanted.offset >= length) return BodyRead::end();
+  if (wanted.offset >= length) return BodyRead::end(length);
   ReadRequest bounded = wanted;
   bounded.end = std::min(wanted.end, length);
   std::optional<BodyRead> read;

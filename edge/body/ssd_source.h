@@ -15,7 +15,7 @@ class SsdSource final : public BodySource {
       : object_(std::move(object)), chunks_(store, listener) {}
 
   BodyRead read(const ReadRequest& wanted) override {
-    if (wanted.offset >= object_->body_size()) return BodyRead::end();
+    if (wanted.offset >= object_->body_size()) return BodyRead::end(object_->body_size());
     BodyRead read = chunks_.read(Store::large_of(*object_), wanted);
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;

@@ -29,7 +29,7 @@ bool FanoutBuffer::should_pause() {
   if (is_retaining_) return false;
   discard_read_pieces();
   drop_slow_readers();
-  is_producer_paused_ = !backing_ && (producer_lead() > window() || find_burden() != nullptr);
+  is_producer_paused_ = !backing_ && (producer_lead() > window() || find_blocking_reader() != nullptr);
   return is_producer_paused_;
 }
 
@@ -128,7 +128,7 @@ FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t
   progress.state = cursor.offset < end_offset_ ? BodyState::kStreaming : body;
   // The producer may have paused before this reader was far enough ahead for slow ones to be dropped.
   if (is_producer_paused_) drop_slow_readers();
-  if (is_producer_paused_ && producer_lead() <= window() / 2 && find_burden() == nullptr) {
+  if (is_producer_paused_ && producer_lead() <= window() / 2 && find_blocking_reader() == nullptr) {
     is_producer_paused_ = false;
     progress.should_wake_producer = true;
   }
@@ -145,14 +145,14 @@ Ref<const RefCounted> FanoutBuffer::backing() const {
   return backing_;
 }
 
-bool FanoutBuffer::drop_if_burden(Cursor& cursor, bool is_long_stall) {
+bool FanoutBuffer::drop_if_blocking(Cursor& cursor, bool is_long_stall) {
   const OptionalLock lock(mutex_, is_shared_);
   if (!is_shared_ || is_retaining_ || backing_ || cursor.is_dropped) return cursor.is_dropped;
   constexpr std::uint64_t kMaxHeldBytes = 4 * kSoleWindow;
-  const bool is_burden =
-      find_burden() == &cursor && (is_long_stall || !budget_ || budget_->may_drop(dropped_, joined_));
+  const bool is_blocking = find_blocking_reader() == &cursor &&
+                           (is_long_stall || !budget_ || budget_->may_drop(dropped_, joined_));
   const bool is_costly = is_long_stall && end_offset_ > cursor.offset + kMaxHeldBytes;
-  if (!(is_burden || is_costly) || !has_proof(cursor)) return false;
+  if (!(is_blocking || is_costly) || !has_proof(cursor)) return false;
   drop(cursor);
   return true;
 }
@@ -191,7 +191,7 @@ std::uint64_t FanoutBuffer::producer_lead() const {
 }
 
 // Returns the slowest reader if it is more than a window behind and the budget cannot cover that.
-FanoutBuffer::Cursor* FanoutBuffer::find_burden() const {
+FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   if (is_retaining_ || backing_ || cursors_.empty() || (budget_ && !budget_->is_exhausted())) return nullptr;
   const auto [slowest, fastest] =
       std::minmax_element(cursors_.begin(), cursors_.end(),
@@ -214,7 +214,9 @@ bool FanoutBuffer::may_drop(const Cursor& cursor) const {
 }
 
 void FanoutBuffer::drop_slow_readers() {
-  for (Cursor* slow = find_burden(); slow != nullptr && may_drop(*slow); slow = find_burden()) drop(*slow);
+  for (Cursor* slow = find_blocking_reader(); slow != nullptr && may_drop(*slow);
+       slow = find_blocking_reader())
+    drop(*slow);
 }
 
 void FanoutBuffer::drop(Cursor& cursor) {

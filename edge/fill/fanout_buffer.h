@@ -85,7 +85,7 @@ class FanoutBuffer {
   Ref<const RefCounted> backing() const;
   // Drops a stalled reader if others wait for it or, after a long stall, if memory is held for it alone.
   // Returns true if the reader is dropped.
-  bool drop_if_burden(Cursor& cursor, bool is_long_stall);
+  bool drop_if_blocking(Cursor& cursor, bool is_long_stall);
 
  private:
   friend class Fill;
@@ -99,7 +99,7 @@ class FanoutBuffer {
 
   void discard_read_pieces() REQUIRES(mutex_);
   std::uint64_t producer_lead() const REQUIRES(mutex_);
-  Cursor* find_burden() const REQUIRES(mutex_);
+  Cursor* find_blocking_reader() const REQUIRES(mutex_);
   bool has_proof(const Cursor& cursor) const REQUIRES(mutex_);
   bool may_drop(const Cursor& cursor) const REQUIRES(mutex_);
   void drop_slow_readers() REQUIRES(mutex_);

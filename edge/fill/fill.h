@@ -73,15 +73,15 @@ class Fill : public std::enable_shared_from_this<Fill> {
   void set_stored_object(Ref<const Object> object) { stored_object_ = std::move(object); }
   void finish(std::string trailer_block);
 
-  // --- for readers. Each value is immutable once view() shows the stated condition, and invalid before.
-  // The result is not kPending. The trailers are valid once the body is complete.
+  // --- for readers. Each value is immutable once it is valid.
+  // Valid once the result is not kPending. The trailers are valid once the body is complete.
   const FillHead& head() const { return head_; }
   const Ref<const Object>& object() const { return object_; }
   int fwd_status() const { return fwd_status_; }
   bool is_from_cache() const { return is_from_cache_; }
-  // The body is broken.
+  // Valid once the body is broken.
   const Error& error() const { return error_; }
-  // The body is complete. The Ref is empty if no object was set.
+  // Valid once the body is complete. The Ref is empty if no object was set.
   const Ref<const Object>& stored_object() const { return stored_object_; }
 
  private:

@@ -51,7 +51,8 @@ void FillBoard::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
   loop_.post([this, fill = std::move(fill)] {
     const auto found = local_.find(fill.get());
     if (found == local_.end()) return;
-    found->second.posted.store(false, std::memory_order_release);
+    // A plain store could be reordered after the readers' loads, and they would miss the last change.
+    found->second.posted.exchange(false, std::memory_order_acq_rel);
     dispatch(*fill);
   });
 }

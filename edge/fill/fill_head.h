@@ -11,7 +11,7 @@
 
 namespace meridian::edge {
 
-// The head of a response and what was decided about it: all that is needed before the first byte of the body.
+// The head of a fetched response, and the decisions about storing it.
 struct FillHead {
   int status = 0;
   std::string phrase;        // the origin's own reason phrase; empty: the usual one. Not stored

@@ -46,7 +46,7 @@ class FillSubscription {
   void seek(std::uint64_t offset) {
     if (offset != cursor_.offset) fill_->body().seek(cursor_, offset);
   }
-  bool drop_if_burden(bool is_long_stall) { return fill_->body().drop_if_burden(cursor_, is_long_stall); }
+  bool drop_if_blocking(bool is_long_stall) { return fill_->body().drop_if_blocking(cursor_, is_long_stall); }
 
  private:
   bool join(std::shared_ptr<Fill> fill, std::uint64_t offset, bool is_leader);

@@ -10,12 +10,12 @@ namespace {
 // Lines of different workers are out of order by no more than this.
 constexpr std::int64_t kLogFlushMs = 10;
 
-// Whether the edge has answered by itself, as a rule or a method wants it.
+// Returns true if the edge has made the response itself.
 bool is_own(const RequestOutcome& outcome) {
   return outcome.cache.result() == stats::CacheResult::kLocal && !outcome.cache.is_forwarded();
 }
 
-// Of an answer of 400 or above. Those of origins are theirs, stored ones too.
+// Returns the side at fault for a status of 400 or above. A stored error counts for its origin.
 stats::Side fault_of(const RequestOutcome& outcome, stats::StatusClass status) {
   if (outcome.fault) return *outcome.fault;
   if (status == stats::StatusClass::k4xx) return stats::Side::kClient;
@@ -28,13 +28,13 @@ void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, st
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
     to.errors[static_cast<std::size_t>(fault_of(outcome, status))].add(1);
-  // What the edge itself answers says nothing of the site.
+  // The edge's own responses would distort the site's latency.
   if (outcome.status == 0 || is_own(outcome)) return;
   const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
 }
 
-// What count() has counted of a client's request, with the trace that shows it.
+// Attaches the request's trace to the latency histograms as an exemplar.
 void exemplify(const RequestRecord& record, stats::Sheet& to) {
   to.exemplify(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
                record.outcome.cache.result());

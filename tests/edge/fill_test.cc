@@ -282,9 +282,9 @@ TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
     EXPECT_EQ(left, 0U) << "all of them are slow";
     EXPECT_LE(sent, 2 * FanoutBuffer::kWindow);
     std::size_t still = 0;
-    while (fill->body().drop_if_burden(slow[still]->cursor(), false)) ++still;
+    while (fill->body().drop_if_blocking(slow[still]->cursor(), false)) ++still;
     EXPECT_EQ(still, (kSlow + 1) / 8) << "few of those who stand still are left at once";
-    EXPECT_TRUE(fill->body().drop_if_burden(slow[still]->cursor(), true));
+    EXPECT_TRUE(fill->body().drop_if_blocking(slow[still]->cursor(), true));
     for (const auto& reader : slow) {
       if (!is_dropped(reader)) reader->read();
     }
@@ -302,10 +302,10 @@ TEST_F(FillTest, AReaderThatTakesNothingIsLeftWhereItHoldsUpOthersOrMemory) {
   head.status = 200;
   fill->publish_head(std::move(head), true, true);
   fill->append(Slice::copy_of(std::string(FanoutBuffer::kWindow / 2, 'x')));
-  EXPECT_FALSE(fill->body().drop_if_burden(cursor, true)) << "all of it is kept for others";
+  EXPECT_FALSE(fill->body().drop_if_blocking(cursor, true)) << "all of it is kept for others";
   fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, 8 * FanoutBuffer::kWindow));
-  EXPECT_FALSE(fill->body().drop_if_burden(cursor, false)) << "nobody waits for it yet";
-  EXPECT_TRUE(fill->body().drop_if_burden(cursor, true));
+  EXPECT_FALSE(fill->body().drop_if_blocking(cursor, false)) << "nobody waits for it yet";
+  EXPECT_TRUE(fill->body().drop_if_blocking(cursor, true));
   EXPECT_TRUE(cursor.is_dropped && cursor.digest);
   EXPECT_EQ(in_all, 0U);
 }

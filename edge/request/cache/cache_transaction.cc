@@ -205,15 +205,17 @@ Step CacheTransaction::stream() {
   // The leader learns of the head before the first byte of the body, which will wake it.
   const bool has_no_bytes =
       fill_.is_leader() && fill.view().body == BodyState::kStreaming && fill.body().size() == 0;
+  fill_step_ = Step::kBody;
   const Step next = delivery_.send_fill(head);
-  return waits_at(Step::kBody, next == Step::kBody && has_no_bytes ? Step::kWait : next);
+  return next == Step::kBody && has_no_bytes ? Step::kWait : next;
 }
 
 Step CacheTransaction::encode() {
+  fill_step_ = Step::kEncode;
   const Step next = encoding_.run();
   // Another edge would mistake the wait for an encoded variant for silence, and ask elsewhere.
   if (next == Step::kWait && !fill_.is_subscribed()) hops_.show_progress();
-  return waits_at(Step::kEncode, next);
+  return next;
 }
 
 Step CacheTransaction::finish() {

@@ -29,16 +29,25 @@ class CacheTransaction final : private FillReader {
   Step look_up_part();
   Step check_freshness();
   Step fetch() { return forwarding_.start(); }
-  Step await_head() { return waits_at(Step::kAwaitHead, forwarding_.await_head()); }
+  Step await_head() {
+    fill_step_ = Step::kAwaitHead;
+    return forwarding_.await_head();
+  }
   Step take_revalidated();
   Step check_slices() { return slice_check_.start(stored_.object); }
-  Step await_slice() { return waits_at(Step::kAwaitSlice, slice_check_.await()); }
+  Step await_slice() {
+    fill_step_ = Step::kAwaitSlice;
+    return slice_check_.await();
+  }
   Step restart();
   Step discard();
   Step deliver();
   Step stream();
   Step encode();
-  Step write_body() { return waits_at(Step::kBody, delivery_.write()); }
+  Step write_body() {
+    fill_step_ = Step::kBody;
+    return delivery_.write();
+  }
   Step finish();
 
   Forwarding& forwarding() { return forwarding_; }
@@ -46,11 +55,6 @@ class CacheTransaction final : private FillReader {
   void reset();
 
  private:
-  // Records the step that progress of the subscribed fill resumes, and returns `next`.
-  Step waits_at(Step step, Step next) {
-    fill_step_ = step;
-    return next;
-  }
   void on_fill_progress() override { runner_.resume(fill_step_); }
   bool is_body_available();
   Step on_miss();
@@ -70,7 +74,7 @@ class CacheTransaction final : private FillReader {
   bool was_purged_ = false;  // a lookup has removed a response that a hard purge matches
   // The request reads one fill at a time: first of the response, later perhaps of a slice or of the rest.
   FillSubscription fill_;
-  Step fill_step_ = Step::kWait;
+  Step fill_step_ = Step::kWait;  // progress of that fill resumes the request here
 
   CacheLookup lookup_;
   FillFinder finder_;

@@ -53,9 +53,10 @@ Step Delivery::write() {
   const BodyWriter::Progress progress = writer_.write();
   if (progress == BodyWriter::Progress::kAborted) on_aborted();
   if (progress != BodyWriter::Progress::kComplete) return Step::kWait;
-  // The trailers are copied, because the request leaves its fill before it finishes the exchange.
+  // Trailers describe the whole body. They are copied, because the request leaves its fill before it finishes
+  // the exchange.
   if (const std::string_view trailers = encoder_ ? encoder_->trailers() : source_.trailers();
-      !trailers.empty())
+      !trailers.empty() && writer_.plan().is_whole())
     trailers_ = trailers;
   return Step::kFinish;
 }

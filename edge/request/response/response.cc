@@ -190,7 +190,7 @@ void Response::send(int status, std::string_view block, std::optional<std::uint6
     write_private(block, private_);
     block = private_;
   }
-  // Ours behind the origin's: a Cache-Status list is in the order of the caches (RFC 9211 section 2).
+  // The edge's lines come last, because Cache-Status lists the caches in order (RFC 9211 section 2).
   const std::string_view blocks[] = {block, lines_};
   http::ResponseStart start;
   start.status = status;
@@ -261,7 +261,7 @@ Step Response::send_call_error() {
 }
 
 Step Response::send_redirect() {
-  // In the form of keys, in which a browser cannot take "/\\host" for another host.
+  // The path is normalized like a key, so that a browser cannot read "/\\host" as another host.
   http::TargetKey key;
   const http::UriError error =
       http::make_key(caller_.scheme(), caller_.authority(), facts_.head().path, {}, key);
@@ -292,7 +292,7 @@ Step Response::send_to_region() {
   begin_own(307);
   http::append_field(lines_, "Date", context_.http_date());
   http::append_field(lines_, "Location", facts_.region_url);
-  // It is for this client, and for now.
+  // The redirect depends on the client and on the current map.
   http::append_field(lines_, "Cache-Control", "no-store");
   if (facts_.cache().cache_status != config::CacheStatusMode::kOff) {
     http::CacheStatus status;

@@ -21,7 +21,8 @@
 namespace meridian::edge {
 
 // Sends the head of a response: for the whole body, a range, a 304, or an answer of the edge's own. Every
-// function that sends a head returns the next step: kBody, or kFinish if no body follows.
+// function that sends a head returns the next step: kBody, or kFinish if no body follows. A redirect that
+// is impossible returns kRefuse.
 class Response {
  public:
   Response(LoopContext& context, const RequestFacts& facts, Caller& caller, const LimitCheck& limits,

@@ -184,6 +184,23 @@ TEST_F(BodySourceTest, ResumingSourceNeverCompletesAMixOfTwoVersions) {
   EXPECT_GT(aborted, 0);
 }
 
+TEST_F(BodySourceTest, ResumingSourceAbortsIfTheReplacementIsShorterThanTheSentBytes) {
+  int aborted = 0;
+  for_each_seed([&](SourceRig& rig) {
+    const std::string first = rig.body;
+    rig.has_length = false;
+    rig.honours_ranges = false;
+    rig.before_resuming = [&] { rig.body.resize(10); };
+    start_fill(rig, Buffering::kDropsSlowReaders);
+    rig.resuming.open_fill();
+    const WriterProgress progress = deliver(rig, rig.resuming, 0);
+    aborted += progress == WriterProgress::kAborted ? 1 : 0;
+    EXPECT_TRUE(progress == WriterProgress::kAborted || rig.client.exchange.body == first ||
+                rig.client.exchange.body == rig.body);
+  });
+  EXPECT_GT(aborted, 0);
+}
+
 TEST_F(BodySourceTest, EncodingSourceMeetsTheContractAroundEverySource) {
   unsigned kind = 0;
   for_each_seed([&](SourceRig& rig) {
@@ -211,7 +228,7 @@ class ScriptedSource final : public BodySource {
   explicit ScriptedSource(std::vector<std::pair<std::uint64_t, std::string_view>> pieces)
       : pieces_(std::move(pieces)) {}
   BodyRead read(const ReadRequest&) override {
-    if (next_ == pieces_.size()) return BodyRead::end();
+    if (next_ == pieces_.size()) return BodyRead::end(pieces_.back().first + pieces_.back().second.size());
     const auto [offset, bytes] = pieces_[next_++];
     return {BodyRead::Status::kData, false, offset, Slice::of_static(bytes)};
   }

@@ -31,7 +31,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   Ref<const Object> object_in_memory() {
     std::vector<Slice> pieces;
     for (std::size_t at = 0; at < body.size(); at += pieces.back().size)
-      pieces.push_back(piece(at, body.size()));
+      pieces.push_back(piece(body, at, body.size()));
     return Object::make_large(key_, meta(), fields(), pieces);
   }
   // Stores each slice, with these chances in 4, in RAM or on SSD.
@@ -60,6 +60,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
     auto producer = std::make_unique<Producer>();
     producer->fill = std::make_shared<Fill>(key_, context.board());
     producer->rest = span;
+    producer->body = body;
     producer->buffering = buffering;
     producer->backing = backing;
     FillHead& head = producer->fill->draft_head();
@@ -110,7 +111,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   bool may_share() const override { return false; }
   void subscribe(const Fetch& fetch) override {
     ++fetches;
-    const bool honours_range = fetch.is_range && random() % 4 != 0;
+    const bool honours_range = honours_ranges && fetch.is_range && random() % 4 != 0;
     start_fill({honours_range ? fetch.begin : 0, body.size()},
                random() % 2 == 0 ? Buffering::kWindow : Buffering::kDropsSlowReaders);
   }
@@ -123,12 +124,14 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   ResumingSource resuming;
   std::string etag = "\"one\"";
   bool has_length = true;
+  bool honours_ranges = true;
   std::function<void()> before_resuming;
   int fetches = 0;
 
  private:
   struct Producer {
     std::shared_ptr<Fill> fill;
+    std::string body;
     Span rest;
     Buffering buffering = Buffering::kRetained;
     Ref<const Object> backing;
@@ -136,9 +139,8 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   };
   static ObjectMeta meta() { return {.status = 200}; }
   std::string fields() const { return etag.empty() ? "" : "ETag: " + etag + "\r\n"; }
-  Slice piece(std::uint64_t at, std::uint64_t end) {
-    return Slice::copy_of(
-        std::string_view(body).substr(at, std::min<std::uint64_t>(1 + random() % 70'000, end - at)));
+  Slice piece(std::string_view of, std::uint64_t at, std::uint64_t end) {
+    return Slice::copy_of(of.substr(at, std::min<std::uint64_t>(1 + random() % 70'000, end - at)));
   }
   void publish(Producer& producer) {
     FanoutBuffer& buffer = producer.fill->body();
@@ -158,7 +160,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
       return fill.finish({});
     }
     if (fill.body().should_pause()) return;
-    Slice next = piece(producer.rest.begin, producer.rest.end);
+    Slice next = piece(producer.body, producer.rest.begin, producer.rest.end);
     producer.rest.begin += next.size;
     fill.append(std::move(next));
     if (has_fast_reader) fill.body().seek(producer.fast_reader, fill.body().size());
