@@ -16,6 +16,7 @@ from streams import Broken, NotProcessed, disconnect
 PROTOCOLS = ["h1", "h1-tls", "h2", "h2-tls"]
 WINDOWS = [16384, 65535, 1 << 20]
 STREAMS_PER_CONNECTION = 150
+CONCURRENT_STREAMS = 16  # an overloaded edge still allows these
 IDLE_CONNECTIONS = 3
 _numbers = itertools.count(1)
 
@@ -164,7 +165,7 @@ class Clients:
 
     async def _connect(self, request, receive_buffer=0):
         context = self._tls.get(request.protocol)
-        connection = socket.socket()
+        connection, began = socket.socket(), now()
         try:
             connection.setblocking(False)
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -175,6 +176,9 @@ class Clients:
             return await asyncio.open_connection(sock=connection, **tls)
         except OSError as error:
             connection.close()
+            # To a stopping edge, a connection in its handshake is idle.
+            if not isinstance(error, ConnectionRefusedError) and self._run.outages.closed_idle_connections(request.edge, began):
+                raise NotProcessed(f"the edge has closed a new connection: {error!r}") from None
             raise Broken(f"no connection: {error!r}") from None
 
     async def _open_http1(self, request):
@@ -198,7 +202,7 @@ class Clients:
         key = request.edge.name, request.protocol, request.window
         async with self._connecting[key]:
             connection, opened = self._multiplexed.get(key, (None, 0))
-            if connection and connection.streams_opened >= STREAMS_PER_CONNECTION:
+            if connection and (connection.streams_opened >= STREAMS_PER_CONNECTION or connection.active_streams >= CONCURRENT_STREAMS):
                 connection.retire()
             if not connection or not connection.accepts_streams:
                 opened = now()

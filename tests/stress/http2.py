@@ -121,6 +121,10 @@ class Connection:
         self.send(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW_SIZE, window))
         self.send(WINDOW_UPDATE, 0, 0, struct.pack(">I", CONNECTION_WINDOW))
 
+    @property
+    def active_streams(self):
+        return len(self._streams)
+
     def send(self, kind, flags, number, payload=b""):
         if not self._writer.is_closing():
             self._writer.write(struct.pack(">IBI", len(payload) << 8 | kind, flags, number) + payload)

@@ -23,17 +23,17 @@ _dictionaries = collections.defaultdict(lambda: collections.deque(maxlen=3))
 
 @traffic(weight=85)
 async def browse(run, rng):
-    await _visit(run, rng, run.catalog.pick(rng))
+    await visit(run, rng, run.catalog.pick(rng))
 
 
 @traffic(weight=5)
 async def crowd(run, rng):
     """Several clients request one URL at once, and so share fetches."""
     resource = run.catalog.pick(rng)
-    await asyncio.gather(*(_visit(run, rng, resource) for _ in range(rng.randint(3, 6))))
+    await asyncio.gather(*(visit(run, rng, resource) for _ in range(rng.randint(3, 6))))
 
 
-async def _visit(run, rng, resource):
+async def visit(run, rng, resource):
     windows = WINDOWS[1:] if resource.folder == "large" else WINDOWS  # the smallest would take hundreds of round trips
     request = Request(rng.choice(run.fleet.edges), rng.choice(PROTOCOLS), resource.url, rng.choices(["GET", "HEAD", "POST"], [92, 6, 2])[0],
                       window=rng.choice(windows), pace=Pace.draw(rng, resource.size))

@@ -1,7 +1,10 @@
 """The work of operators: changes of content, purges, roll-outs and drains."""
 
+import asyncio
+
 from activities import periodic
 from clock import pause
+from features.browsing import visit
 
 
 @periodic(every_s=1)
@@ -10,7 +13,7 @@ async def change(run, rng):
     run.change(run.catalog.pick(rng))
 
 
-@periodic(every_s=1.5)
+@periodic(every_s=1)
 async def purge(run, rng):
     """Once all edges have confirmed a purge, no new request may get an earlier version."""
     chosen, is_soft = run.catalog.pick(rng), rng.random() < 0.25
@@ -36,6 +39,8 @@ async def purge(run, rng):
     for resource, version in versions.items():
         if not is_soft or "must-revalidate" in resource.cache_control:
             resource.oldest_allowed = version
+    # An edge that applies a purge late is caught only by an immediate request.
+    await asyncio.gather(*(visit(run, rng, chosen) for _ in range(3)))
 
 
 @periodic(every_s=20)
