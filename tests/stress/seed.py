@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import logging
 import random
 import traceback
 
@@ -147,6 +148,7 @@ async def _exercise(run, options, figures):
 async def run_seed(seed, folder, options):
     """Prints the statistics and the failures. Returns the number of failures of each kind."""
     adopt_orphans()
+    logging.getLogger("asyncio").setLevel(logging.ERROR)  # writes to a connection that the peer has reset are normal here
     run, figures = Run(seed, folder), []
     tasks = [run.spawn(_exercise(run, options, figures)), run.spawn(_until_crash(run))]
     await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
