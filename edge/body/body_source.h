@@ -36,6 +36,7 @@ struct BodyRead {
   // the request, so that the reader can detect a wrong piece.
   std::uint64_t offset = 0;
   Slice bytes = {};
+  bool is_caught_up = false;  // the next read would return kPending, and the same wake-up follows
 
   static BodyRead pending() { return {}; }
   static BodyRead end(std::uint64_t length) { return {Status::kEnd, false, length}; }

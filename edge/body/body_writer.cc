@@ -25,7 +25,10 @@ BodyWriter::Progress BodyWriter::write() {
         source_->read({wanted.begin, wanted.end, has_room ? max_piece_bytes : 0, plan_.is_last_part()});
     if (piece.status == BodyRead::Status::kPending)
       return has_room ? Progress::kWaiting : wait_for_queue(limit_bytes);
+    const bool is_caught_up = piece.is_caught_up;
     if (!accept(std::move(piece))) return Progress::kAborted;
+    if (plan_.is_done()) break;
+    if (is_caught_up) return Progress::kWaiting;
     limits = source_->limits();
   }
   if (limits.finish_bytes != SIZE_MAX && exchange_->queued_bytes() > limits.finish_bytes)
@@ -35,18 +38,14 @@ BodyWriter::Progress BodyWriter::write() {
 }
 
 // Returns false if the response was aborted.
-bool BodyWriter::accept(BodyRead&& piece) {
+[[gnu::always_inline]] inline bool BodyWriter::accept(BodyRead&& piece) {
   if (piece.status == BodyRead::Status::kFailed) return abort(source_->error());
   const std::uint64_t expected = plan_.wanted().begin;
   if (piece.status == BodyRead::Status::kEnd)
     return piece.offset == expected ? accept_end()
                                     : abort("the body ends before the offset that the response needs");
-  if (piece.offset != expected || piece.bytes.size == 0) [[unlikely]] {
-    BUG_COUNT();
-    return abort("internal error: the source returned " + std::to_string(piece.bytes.size) +
-                 " bytes at offset " + std::to_string(piece.offset) + " for offset " +
-                 std::to_string(expected));
-  }
+  if (piece.offset != expected || piece.bytes.size == 0) [[unlikely]]
+    return abort_misplaced(piece);
   if (length_ && piece.end_offset() > *length_) [[unlikely]]
     return abort("the body is longer than its announced length");
   plan_.advance(std::move(piece.bytes), [this](Slice&& bytes) { exchange_->send_body(std::move(bytes)); });
@@ -66,9 +65,16 @@ BodyWriter::Progress BodyWriter::wait_for_queue(std::size_t limit_bytes) {
   return Progress::kWaiting;
 }
 
+bool BodyWriter::abort_misplaced(const BodyRead& piece) {
+  BUG_COUNT();
+  return abort("internal error: the source returned " + std::to_string(piece.bytes.size) +
+               " bytes at offset " + std::to_string(piece.offset) + " for offset " +
+               std::to_string(plan_.wanted().begin));
+}
+
 // Only a reset tells the client that the announced body is incomplete.
-bool BodyWriter::abort(std::string error) {
-  error_ = std::move(error);
+bool BodyWriter::abort(std::string_view error) {
+  error_ = error;
   state_ = State::kAborted;
   exchange_->abort();
   return false;

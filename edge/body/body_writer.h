@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "edge/body/body_plan.h"
 #include "edge/body/body_source.h"
@@ -52,7 +53,8 @@ class BodyWriter {
   bool accept(BodyRead&& piece);
   bool accept_end();
   Progress wait_for_queue(std::size_t limit_bytes);
-  bool abort(std::string error);
+  [[gnu::cold]] bool abort(std::string_view error);
+  [[gnu::cold]] bool abort_misplaced(const BodyRead& piece);
 
   stats::Sheet& counters_;
   http::Exchange* exchange_ = nullptr;

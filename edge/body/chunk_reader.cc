@@ -35,8 +35,8 @@ void ChunkReader::start(const SsdLarge& body, std::uint64_t index) {
   read_ = std::move(read);
 }
 
-void ChunkReader::clear() {
-  if (std::exchange(state_, State::kIdle) == State::kIdle) return;
+void ChunkReader::cancel() {
+  state_ = State::kIdle;
   read_ = {};
   chunk_ = {};
 }

@@ -25,11 +25,14 @@ class ChunkReader {
     return state_ != State::kIdle && index_ == offset / body.chunk_bytes;
   }
   // Frees the chunk, or cancels its read.
-  void clear();
+  void clear() {
+    if (state_ != State::kIdle) cancel();
+  }
 
  private:
   enum class State : std::uint8_t { kIdle, kStarting, kReading, kDone };
   void start(const SsdLarge& body, std::uint64_t index);
+  void cancel();
 
   Store& store_;
   BodyListener& listener_;

@@ -14,7 +14,8 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
   chunks_.clear();
   if (progress.pieces > 0) {
     const std::uint64_t offset = base_ + fill_.offset() - piece.size;
-    return {BodyRead::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece)};
+    return {BodyRead::Status::kData, progress.state == BodyState::kComplete, offset, std::move(piece),
+            progress.state == BodyState::kStreaming && !progress.has_more};
   }
   if (progress.state == BodyState::kComplete) return BodyRead::end(base_ + fill_.fill().body().size());
   if (progress.state == BodyState::kStreaming) return BodyRead::pending();

@@ -13,7 +13,7 @@ namespace meridian::edge {
 class MemorySource final : public BodySource {
  public:
   // `base` is the body offset of the object's first byte. It is not 0 for a slice.
-  explicit MemorySource(Ref<const Object> object, std::uint64_t base = 0)
+  explicit MemorySource(Ref<const Object>&& object, std::uint64_t base = 0)
       : object_(std::move(object)), base_(base), piece_offset_(base) {}
 
   BodyRead read(const ReadRequest& wanted) override;

@@ -28,7 +28,7 @@ Ref<const Object> object_of_fill(Fill& fill, std::string_view key, std::string_v
 
 }  // namespace
 
-void ResumingSource::open(Ref<const Object> object, Kind kind) {
+void ResumingSource::open(Ref<const Object>&& object, Kind kind) {
   is_edge_made_ = kind == Kind::kEdgeMade;
   if (object->detached_body() == nullptr) {
     current_ = &source_.emplace<MemorySource>(std::move(object));
@@ -41,12 +41,12 @@ void ResumingSource::open(Ref<const Object> object, Kind kind) {
 }
 
 void ResumingSource::open_fill() {
+  is_edge_made_ = false;
   current_ = &source_.emplace<FillSource>(context_.loop.store(), context_.listener, context_.fill);
 }
 
 void ResumingSource::close() {
-  source_.emplace<std::monostate>();
-  current_ = nullptr;
+  if (std::exchange(current_, nullptr) != nullptr) source_.emplace<std::monostate>();
   budget_.reset();
   if (resumption_) resumption_->verifier.reset();
   context_.fill.leave();
@@ -54,7 +54,6 @@ void ResumingSource::close() {
 
 void ResumingSource::reset() {
   close();
-  is_edge_made_ = false;
   resumption_.reset();
   trailers_.clear();
   error_.clear();

@@ -31,7 +31,7 @@ class ResumingSource final : public BodySource {
     kPartial,   // slices are missing
     kEdgeMade,  // an encoded variant, whose bytes the origin cannot supply again
   };
-  void open(Ref<const Object> object, Kind kind);
+  void open(Ref<const Object>&& object, Kind kind);
   // Opens the body of the subscribed fill.
   void open_fill();
 

@@ -125,7 +125,8 @@ FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t
     cursor.offset = at->offset + at->slice.size;
   }
   if (!is_retaining_) discard_read_pieces();
-  progress.state = cursor.offset < end_offset_ ? BodyState::kStreaming : body;
+  progress.has_more = cursor.offset < end_offset_;
+  progress.state = progress.has_more ? BodyState::kStreaming : body;
   // The producer may have paused before this reader was far enough ahead for slow ones to be dropped.
   if (is_producer_paused_) drop_slow_readers();
   if (is_producer_paused_ && producer_lead() <= window() / 2 && find_blocking_reader() == nullptr) {

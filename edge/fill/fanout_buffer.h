@@ -41,6 +41,7 @@ class FanoutBuffer {
   struct Progress {
     std::size_t pieces = 0;
     BodyState state = BodyState::kStreaming;  // for this reader, after these pieces
+    bool has_more = false;                    // more pieces are available now
     bool is_in_backing = false;               // the next bytes have left memory: read them from backing()
     bool is_dropped = false;                  // the reader must fetch the rest itself
     bool should_wake_producer = false;

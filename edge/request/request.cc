@@ -1,6 +1,7 @@
 #include "edge/request/request.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -99,87 +100,101 @@ void Request::begin(http::Exchange& exchange) {
   resume(Step::kSite);
 }
 
+constexpr Request::StepFunction Request::function_of(Step step) {
+  switch (step) {
+    case Step::kSite:
+      return [](Request& self) { return self.choose_site(); };
+    case Step::kRules:
+      return [](Request& self) { return self.rules_.apply(); };
+    case Step::kAccess:
+      return [](Request& self) { return self.check_access(); };
+    case Step::kRequire:
+      return [](Request& self) { return self.access_.begin(); };
+    case Step::kAdmit:
+      return [](Request& self) { return self.admit(); };
+    case Step::kKey:
+      return [](Request& self) { return self.make_key(); };
+    case Step::kLookup:
+      return [](Request& self) { return self.cache_.look_up(); };
+    case Step::kColdLookup:
+      return [](Request& self) { return self.cache_.look_up_cold(); };
+    case Step::kPartLookup:
+      return [](Request& self) { return self.cache_.look_up_part(); };
+    case Step::kFreshness:
+      return [](Request& self) { return self.cache_.check_freshness(); };
+    case Step::kFetch:
+      return [](Request& self) { return self.cache_.fetch(); };
+    case Step::kAwaitHead:
+      return [](Request& self) { return self.cache_.await_head(); };
+    case Step::kRevalidated:
+      return [](Request& self) { return self.cache_.take_revalidated(); };
+    case Step::kSlices:
+      return [](Request& self) { return self.cache_.check_slices(); };
+    case Step::kAwaitSlice:
+      return [](Request& self) { return self.cache_.await_slice(); };
+    case Step::kRestart:
+      return [](Request& self) { return self.cache_.restart(); };
+    case Step::kDiscard:
+      return [](Request& self) { return self.cache_.discard(); };
+    case Step::kDeliver:
+      return [](Request& self) { return self.cache_.deliver(); };
+    case Step::kStream:
+      return [](Request& self) { return self.cache_.stream(); };
+    case Step::kEncode:
+      return [](Request& self) { return self.cache_.encode(); };
+    case Step::kBody:
+      return [](Request& self) { return self.cache_.write_body(); };
+    case Step::kFinish:
+      return [](Request& self) { return self.cache_.finish(); };
+    case Step::kTunnel:
+      return [](Request& self) { return self.open_tunnel(); };
+    case Step::kRefuse:
+      return [](Request& self) { return self.refuse(); };
+    case Step::kWait:
+      break;
+  }
+  return nullptr;
+}
+
 // Steps never nest. If a step raises an event and then continues, the next step sees the new state anyway.
 void Request::resume(Step step) {
+  struct Row {
+    StepFunction run = nullptr;
+    std::uint32_t successors = 0;
+  };
+  static constexpr auto kRows = [] {
+    std::array<Row, static_cast<std::size_t>(Step::kWait)> rows;
+    for (std::size_t i = 0; i < rows.size(); ++i)
+      rows[i] = {function_of(static_cast<Step>(i)), info_of(static_cast<Step>(i)).successors};
+    return rows;
+  }();
   if (is_running_) {
     if (step != Step::kWait) deferred_step_ = step;
     return;
   }
   is_running_ = true;
-  while (step != Step::kWait) {
-    if (!may_follow(step_, step)) [[unlikely]] {
-      abort_transition(step);
-      break;
+  const Row* row = &kRows[static_cast<std::size_t>(step_)];
+  do {
+    // kWait is no step's successor, so it ends this loop too.
+    while ((row->successors >> static_cast<unsigned>(step) & 1U) != 0) {
+      row = &kRows[static_cast<std::size_t>(step)];
+      deferred_step_ = Step::kWait;
+      step = row->run(*this);
     }
-    step_ = step;
-    deferred_step_ = Step::kWait;
-    step = run(step);
-    if (step == Step::kWait) step = deferred_step_;
-  }
+    step_ = static_cast<Step>(row - kRows.data());
+    if (step != Step::kWait) return abort_transition(step);
+    step = std::exchange(deferred_step_, Step::kWait);
+  } while (step != Step::kWait);
   is_running_ = false;
 }
 
 void Request::abort_transition(Step to) {
+  is_running_ = false;
+  deferred_step_ = Step::kWait;
   BUG_COUNT();
   outcome_.error.assign("internal error: step ").append(info_of(to).name);
   outcome_.error.append(" cannot follow step ").append(info_of(step_).name);
   if (facts_.exchange != nullptr) facts_.exchange->abort();
-}
-
-Step Request::run(Step step) {
-  switch (step) {
-    case Step::kSite:
-      return choose_site();
-    case Step::kRules:
-      return rules_.apply();
-    case Step::kAccess:
-      return check_access();
-    case Step::kRequire:
-      return access_.begin();
-    case Step::kAdmit:
-      return admit();
-    case Step::kKey:
-      return make_key();
-    case Step::kLookup:
-      return cache_.look_up();
-    case Step::kColdLookup:
-      return cache_.look_up_cold();
-    case Step::kPartLookup:
-      return cache_.look_up_part();
-    case Step::kFreshness:
-      return cache_.check_freshness();
-    case Step::kFetch:
-      return cache_.fetch();
-    case Step::kAwaitHead:
-      return cache_.await_head();
-    case Step::kRevalidated:
-      return cache_.take_revalidated();
-    case Step::kSlices:
-      return cache_.check_slices();
-    case Step::kAwaitSlice:
-      return cache_.await_slice();
-    case Step::kRestart:
-      return cache_.restart();
-    case Step::kDiscard:
-      return cache_.discard();
-    case Step::kDeliver:
-      return cache_.deliver();
-    case Step::kStream:
-      return cache_.stream();
-    case Step::kEncode:
-      return cache_.encode();
-    case Step::kBody:
-      return cache_.write_body();
-    case Step::kFinish:
-      return cache_.finish();
-    case Step::kTunnel:
-      return open_tunnel();
-    case Step::kRefuse:
-      return refuse();
-    case Step::kWait:
-      break;
-  }
-  return Step::kWait;
 }
 
 Step Request::choose_site() {

@@ -46,8 +46,9 @@ class Request final : public http::ExchangeHandler, private StepRunner {
 
  private:
   void resume(Step step) override;
-  Step run(Step step);
-  void abort_transition(Step to);
+  [[gnu::cold]] void abort_transition(Step to);
+  using StepFunction = Step (*)(Request&);
+  static constexpr StepFunction function_of(Step step);
 
   Step choose_site();
   Step catch_up();
@@ -67,7 +68,7 @@ class Request final : public http::ExchangeHandler, private StepRunner {
 
   LoopContext& context_;
   RequestPool& pool_;
-  Step step_ = Step::kSite;           // the running step, or the last one
+  Step step_ = Step::kSite;           // the step that has suspended the request
   Step deferred_step_ = Step::kWait;  // from a resume() inside the running step
   bool is_running_ = false;
   bool has_waited_ = false;  // for purges that the requesting edge has applied

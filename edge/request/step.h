@@ -24,7 +24,7 @@ struct StepInfo {
 namespace step_table {
 
 using enum Step;
-static_assert(static_cast<unsigned>(kWait) <= 32);
+static_assert(static_cast<unsigned>(kWait) < 32);
 
 constexpr std::uint32_t bits_of(std::initializer_list<Step> steps) {
   std::uint32_t bits = 0;

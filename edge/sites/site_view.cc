@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "edge/sites/tag_fields.h"
+#include "lib/http/same_text.h"
 
 namespace meridian::edge {
 namespace {
@@ -119,7 +120,8 @@ Result<std::size_t> CurrentSites::find_outcome(SiteView& view, std::size_t site,
 // By the same normal form that the key has: else one site's answers could be stored under another's keys.
 std::size_t CurrentSites::find(std::string_view authority, const SiteView& view) {
   const bool is_in_force = &view == view_.get();
-  if (is_in_force && authority == last_authority_ && last_site_ != SiteTable::kNone) return last_site_;
+  if (is_in_force && http::same_text(authority, last_authority_) && last_site_ != SiteTable::kNone)
+    return last_site_;
   const std::size_t site =
       http::host_of(authority, last_host_) ? view.table->find(last_host_) : SiteTable::kNone;
   if (is_in_force) {

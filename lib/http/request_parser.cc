@@ -4,6 +4,7 @@
 #include "lib/http/field_parser.h"
 #include "lib/http/http1.h"
 #include "lib/http/request_target.h"
+#include "lib/http/same_text.h"
 
 namespace meridian::http {
 namespace {
@@ -39,7 +40,7 @@ ParseState parse_version(const char* p, Version& version, BadMessage& bad) {
   return ParseState::kDone;
 }
 
-Method method_at(std::string_view name) { return name == "GET" ? Method::kGet : method_of(name); }
+Method method_at(std::string_view name) { return same_text(name, "GET") ? Method::kGet : method_of(name); }
 
 // Host (RFC 9112 section 3.2) and the form of the target.
 ParseResult check_routing(std::string_view target, RequestHead& head) {

@@ -7,6 +7,7 @@
 #include "lib/http/authority.h"
 #include "lib/http/chars.h"
 #include "lib/http/pattern.h"
+#include "lib/http/same_text.h"
 
 namespace meridian::http {
 namespace {
@@ -281,14 +282,16 @@ std::string_view token_of(UriError error) {
 
 UriError make_key(std::string_view scheme, std::string_view authority, std::string_view path,
                   const UriPolicy& policy, TargetKey& key) {
-  const bool secure = scheme != "http" && equals_ignoring_case(scheme, "https");
-  if (!secure && scheme != "http" && !equals_ignoring_case(scheme, "http")) return UriError::kScheme;
+  const bool is_plain = same_text(scheme, "http");
+  const bool secure = !is_plain && equals_ignoring_case(scheme, "https");
+  if (!secure && !is_plain && !equals_ignoring_case(scheme, "http")) return UriError::kScheme;
   if (path.empty() || path.front() != '/') return UriError::kNotAPath;
   key.spelled.clear();
   const std::string_view before = secure ? "https://" : "http://";
   key.host_begin = static_cast<std::uint32_t>(before.size());
-  if (key.last_origin.size() != before.size() + authority.size() || !key.last_origin.starts_with(before) ||
-      !key.last_origin.ends_with(authority)) {
+  const std::string& last = key.last_origin;
+  if (last.size() != before.size() + authority.size() || !same_text({last.data(), before.size()}, before) ||
+      !same_text({last.data() + before.size(), authority.size()}, authority)) {
     key.text.assign(before);
     if (!append_authority(authority, secure ? 443 : 80, key.text)) return UriError::kHost;
     key.last_origin = key.text;

@@ -92,15 +92,16 @@ TrustedNetworks Caller::trusted_networks() const {
 }
 
 void Caller::describe_proxy(ClientRequest& request) const {
-  request.trusts_client = is_trusted();
   if (edge_) {
+    request.trusts_client = true;
     request.proxied_client = edge_->proxied_client;
     return;
   }
   const TrustedNetworks trusted = trusted_networks();
-  request.address_header = trusted.address_header;
-  if (!request.trusts_client) return;
+  if (!trusted.address_header.empty()) request.address_header = trusted.address_header;
   const SocketAddress& proxy = facts_.exchange->peer();
+  request.trusts_client = trusted.has(proxy);
+  if (!request.trusts_client) return;
   const ProxiedClient client = client_behind(facts_.exchange->request().fields, proxy, trusted);
   if (client.header.empty()) return;
   if (!client.address.valid()) log_unknown_client(client, proxy, trusted);

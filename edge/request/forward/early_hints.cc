@@ -57,8 +57,9 @@ bool EarlyHints::name_page(HintLearner::Visit& to) {
 
 std::optional<HintLearner::Visit> EarlyHints::visit() {
   const config::HintClients clients = facts_.site->config.early_hints.make;
-  if (clients == config::HintClients::kNone || !asks_for_page()) return std::nullopt;
-  if (clients == config::HintClients::kBrowsers && !is_navigation()) return std::nullopt;
+  if (clients == config::HintClients::kNone ||
+      (clients == config::HintClients::kBrowsers && !is_navigation()) || !asks_for_page())
+    return std::nullopt;
   HintLearner::Visit visit;
   if (!name_page(visit)) return std::nullopt;
   visit.visitor = visitor_at(caller_.client());

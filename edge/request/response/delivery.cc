@@ -15,7 +15,8 @@ Delivery::Delivery(LoopContext& context, const RequestFacts& facts, Response& re
       source_({context, *this, fill, slices, rest}),
       writer_(context.sheet()) {}
 
-Step Delivery::send_object(const Response::Head& head, Ref<const Object> object, ResumingSource::Kind kind) {
+Step Delivery::send_object(const Response::Head& head, Ref<const Object>&& object,
+                           ResumingSource::Kind kind) {
   return start_object(response_.begin(head, writer_.plan()), std::move(object), kind);
 }
 
@@ -24,7 +25,7 @@ Step Delivery::send_part(const Response::Head& head, const PartMatch& match, Ref
                       ResumingSource::Kind::kComplete);
 }
 
-Step Delivery::start_object(Step next, Ref<const Object> object, ResumingSource::Kind kind) {
+Step Delivery::start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind) {
   if (next != Step::kBody) return next;
   writer_.start(*facts_.exchange, source_, object->body_size());
   source_.open(std::move(object), kind);

@@ -21,7 +21,7 @@ class Delivery final : private BodyListener {
            SliceSupplier& slices, RestSupplier& rest, RequestOutcome& outcome, StepRunner& runner);
 
   // These send the head, and return kBody, or kFinish if no body follows.
-  Step send_object(const Response::Head& head, Ref<const Object> object, ResumingSource::Kind kind);
+  Step send_object(const Response::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
   Step send_part(const Response::Head& head, const PartMatch& match, Ref<const Object> part);
   // The body comes from the subscribed fill.
   Step send_fill(const Response::Head& head);
@@ -39,7 +39,7 @@ class Delivery final : private BodyListener {
 
  private:
   void on_body_ready() override { runner_.resume(Step::kBody); }
-  Step start_object(Step next, Ref<const Object> object, ResumingSource::Kind kind);
+  Step start_object(Step next, Ref<const Object>&& object, ResumingSource::Kind kind);
   void on_aborted();
 
   LoopContext& context_;

@@ -383,7 +383,7 @@ Step EncodingSelector::send_form(Ref<const Object> form) {
 Step EncodingSelector::send_plain() {
   CHECK(!object_ || !is_packed(object_->meta()));
   if (changes_.varies) source_.block = head_.write(changes_);
-  return object_ ? delivery_.send_object(source_, object_, kind_) : delivery_.send_fill(source_);
+  return object_ ? delivery_.send_object(source_, std::move(object_), kind_) : delivery_.send_fill(source_);
 }
 
 void EncodingSelector::count_hit(const BodyNote& note) {

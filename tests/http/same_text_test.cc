@@ -1,0 +1,24 @@
+#include "lib/http/same_text.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+namespace meridian::http {
+namespace {
+
+TEST(SameText, DetectsADifferenceAtEveryPositionAndInLength) {
+  for (std::size_t size = 0; size < 40; ++size) {
+    const std::string text(size, 'a');
+    EXPECT_TRUE(same_text(text, std::string(text)));
+    EXPECT_FALSE(same_text(text, text + "a"));
+    for (std::size_t at = 0; at < size; ++at) {
+      std::string other = text;
+      other[at] = 'b';
+      EXPECT_FALSE(same_text(text, other)) << size << " bytes, at " << at;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace meridian::http
