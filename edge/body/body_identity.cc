@@ -62,13 +62,17 @@ std::optional<BodyIdentity> BodyIdentity::of(const Object& object, std::string_v
   std::string text;
   std::optional<BodyIdentity> identity =
       of(object.meta().status, whole_head(object, via_name, text), object.body_size(), now_s);
-  if (identity && identity->validator_.empty()) identity->add(digest_of_prefix(object, object.body_size()));
+  if (identity) identity->add_prefix(object, object.body_size());
   return identity;
 }
 
 void BodyIdentity::add(const PrefixDigest& digest) {
   const auto at = std::lower_bound(digests_.begin(), digests_.end(), digest);
   if (at == digests_.end() || *at != digest) digests_.insert(at, digest);
+}
+
+void BodyIdentity::add_prefix(const Object& object, std::uint64_t bytes) {
+  if (validator_.empty()) add(digest_of_prefix(object, bytes));
 }
 
 bool BodyIdentity::has_same_fields(const http::FieldList& fields, std::int64_t now_s) const {

@@ -31,6 +31,9 @@ class BodyIdentity {
 
   // Another source must match every digest that was added.
   void add(const PrefixDigest& digest);
+  // Adds the digest of the first `bytes` of the object that this identity describes, unless there is a
+  // validator.
+  void add_prefix(const Object& object, std::uint64_t bytes);
   // In ascending order of length.
   const std::vector<PrefixDigest>& digests() const { return digests_; }
 

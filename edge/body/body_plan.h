@@ -45,6 +45,7 @@ class BodyPlan {
   // Returns how many of the last `max_bytes` emitted bytes can be emitted again. The result is smaller if
   // the position would lie inside a text.
   std::uint64_t rewindable(std::uint64_t max_bytes) const { return look_back(max_bytes).second; }
+  std::uint64_t offset_after_rewind(std::uint64_t bytes) const { return look_back(bytes).first.offset; }
   // `bytes` must be a result of rewindable().
   void rewind(std::uint64_t bytes);
 

@@ -83,14 +83,13 @@ bool BodyWriter::abort(std::string_view error) {
 bool BodyWriter::on_stalled(std::int64_t duration_ms) {
   if (state_ != State::kWriting && state_ != State::kComplete) return true;
   const std::size_t queued = exchange_->queued_bytes();
-  const Release release =
-      source_->release({duration_ms, queued, state_ == State::kComplete, plan_.is_multipart()});
+  const std::uint64_t rewindable = length_ ? plan_.rewindable(queued - std::min(queued, kCommittedBytes)) : 0;
+  const Release release = source_->release({duration_ms, queued, state_ == State::kComplete,
+                                            plan_.is_multipart(), plan_.offset_after_rewind(rewindable)});
   if (release == Release::kFail) return abort(source_->error());
   if (release == Release::kKeep) return true;
   if (!std::exchange(is_paused_, true)) counters_.add(stats::kStalled);
-  const bool may_rewind = release == Release::kRewind && length_;
-  const std::uint64_t bytes = may_rewind ? plan_.rewindable(queued - std::min(queued, kCommittedBytes)) : 0;
-  const std::size_t taken = exchange_->take_back(bytes);
+  const std::size_t taken = exchange_->take_back(release == Release::kRewind ? rewindable : 0);
   plan_.rewind(taken);
   if (taken > 0) state_ = State::kWriting;
   return true;

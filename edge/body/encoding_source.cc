@@ -114,7 +114,9 @@ void EncodingSource::discard_encoded_input() {
 
 Release EncodingSource::release(const Stall& stall) {
   if (has_all_input_) return Release::kKeep;
-  const Release release = input_.release(stall);
+  Stall of_input = stall;
+  of_input.resume_offset = input_bytes_;
+  const Release release = input_.release(of_input);
   if (release == Release::kKeep || release == Release::kFail) return release;
   for (Slice& piece : pending_) piece = Slice::copy_of(piece.view());
   return Release::kCopy;

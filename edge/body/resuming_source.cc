@@ -220,6 +220,8 @@ Release ResumingSource::release_object(const Object& object, const Stall& stall)
   std::optional<BodyIdentity> identity =
       BodyIdentity::of(object, context_.loop.name(), context_.loop.now_s());
   if (!identity || !can_read_again(object, *identity, stall)) return Release::kKeep;
+  // The digest of the whole body would reveal a changed body only after most of it has been sent.
+  identity->add_prefix(object, stall.resume_offset);
   if (resumption_)
     resumption_->identity = *std::move(identity);
   else
