@@ -38,7 +38,11 @@ class BodyPlan {
   // Consumes a piece that starts at wanted().begin, and calls emit(Slice) for its wanted bytes and for the
   // text around them.
   template <class Emit>
-  void advance(Slice&& piece, Emit&& emit);
+  [[gnu::always_inline]] void advance(Slice&& piece, Emit&& emit) {
+    if (!is_whole()) return advance_in_part(std::move(piece), emit);
+    position_.offset += piece.size;
+    emit(std::move(piece));
+  }
   // Marks the end of a whole body.
   void end_whole() { position_.is_done = true; }
 
@@ -56,6 +60,8 @@ class BodyPlan {
     bool is_after_prefix = false;
     bool is_done = false;
   };
+  template <class Emit>
+  void advance_in_part(Slice&& piece, Emit&& emit);
   std::pair<Position, std::uint64_t> look_back(std::uint64_t max_bytes) const;
 
   std::vector<Part> parts_;
@@ -64,11 +70,7 @@ class BodyPlan {
 };
 
 template <class Emit>
-void BodyPlan::advance(Slice&& piece, Emit&& emit) {
-  if (is_whole()) {
-    position_.offset += piece.size;
-    return emit(std::move(piece));
-  }
+void BodyPlan::advance_in_part(Slice&& piece, Emit&& emit) {
   const Part& part = parts_[position_.part];
   if (!std::exchange(position_.is_after_prefix, true) && !part.prefix.empty())
     emit(Slice::copy_of(part.prefix));

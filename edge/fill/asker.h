@@ -39,7 +39,7 @@ struct ClientRequest {
   std::shared_ptr<upstream::PinnedPool> pinned = {};  // the same
   std::string identity_lines = {};                    // for the origin: who the client is
   std::string proxied_client = {};                    // see http::ForwardFacts
-  std::string address_header = {};                    // see http::ForwardPolicy
+  std::string_view address_header = {};               // see http::ForwardPolicy; a view of the configuration
 };
 
 // The request that has started a fetch, and receives its events. Called on the loop of both.

@@ -28,8 +28,9 @@ bool FanoutBuffer::should_pause() {
   const OptionalLock lock(mutex_, is_shared_);
   if (is_retaining_) return false;
   discard_read_pieces();
-  drop_slow_readers();
-  is_producer_paused_ = !backing_ && (producer_lead() > window() || find_blocking_reader() != nullptr);
+  if (is_shared_) drop_slow_readers();
+  is_producer_paused_ =
+      !backing_ && (producer_lead() > window() || (is_shared_ && find_blocking_reader() != nullptr));
   return is_producer_paused_;
 }
 
@@ -115,6 +116,7 @@ FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t
     progress.state = progress.is_in_backing ? BodyState::kStreaming : BodyState::kBroken;
     return progress;
   }
+  if (cursor.offset >= end_offset_ && !is_producer_paused_) return {.state = body};
   const auto first = pieces_.begin() + static_cast<std::ptrdiff_t>(first_piece_);
   auto at = std::partition_point(first, pieces_.end(), [&](const Piece& piece) {
     return piece.offset + piece.slice.size <= cursor.offset;
@@ -178,7 +180,10 @@ void FanoutBuffer::discard_read_pieces() {
   if (budget_) budget_->hold(end_offset_ - first_offset_);
   // The vector is compacted only when half of it is unused, so each piece moves once or twice.
   if (2 * first_piece_ < pieces_.size()) return;
-  pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_piece_));
+  if (first_piece_ == pieces_.size())
+    pieces_.clear();
+  else
+    pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(first_piece_));
   first_piece_ = 0;
 }
 

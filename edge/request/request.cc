@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -372,7 +373,9 @@ void Request::reset() {
   cache_.reset();
   facts_.reset();
   refusal_.reset();
-  outcome_ = {};
+  // This is cheaper than an assignment from a temporary.
+  std::destroy_at(&outcome_);
+  std::construct_at(&outcome_);
   has_waited_ = false;
   purge_.reset();
   question_.reset();

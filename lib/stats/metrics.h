@@ -190,7 +190,7 @@ class alignas(64) Sheet {
   std::uint64_t cell(std::size_t at) const { return cells_[at].load(std::memory_order_relaxed); }
 
  private:
-  void bump(std::size_t at, std::uint64_t by) {
+  [[gnu::always_inline]] void bump(std::size_t at, std::uint64_t by) {
     std::atomic<std::uint64_t>& cell = cells_[at];
     cell.store(cell.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
   }

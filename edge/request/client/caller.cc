@@ -98,7 +98,7 @@ void Caller::describe_proxy(ClientRequest& request) const {
     return;
   }
   const TrustedNetworks trusted = trusted_networks();
-  if (!trusted.address_header.empty()) request.address_header = trusted.address_header;
+  request.address_header = trusted.address_header;
   const SocketAddress& proxy = facts_.exchange->peer();
   request.trusts_client = trusted.has(proxy);
   if (!request.trusts_client) return;

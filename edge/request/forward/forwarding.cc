@@ -161,6 +161,7 @@ Step Forwarding::lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store
   plan.validate_range = plan.stale && finder_.validates_range();
   plan.stale_if_error = stored_.allows_stale_if_error();
   ClientRequest request = finder_.client_request();
+  const bool has_body = request.has_body;
   plan.client_validates = !stored_ && is_hit_for_miss_ && request.skips_peers;
   request.call = begin_call(facts_);
   // A gRPC call invalidates nothing, so it is cancelled at the origin as soon as its client leaves.
@@ -171,7 +172,7 @@ Step Forwarding::lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store
   fetch_ = &finder_.make_fetch(std::move(plan), std::move(fill));
   if (std::optional<HintLearner::Visit> visit = hints_.visit()) fetch_->learn_hints(*std::move(visit));
   fetch_->start(std::move(request), this);
-  if (facts_.exchange->has_request_body()) facts_.exchange->read_body();
+  if (has_body) facts_.exchange->read_body();
   return Step::kAwaitHead;
 }
 
