@@ -61,9 +61,12 @@ bool BodyKeeper::begin_slices(FillHead& head, const http::RequestHead& asked) {
   if (!object) return false;
   const Span part{range->range.first, range->range.last + 1};
   const SliceGrid grid(length, scope_.site().config.cache.slice_bytes, Store::large_of(*object).chunk_bytes);
-  head.stored = grid.has_whole_slice(part);
+  // A body without Content-Length may contradict its Content-Range, and a client that leaves early would hide
+  // that. Its slices are left to later slice fetches, which check the size first.
+  head.stored = head.length && grid.has_whole_slice(part);
   head.sliced = true;
-  slices_.emplace(context.store(), object, grid, part, head.meta, [this] { return scope_.still_valid(); });
+  if (head.length)
+    slices_.emplace(context.store(), object, grid, part, head.meta, [this] { return scope_.still_valid(); });
   end_storing();
   return true;
 }

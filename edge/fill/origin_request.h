@@ -27,6 +27,8 @@ class OriginRequest {
   void take(ClientRequest&& request) { request_ = std::move(request); }
   // For a fetch that no client waits for: asks by GET and sends no body, whatever the client did.
   void take_for_refresh(ClientRequest&& request);
+  // Requires take_for_refresh().
+  void remove_kept_field(http::FieldId id) { kept_->head().fields.remove(id); }
   // Copies what is still needed of the client's request, which may be over from now on.
   void keep();
 

@@ -130,7 +130,9 @@ Revalidation::SliceUse Revalidation::update_by_slice(const http::ResponseHead& h
   ResponseRules::Updated now;
   rules_.update(known, stored, head, now);
   scope_.edge_fields = now.edge_fields;
-  if (rules_.vary_of(stored) != rules_.vary_of(now.head.fields)) return SliceUse::kNone;
+  // The key's owner adds a Vary of its own if the site compresses. Its answer does not update the head.
+  if (!scope_.is_hot_copy() && rules_.vary_of(stored) != rules_.vary_of(now.head.fields))
+    return SliceUse::kNone;
   if (!now.decision.store())
     return lies_in_request(now.decision.reason) ? SliceUse::kForAsker : SliceUse::kNone;
   if (scope_.is_hot_copy()) return SliceUse::kForAll;

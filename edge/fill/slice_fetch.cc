@@ -27,6 +27,8 @@ SliceFetch::~SliceFetch() { scope_.context.board().stop_producing(*scope_.fill);
 
 void SliceFetch::start(ClientRequest&& request) {
   request_.take_for_refresh(std::move(request));
+  // Slices hold the plain body, and another edge would offer a compressed one.
+  if (scope_.site().compresses) request_.remove_kept_field(http::FieldId::kAcceptEncoding);
   revalidation_.note_purges();
   std::string range;
   append_range(range);
@@ -52,8 +54,11 @@ void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint
       check.check_head(head, http::RangeUnit::kBytes, length) == http::RangeCheck::Result::kConsistent;
   const SliceAnswer answer = judge(is_consistent ? check.corrected(head) : head, length, use);
   if (answer != SliceAnswer::kGood) return refuse(answer);
-  // Otherwise it goes on where it had broken off.
-  if (!headed_) publish_head(use == Revalidation::SliceUse::kForAll);
+  const bool is_for_all = use == Revalidation::SliceUse::kForAll;
+  if (!length)
+    unverified_ = Unverified{is_for_all};
+  else if (!headed_)  // a resumed fetch has published its head already
+    publish_head(is_for_all);
 }
 
 SliceAnswer SliceFetch::judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,
@@ -99,20 +104,37 @@ void SliceFetch::publish_head(bool for_all) {
 void SliceFetch::on_body(Slice bytes) {
   scope_.context.sheet().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
                                bytes.size);
+  if (unverified_) {
+    unverified_->bytes += bytes.size;
+    if (unverified_->bytes > rest().size()) return refuse(SliceAnswer::kNotSliced);
+    return unverified_->pieces.push_back(std::move(bytes));
+  }
   if (bytes.size > rest().size()) {
     return on_error({ErrorCode::kInvalid, ErrorSource::kOrigin, false,
                      "the origin sent more than the range that was asked for"});
   }
-  if (tee_) {
-    tee_->append(bytes);
-    if (!memory_.add(bytes.size)) drop(http::NotStored::kFillsFull);
-  }
-  scope_.fill->append(std::move(bytes));
+  append(std::move(bytes));
   // Readers have run inside append(), and the last one may have gone.
   if (ended_ || !fetch_) return;
   if (scope_.fill->body().should_pause()) {
     paused_ = true;
     fetch_->pause();
+  }
+}
+
+void SliceFetch::append(Slice bytes) {
+  if (tee_) {
+    tee_->append(bytes);
+    if (!memory_.add(bytes.size)) drop(http::NotStored::kFillsFull);
+  }
+  scope_.fill->append(std::move(bytes));
+}
+
+void SliceFetch::release_unverified() {
+  Unverified answer = *std::exchange(unverified_, std::nullopt);
+  if (!headed_) publish_head(answer.is_for_all);
+  for (Slice& piece : answer.pieces) {
+    if (!ended_) append(std::move(piece));
   }
 }
 
@@ -135,6 +157,7 @@ void SliceFetch::on_readers_changed() {
 // --- how it ends
 
 void SliceFetch::on_done(const http::FieldList&) {
+  if (!ended_ && unverified_ && unverified_->bytes == rest().size()) release_unverified();
   if (ended_) return;
   if (rest().size() > 0) {
     return on_error({ErrorCode::kClosed, ErrorSource::kOrigin, true,
@@ -161,7 +184,8 @@ void SliceFetch::on_error(const Error& error) {
 bool SliceFetch::resume(const Error& error) {
   const upstream::GroupOptions& options = scope_.site().origin_options;
   LoopContext& context = scope_.context;
-  if (!headed_ || !error.retryable || resumes_ >= options.retries) return false;
+  const bool had_head = std::exchange(unverified_, std::nullopt).has_value() || headed_;
+  if (!had_head || !error.retryable || resumes_ >= options.retries) return false;
   if (!upstream::take_retry(*scope_.site().origins, context.loop().now_ms())) return false;
   context.sheet().add(stats::kSliceResumes);
   scope_.peer = nullptr;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "edge/fill/asker.h"
 #include "edge/fill/fetch_scope.h"
@@ -49,6 +50,8 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   SliceAnswer judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                     Revalidation::SliceUse& use);
   void publish_head(bool for_all);
+  void append(Slice bytes);
+  void release_unverified();
   void drop(http::NotStored reason);
   bool resume(const Error& error);
   void ask_for_rest();
@@ -64,7 +67,14 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   Revalidation revalidation_;
   FillMemory memory_;
   std::optional<SliceTee> tee_;  // puts the part into the store; none: it is not stored
-  bool headed_ = false;          // readers have the head
+  // An answer without Content-Length is held here until its end proves that it has the requested size.
+  struct Unverified {
+    bool is_for_all = false;
+    std::vector<Slice> pieces = {};
+    std::uint64_t bytes = 0;
+  };
+  std::optional<Unverified> unverified_;
+  bool headed_ = false;  // readers have the head
   bool paused_ = false;
   bool ended_ = false;
   unsigned resumes_ = 0;

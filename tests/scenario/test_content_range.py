@@ -84,3 +84,37 @@ def test_part_in_answer_to_a_revalidation_does_not_replace_the_whole(stage):
 
 def test_pagination_header_does_not_prevent_storing(stage):
     assert stage.reuses({**FRESH, "Content-Range": "items 0-24/319"})
+
+
+def chunked_ranges(body, sends_whole):
+    """Returns an origin that answers ranges without Content-Length, and perhaps with the whole body in place of the part."""
+    def respond(connection, asked):
+        if "Range" not in asked:
+            return Say(200, FRESH, body)(connection, asked)
+        first, last = asked["Range"].removeprefix("bytes=").split("-")
+        first, last = int(first), int(last or len(body) - 1)
+        part = body if sends_whole else body[first:last + 1]
+        head = (f'HTTP/1.1 206 Partial Content\r\nCache-Control: max-age=3600\r\nETag: "v"\r\nContent-Type: video/mp4\r\n'
+                f"Content-Range: bytes {first}-{last}/{len(body)}\r\nTransfer-Encoding: chunked\r\n\r\n")
+        return Raw(head.encode() + b"%x\r\n%s\r\n0\r\n\r\n" % (len(part), part))(connection, asked)
+
+    return respond
+
+
+def test_whole_body_in_place_of_a_chunked_part_leaves_no_slices(stage):
+    film = bytes(range(251)) * 20_000
+    path = stage.say(chunked_ranges(film, sends_whole=True))
+    for wanted in ("1048576-", "1048576-1048675", "2097152-2097251"):
+        got = stage.get(path, {"Range": f"bytes={wanted}"})
+        assert got is None or not got.whole
+    got = stage.get(path)
+    assert got.whole and got.body == film
+
+
+def test_chunked_parts_are_stored_as_slices(stage):
+    film = bytes(range(251)) * 20_000
+    path = stage.say(chunked_ranges(film, sends_whole=False))
+    for is_hit in (False, False, True):
+        got = stage.get(path, {"Range": "bytes=1048576-2097151"})
+        assert (got.body == film[1048576:2097152], got.hit) == (True, is_hit)
+    assert stage.get(path).body == film

@@ -50,3 +50,18 @@ def test_a_change_is_seen_through_all_edges(fleet, app):
     got = world["r1-e1"].get(path, {"Range": f"bytes={3 * MIB}-{3 * MIB + 9}"})
     version = body_of("film", SIZE) if got["ETag"] == '"one"' else film.body
     assert got.status == 206 and got.body == version[3 * MIB:3 * MIB + 10]
+
+
+def test_slices_continue_after_another_edge_has_become_the_owner_of_a_compressible_body(fleet, app):
+    world = fleet([2], site="compress: true")
+    path = key_of(world, app, "r1-e2", "r1-e1")
+    text = RangeOrigin(body_of("text", SIZE), fields=[("Cache-Control", "max-age=3600"), ("Content-Type", "text/plain")])
+    app.say(path, text)
+    both, world.regions["r1"] = world.regions["r1"], ["r1-e1"]
+    world.reload("r1-e1")
+    check(world["r1-e1"], text, 0, MIB - 1, path)
+    world.regions["r1"] = both
+    world.reload("r1-e1")
+    got = world["r1-e1"].get(path, {"Accept-Encoding": "gzip"})
+    assert got.whole and got.body == text.body
+    assert world["r1-e1"].metric(FETCHES, outcome="not-kept") > 0, "the owner has supplied slices"
