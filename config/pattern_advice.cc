@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <optional>
+#include <utility>
 
+#include "config/pattern_translation.h"
 #include "config/problems.h"
+#include "config/values.h"
 #include "lib/http/chars.h"
 #include "lib/http/http1.h"
 
@@ -45,7 +49,22 @@ std::string advise(std::string_view pattern, std::string_view fault, std::string
   return in_quotes(pattern).append(" ").append(fault).append("; ").append(remedy);
 }
 
-std::string write_instead(std::string_view correct) { return "write " + in_quotes(correct); }
+// Returns `otherwise` unless the patterns can be shown in full, and in a form that YAML reads back.
+std::string write_or(const Translation& patterns, std::string_view otherwise) {
+  std::string list;
+  for (const std::string& pattern : patterns) {
+    const std::string quoted = in_quotes(pattern);
+    if (quoted.size() != pattern.size() + 2 || contains_any(pattern, {"\"", "\\"}))
+      return std::string(otherwise);
+    list.append(list.empty() ? "" : ", ").append(quoted);
+  }
+  if (list.empty()) return std::string(otherwise);
+  return patterns.size() == 1 ? "write " + list : "write [" + list + "]";
+}
+
+std::string write_instead(std::string_view correct) {
+  return write_or({std::string(correct)}, "correct that");
+}
 
 // Returns the code point that starts at `at` if it has two or three bytes in UTF-8, and otherwise 0.
 unsigned code_point_at(std::string_view text, std::size_t at) {
@@ -105,49 +124,22 @@ bool has_regex_operator(std::string_view pattern) {
          (contains_any(pattern, {"("}) && contains_any(pattern, {"|"}));
 }
 
-std::string advice_on_regex(std::string_view pattern, std::string_view example) {
-  std::string plain(pattern);
-  if (plain.starts_with('^')) plain.erase(0, 1);
-  if (plain.ends_with('$')) plain.pop_back();
-  for (const std::string_view any : {"(.*)", "(.+)", ".*", ".+", "[^/]+", "[^/]*", "[0-9]+", "\\d+"})
-    plain = with_replaced(plain, any, "*");
-  plain = with_replaced(with_replaced(plain, "\\.", "."), "\\/", "/");
-  const bool is_translated = plain != pattern && plain.find_first_of("()[]{}|\\^$~+") == kNotFound;
-  return advise(
-      pattern, "looks like a regular expression, but `*` is the only wildcard",
-      is_translated ? write_instead(plain) : "write a list of patterns such as " + std::string(example));
+constexpr std::string_view kRegexFault = "looks like a regular expression, but `*` is the only wildcard";
+constexpr std::string_view kListFault = "is one pattern, not a list";
+constexpr std::string_view kTakenLiterally =
+    "every other character matches only itself, so list what is meant";
+
+// `regex` is the part of `pattern` that looks like a regular expression.
+std::string advice_on_regex(std::string_view pattern, std::string_view before, std::string_view regex,
+                            std::string_view after) {
+  Translation patterns = translate_regex(regex);
+  for (std::string& each : patterns) each = std::string(before).append(each).append(after);
+  return advise(pattern, kRegexFault, write_or(patterns, kTakenLiterally));
 }
 
 std::string advice_on_list(std::string_view pattern, std::string_view separators) {
-  constexpr int kMostShown = 8;
-  std::string list;
-  int count = 0;
-  for (std::size_t at = 0; at < pattern.size() && count < kMostShown;) {
-    const std::size_t end = std::min(pattern.find_first_of(separators, at), pattern.size());
-    const std::string_view member = http::trim(pattern.substr(at, end - at));
-    if (!member.empty()) list.append(count++ == 0 ? "" : ", ").append(in_quotes(member));
-    at = end + 1;
-  }
-  return advise(pattern, "is one pattern, not a list", "write [" + list + "]");
-}
-
-// Route parameters as web frameworks write them: ":id", "{id}", "<id>", "[id]", "${id}", "*path", "..." and
-// "%".
-bool is_route_parameter(std::string_view segment) {
-  return (segment.size() > 1 && segment[0] == ':' && (http::is_letter(segment[1]) || segment[1] == '_')) ||
-         segment.find_first_of("{<[") != kNotFound || segment == "..." || segment == "%" ||
-         segment == "*path" || segment == "*filepath" || segment == "*splat" || segment == "*rest";
-}
-
-std::string without_route_parameters(std::string_view pattern) {
-  std::string plain;
-  for (std::size_t at = 0; at <= pattern.size();) {
-    const std::size_t end = std::min(pattern.find('/', at), pattern.size());
-    const std::string_view segment = pattern.substr(at, end - at);
-    plain.append(at == 0 ? "" : "/").append(is_route_parameter(segment) ? "*" : segment);
-    at = end + 1;
-  }
-  return plain;
+  return advise(pattern, kListFault, write_or(split_members(pattern, separators), "write a YAML list")) +
+         " (one matching entry is enough)";
 }
 
 bool starts_with_host(std::string_view pattern) {
@@ -158,12 +150,72 @@ bool starts_with_host(std::string_view pattern) {
 }
 
 bool is_path_regex(std::string_view pattern, PathUse use) {
-  if (has_regex_operator(pattern) || contains_any(pattern, {"\\", "^", "(*", "*+"})) return true;
+  if (has_regex_operator(pattern) || contains_any(pattern, {"\\", "^", "/(*", "*+"})) return true;
   const bool names_dotfiles = pattern == "*/.*" || pattern == "*/.*/*" || pattern == "/*/.*" ||
                               (use == PathUse::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
   if (has_regex_wildcard(pattern)) return !names_dotfiles;
   const std::string_view last = pattern.substr(pattern.rfind('/') + 1);
   return use == PathUse::kGuard && last.ends_with(".*") && last.find_first_of(".*") == last.size() - 2;
+}
+
+struct PathFault {
+  std::string_view description;
+  Translation translation;
+};
+
+std::optional<PathFault> fault_of_path(std::string_view pattern, PathUse use) {
+  if (contains_any(pattern, {"{"}) && contains_any(pattern.substr(pattern.find('{')), {","}))
+    return PathFault{"has braces, but `*` is the only wildcard", translate_glob(pattern)};
+  if (is_path_regex(pattern, use)) return PathFault{kRegexFault, translate_regex(pattern)};
+  if (contains_any(pattern, {",/", ", ", ",*.", ",*/", ",.", "*;/", "; ", " /", " *.", "|"}) ||
+      ends_with_any(pattern, {",", ";"}) || (pattern.starts_with("*.") && contains_any(pattern, {",", ";"})))
+    return PathFault{"is one pattern in which `*` is the only special character, not a list",
+                     split_members(pattern, ",;| ")};
+  if (has_route_parameter(pattern))
+    return PathFault{"has a placeholder or brackets, but `*` is the only wildcard", translate_route(pattern)};
+  if (contains_any(pattern, {"/**/"}))
+    return PathFault{"needs at least one directory at `/**/`, because `**` is the same as `*`",
+                     translate_glob(pattern)};
+  return std::nullopt;
+}
+
+// Proposes the patterns only if each of them loads without a warning.
+std::string write_paths_or(Translation patterns, PathUse use, std::string_view otherwise) {
+  for (std::string& pattern : patterns) {
+    if (is_path_regex(pattern, use)) pattern = with_replaced(pattern, ".*", "%2E*");
+    if (!parse_member(PathPatterns{}, pattern) || starts_with_host(pattern) || fault_of_path(pattern, use))
+      return std::string(otherwise);
+  }
+  return write_or(patterns, otherwise);
+}
+
+// Returns the advice for an author who means the characters literally.
+std::string literal_alternative(std::string_view pattern, const PathFault& fault, PathUse use) {
+  if (contains_any(pattern, {"/**/"})) return {};
+  const bool has_only_dot_star = fault.description == kRegexFault && !fault.translation.empty() &&
+                                 contains_any(pattern, {".*"}) && !has_regex_operator(pattern);
+  if (has_only_dot_star) {
+    const std::string encoded = write_paths_or({with_replaced(pattern, ".*", "%2E*")}, use, "");
+    if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
+  }
+  // Only guards decode reserved characters before they compare.
+  return use == PathUse::kGuard ? "; if the path really has such a character, percent-encode it" : "";
+}
+
+// Returns the translation of a pattern that is refused.
+Translation translate_invalid_path(std::string_view pattern, PathUse use) {
+  if (pattern.starts_with("= ")) return {std::string(http::trim(pattern.substr(2)))};
+  if (pattern.starts_with("^~ ")) return {std::string(http::trim(pattern.substr(3))).append("*")};
+  // Elsewhere "?" probably begins a query, or is the wildcard of a shell.
+  const bool is_regex = has_regex_operator(pattern) || contains_any(pattern, {")?"});
+  if (is_regex) return translate_regex(pattern);
+  if (contains_any(pattern, {"?"})) return {};
+  if (std::optional<PathFault> fault = fault_of_path(pattern, use)) return std::move(fault->translation);
+  const std::string encoded = with_replaced(pattern, " ", "%20");
+  if (starts_with_any(pattern, {"/", "*"})) return {encoded};
+  // A first segment with a dot may be a host or a file extension.
+  if (pattern.empty() || contains_any(pattern.substr(0, pattern.find('/')), {".", ":", " ", "="})) return {};
+  return {"/" + encoded};
 }
 
 bool has_percent_escape(std::string_view text) {
@@ -209,8 +261,13 @@ std::string advice_on_name(std::string_view entry, std::string_view name, EntryK
   if (const std::size_t mark = name.rfind('?'); mark != kNotFound && kind == EntryKind::kQuery)
     return advise(entry, "has \"?\", which is not part of a parameter",
                   write_instead(entry.substr(mark + 1)));
-  if (has_regex_operator(name) || has_regex_wildcard(name) || name.ends_with('~'))
-    return advice_on_regex(entry, "[a, \"b=c*\"]");
+  if (has_regex_operator(name) || has_regex_wildcard(name) || name.ends_with('~')) {
+    if (kind == EntryKind::kHeader)
+      return advise(entry, "looks like a regular expression, but a header's name has no wildcards",
+                    "list each header");
+    return name.ends_with('~') ? advise(entry, kRegexFault, kTakenLiterally)
+                               : advice_on_regex(entry, "", name, rest);
+  }
   if (name.find_first_of(",|;&") != kNotFound) return advice_on_list(entry, ",|;&");
   if (kind == EntryKind::kHeader && contains_any(name, {"*"}))
     return advise(entry, "has `*` in a header's name, where it is no wildcard", "list each header");
@@ -233,9 +290,11 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Entr
                              http::is_letter(stem.back()) &&
                              std::all_of(stem.begin(), stem.end(), is_letter_or_digit);
   if (has_regex_operator(value) || has_regex_wildcard(value) || is_word_regex)
-    return advice_on_regex(with_replaced(entry, "=^", "="), "[\"a=b*\", \"a=c*\"]");
+    return advice_on_regex(entry, entry.substr(0, name.size() + 1), value, "");
   if (kind == EntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
-  if (kind == EntryKind::kQuery && contains_any(value, {"&"})) return advice_on_list(entry, "&");
+  // Values are written decoded, so "q=R&D" is one parameter.
+  if (kind == EntryKind::kQuery && value.find('=', value.find('&')) != kNotFound)
+    return advice_on_list(entry, "&");
   // Commas are usual in the values of headers, and in distinguished names in claims.
   const bool has_comma =
       kind == EntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
@@ -252,18 +311,24 @@ std::string advice_on_path(std::string_view pattern, PathUse use) {
   if (starts_with_host(pattern))
     return advise(pattern, "begins with a host",
                   "write only the path, such as /admin/*, and use `when.host`");
-  if (contains_any(pattern, {"{"}) && contains_any(pattern.substr(pattern.find('{')), {","}))
-    return advise(pattern, "has braces, which are not expanded",
-                  "write a list such as [\"*.css\", \"*.js\"]");
-  if (is_path_regex(pattern, use)) return advice_on_regex(pattern, "[/admin/*, /staff/*]");
-  if (contains_any(pattern, {",/", ", ", ",*.", ",*/", ",.", "*;/", "; ", " /", " *.", "|"}) ||
-      ends_with_any(pattern, {",", ";"}) || (pattern.starts_with("*.") && contains_any(pattern, {",", ";"})))
-    return advice_on_list(pattern, ",;| ");
-  if (const std::string plain = without_route_parameters(pattern); plain != pattern)
-    return advise(pattern, "has a placeholder, but `*` is the only wildcard", write_instead(plain));
+  if (const std::optional<PathFault> fault = fault_of_path(pattern, use)) {
+    return advise(pattern, fault->description, write_paths_or(fault->translation, use, kTakenLiterally)) +
+           literal_alternative(pattern, *fault, use);
+  }
   if (ends_with_any(pattern, {"\"", "*'"}))
     return advise(pattern, "ends with a quote", write_instead(pattern.substr(0, pattern.size() - 1)));
   return {};
+}
+
+std::string remedy_for_invalid_path(std::string_view pattern, PathUse use) {
+  pattern = http::trim(pattern);
+  std::string remedy = write_paths_or(translate_invalid_path(pattern, use), use, "");
+  if (remedy.empty())
+    return has_regex_operator(pattern) ? "`*` is the only wildcard, and regular expressions are not supported"
+                                       : "";
+  if (use != PathUse::kGuard && (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
+    remedy += ", which is case-sensitive in this place";
+  return remedy;
 }
 
 std::string advice_on_entry(std::string_view entry, EntryKind kind) {
@@ -290,7 +355,7 @@ std::string advice_on_method(std::string_view method) {
 std::string advice_on_text(std::string_view pattern) {
   if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
   if (has_regex_operator(pattern) || has_regex_wildcard(pattern))
-    return advice_on_regex(pattern, "[a, \"b*\"]");
+    return advice_on_regex(pattern, "", pattern, "");
   return {};
 }
 

@@ -5,8 +5,8 @@
 #include <string_view>
 
 // Recognises patterns that are valid but written in the syntax of another tool, so that they do not match
-// what their author means. Each function returns the text of a warning with the correct form, or "" if the
-// pattern looks right.
+// what their author means. Each function returns the text of a warning, or "" if the pattern looks right. The
+// warning has the correct form if there is one, and otherwise says how the pattern is read.
 namespace meridian::config {
 
 // The purpose of a path pattern decides ambiguous cases: "/.*" is usual for denying dotfiles, and "/index.*"
@@ -14,6 +14,8 @@ namespace meridian::config {
 enum class PathUse : std::uint8_t { kGuard, kDeny, kOther };
 // `pattern` is the text as written, before normalisation.
 std::string advice_on_path(std::string_view pattern, PathUse use);
+// For a pattern that is refused. Returns advice such as `write "/admin/*"`, or "" if there is none.
+std::string remedy_for_invalid_path(std::string_view pattern, PathUse use);
 
 // The kind of an entry of the form "name" or "name=value".
 enum class EntryKind : std::uint8_t { kHeader, kCookie, kQuery, kClaim };

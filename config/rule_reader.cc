@@ -45,7 +45,9 @@ class PresentKeys {
 };
 
 PathUse use_of_paths(const YAML::Node& rule) {
-  if (rule["require"].IsDefined() || rule["limit"].IsDefined() || rule["client_certificate"].IsDefined())
+  const YAML::Node limit = rule["limit"];
+  if (rule["require"].IsDefined() || (limit.IsDefined() && limit.size() > 0) ||
+      rule["client_certificate"].IsDefined())
     return PathUse::kGuard;
   return rule["deny"].IsDefined() ? PathUse::kDeny : PathUse::kOther;
 }
@@ -53,6 +55,28 @@ PathUse use_of_paths(const YAML::Node& rule) {
 void warn_of_path(const YAML::Node& pattern, PathUse use, const std::string& path, Problems& problems) {
   const std::string advice = advice_on_path(pattern.Scalar(), use);
   if (!advice.empty()) problems.warn_at(place_of(pattern), path, advice);
+}
+
+// Returns true, and reports an error with the corrected form if there is one, unless the pattern is valid.
+bool report_invalid_path(const YAML::Node& pattern, PathUse use, const std::string& path,
+                         Problems& problems) {
+  if (pattern.IsScalar() && parse_member(PathPatterns{}, pattern.Scalar())) return false;
+  std::string allowed(expected(PathPatterns{}));
+  const std::string remedy = pattern.IsScalar() ? remedy_for_invalid_path(pattern.Scalar(), use) : "";
+  if (!remedy.empty()) allowed.append("; ").append(remedy);
+  problems.note(path, place_of(pattern));
+  problems.wrong(path, shown(pattern), allowed);
+  return true;
+}
+
+bool report_invalid_paths(const YAML::Node& node, PathUse use, const std::string& path, Problems& problems) {
+  if (node.IsScalar()) return report_invalid_path(node, use, path, problems);
+  if (!node.IsSequence() || node.size() > kMaxListMembers) return false;
+  bool has_invalid = false;
+  std::size_t i = 0;
+  for (const YAML::Node& member : node)
+    has_invalid |= report_invalid_path(member, use, path + "[" + std::to_string(i++) + "]", problems);
+  return has_invalid;
 }
 
 }  // namespace
@@ -78,11 +102,12 @@ void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::strin
 
 void MappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
                           const Allowed& allowed, std::string_view) {
+  const YAML::Node node = lookup(key);
+  if (!node.IsDefined()) return one_or_list(key, to, kind, allowed);
+  const PathUse use = use_of_paths(mapping_);
+  if (report_invalid_paths(node, use, below(key), state_.problems)) return known_.push_back(key);
   one_or_list(key, to, kind, allowed);
   if (to.empty() || !state_.problems.empty()) return;
-  const YAML::Node node = lookup(key);
-  if (!node.IsDefined()) return;
-  const PathUse use = use_of_paths(mapping_);
   if (node.IsScalar()) return warn_of_path(node, use, below(key), state_.problems);
   std::size_t i = 0;
   for (const YAML::Node& member : node)

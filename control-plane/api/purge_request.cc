@@ -118,7 +118,8 @@ std::string refusal_for(const Token& token, const wire::Purge& purge) {
   for (const PurgeTarget& target : purge.targets) {
     const std::string& site = target.scope == PurgeScope::kSite ? target.value : target.site;
     if (std::find(token.sites.begin(), token.sites.end(), site) != token.sites.end()) continue;
-    return site.empty() ? "this token may purge some sites only, so each target must name its site"
+    return site.empty() ? "this token may purge some sites only, so each target must name its site (`--site` "
+                          "of `meridian purge`)"
                         : "this token may not purge site '" + site + "'";
   }
   return {};

@@ -46,7 +46,19 @@ const std::string& strip_parameters(std::string_view text, std::string& to) {
 
 bool is_space_or_control(char c) { return static_cast<unsigned char>(c) <= ' '; }
 
-// Without empty segments, and without the spaces around a segment and the dots at its end. False: see read().
+// NTFS opens a file or directory also by the name of its default stream. `segment` is in lower case.
+std::string_view without_default_stream(std::string_view segment) {
+  if (segment.find('$') == std::string_view::npos) return segment;
+  const std::string_view name = segment.substr(0, segment.find_last_not_of(". ") + 1);
+  for (const std::string_view stream : {"::$data", "::$index_allocation", ":$i30:$index_allocation"}) {
+    if (name.size() > stream.size() && name.ends_with(stream))
+      return name.substr(0, name.size() - stream.size());
+  }
+  return segment;
+}
+
+// Removes empty segments, the spaces around a segment, and the stream name and dots at its end. Returns false
+// as read() does.
 bool tidy_path(std::string_view text, std::string& to) {
   to.clear();
   bool is_clear = text.find('\0') == std::string_view::npos;
@@ -55,6 +67,7 @@ bool tidy_path(std::string_view text, std::string& to) {
     std::string_view segment = text.substr(at, end - at);
     while (!segment.empty() && is_space_or_control(segment.front())) segment.remove_prefix(1);
     while (!segment.empty() && is_space_or_control(segment.back())) segment.remove_suffix(1);
+    segment = without_default_stream(segment);
     is_clear = is_clear && segment != "." && segment != "..";
     while (!segment.empty() && (segment.back() == '.' || segment.back() == ' ')) segment.remove_suffix(1);
     if (!segment.empty()) to.append(at == 0 ? "" : "/").append(segment);

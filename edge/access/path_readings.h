@@ -11,7 +11,7 @@ namespace meridian::edge {
 
 // The ways in which apps may read a path. The origin gets a path as the client wrote it,
 // and servers differ: some decode "%2F" or take "\" for "/", merge slashes, drop
-// ";parameters", ignore case, or drop dots and spaces at the end of a name. A
+// ";parameters", ignore case, or drop dots, spaces and "::$DATA" at the end of a name. A
 // requirement applies if any of these readings matches. The memory is used again by the
 // next path.
 class PathReadings {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "lib/http/chars.h"
+#include "lib/http/message.h"
 #include "lib/http/pattern.h"
 
 namespace meridian::edge {
@@ -55,20 +56,40 @@ std::string nested_keys(std::string_view name) {
   return keys;
 }
 
-bool may_be_read_as(std::string_view name, std::string_view wanted) {
-  if (http::matches_pattern(wanted, name)) return true;
+// As http::matches_pattern(). Makes no copies in lower case, because a cache hit must not allocate.
+bool name_matches(std::string_view pattern, std::string_view name, NameCase name_case) {
+  if (name_case == NameCase::kExact) return http::matches_pattern(pattern, name);
+  std::size_t star = pattern.find('*');
+  if (star == std::string_view::npos) return http::equals_ignoring_case(pattern, name);
+  if (!http::equals_ignoring_case(pattern.substr(0, star), name.substr(0, star))) return false;
+  name.remove_prefix(star);
+  pattern.remove_prefix(star + 1);
+  while ((star = pattern.find('*')) != std::string_view::npos) {
+    while (!http::equals_ignoring_case(pattern.substr(0, star), name.substr(0, star))) {
+      if (name.empty()) return false;
+      name.remove_prefix(1);
+    }
+    name.remove_prefix(star);
+    pattern.remove_prefix(star + 1);
+  }
+  return name.size() >= pattern.size() &&
+         http::equals_ignoring_case(pattern, name.substr(name.size() - pattern.size()));
+}
+
+bool may_be_read_as(std::string_view name, std::string_view wanted, NameCase name_case) {
+  if (name_matches(wanted, name, name_case)) return true;
   if (has_one_name_reading(name) && has_one_name_reading(wanted)) return false;
   if (std::any_of(wanted.begin(), wanted.end(), is_bracket) &&
       std::none_of(name.begin(), name.end(), is_bracket))
     return false;
   const std::string wanted_keys = nested_keys(wanted) += '*';
-  if (http::matches_pattern(wanted_keys, nested_keys(name))) return true;
+  if (name_matches(wanted_keys, nested_keys(name), name_case)) return true;
   // PHP reads a "[" that is never closed as "_".
   std::string flat(trimmed_name(name));
   const std::size_t open = flat.find('[');
   if (open == std::string::npos || flat.find(']', open) != std::string::npos) return false;
   std::replace(flat.begin(), flat.end(), '[', '_');
-  return http::matches_pattern(wanted_keys, nested_keys(flat));
+  return name_matches(wanted_keys, nested_keys(flat), name_case);
 }
 
 // Returns true if test(decoded name, encoded value) holds for some parameter.
@@ -93,9 +114,10 @@ bool value_matches(std::string_view pattern, std::string_view encoded) {
 }
 
 // Returns true if some reading has a parameter of this name whose value matches, or does not match.
-bool any_reading_has(std::string_view query, std::string_view name, std::string_view value, bool matches) {
+bool any_reading_has(std::string_view query, std::string_view name, std::string_view value,
+                     NameCase name_case, bool matches) {
   const auto test = [&](std::string_view found, std::string_view encoded) {
-    return may_be_read_as(found, name) && value_matches(value, encoded) == matches;
+    return may_be_read_as(found, name, name_case) && value_matches(value, encoded) == matches;
   };
   // A condition with ";" in its value is for an app that does not split there.
   const bool splits = query.find(';') != std::string_view::npos && value.find(';') == std::string_view::npos;
@@ -104,15 +126,17 @@ bool any_reading_has(std::string_view query, std::string_view name, std::string_
 
 }  // namespace
 
-bool query_may_have(std::string_view query, std::string_view name, std::string_view value) {
-  return any_reading_has(query, name, value, true);
+bool query_may_have(std::string_view query, std::string_view name, std::string_view value,
+                    NameCase name_case) {
+  return any_reading_has(query, name, value, name_case, true);
 }
 
 bool query_surely_has(std::string_view query, std::string_view name, std::string_view value) {
   const auto is_literal = [&](std::string_view found, std::string_view encoded) {
     return http::matches_pattern(name, found) && value_matches(value, encoded);
   };
-  return any_parameter(query, "&", is_literal) && !any_reading_has(query, name, value, false);
+  return any_parameter(query, "&", is_literal) &&
+         !any_reading_has(query, name, value, NameCase::kIgnored, false);
 }
 
 }  // namespace meridian::edge

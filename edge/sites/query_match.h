@@ -1,14 +1,19 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 // Matches a parameter's name and value, both patterns, against a query. Apps disagree on how to read a query:
 // PHP reads "a.b", "a b" and "a[b" as "a_b", PHP and Rack read "a[]" and "a[x]" as "a", Rack 2 reads "[a]" as
-// "a", some split at ";", and of a repeated name some take the first value and some the last.
+// "a", ASP.NET ignores the case of names, some split at ";", and of a repeated name some take the first value
+// and some the last.
 namespace meridian::edge {
 
+enum class NameCase : std::uint8_t { kExact, kIgnored };
+
 // Returns true if some app may find the parameter in the query.
-bool query_may_have(std::string_view query, std::string_view name, std::string_view value);
+bool query_may_have(std::string_view query, std::string_view name, std::string_view value,
+                    NameCase name_case);
 
 // Returns true if the query has the parameter as written, and no app can read another value for it.
 bool query_surely_has(std::string_view query, std::string_view name, std::string_view value);

@@ -1,6 +1,7 @@
 #include "edge/sites/rule_conditions.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -44,17 +45,40 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
   return is_found;
 }
 
-// Where apps may read a query differently, a condition is decided in favour of protection. Returns true if
-// this condition of the rule lets requests past a guard, and therefore needs a match that is sure.
-bool opens_guard(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
+// The effect of a matching condition on guards. Where apps may read a request differently, a condition is
+// decided in favour of protection: one that applies a guard matches every reading, and one that lifts a guard
+// needs a match that is sure.
+enum class GuardEffect : std::uint8_t { kNone, kApplies, kLifts };
+
+GuardEffect guard_effect(const config::RuleConfig& rule, const RuleConditionConfig& condition) {
   const config::SiteSettings& settings = *rule.settings;
   const config::SiteConfig& values = settings.values;
+  const bool is_when = &condition == &rule.when;
   const bool sets_optional = settings.has("client_certificate.optional");
-  const bool guards = values.require || !values.limit.empty() || values.deny != config::DenyStatus::kOff ||
-                      !values.client_certificate.names.empty() ||
-                      (sets_optional && !values.client_certificate.is_optional);
-  if (guards) return &condition == &rule.unless;
-  return &condition == &rule.when && (sets_optional || settings.has("limit") || settings.has("deny"));
+  const bool denies = values.deny != config::DenyStatus::kOff;
+  const bool lifts_deny = !denies && settings.has("deny");
+  const bool demands = values.require || !values.client_certificate.names.empty() ||
+                       (sets_optional && !values.client_certificate.is_optional);
+  // A rule that replaces a denial by a limit is an exception.
+  if (demands || denies || (!values.limit.empty() && !lifts_deny))
+    return is_when ? GuardEffect::kApplies : GuardEffect::kLifts;
+  if (!sets_optional && !lifts_deny && !settings.has("limit")) return GuardEffect::kNone;
+  return is_when ? GuardEffect::kLifts : GuardEffect::kApplies;
+}
+
+// Django and Werkzeug convert a method to upper case, and most apps answer HEAD with the code for GET.
+bool may_be_handled_as(std::string_view method, std::string_view wanted) {
+  if (wanted == "GET" && http::equals_ignoring_case(method, "HEAD")) return true;
+  return http::equals_ignoring_case(method, wanted) &&
+         std::none_of(wanted.begin(), wanted.end(), [](char c) { return c >= 'a' && c <= 'z'; });
+}
+
+bool has_method(const config::RuleConfig& rule, const RuleConditionConfig& condition,
+                std::string_view method) {
+  return std::any_of(condition.methods.begin(), condition.methods.end(), [&](const std::string& wanted) {
+    return wanted == method ||
+           (may_be_handled_as(method, wanted) && guard_effect(rule, condition) == GuardEffect::kApplies);
+  });
 }
 
 bool has_parameter(const config::RuleConfig& rule, const RuleConditionConfig& condition,
@@ -64,8 +88,11 @@ bool has_parameter(const config::RuleConfig& rule, const RuleConditionConfig& co
   const std::string_view query = target.substr(question + 1);
   return std::any_of(condition.query.begin(), condition.query.end(), [&](const std::string& entry) {
     const NamedValue wanted(entry);
-    return query_may_have(query, wanted.name, wanted.value) &&
-           (!opens_guard(rule, condition) || query_surely_has(query, wanted.name, wanted.value));
+    if (!query_may_have(query, wanted.name, wanted.value, NameCase::kIgnored)) return false;
+    const GuardEffect effect = guard_effect(rule, condition);
+    if (effect == GuardEffect::kLifts) return query_surely_has(query, wanted.name, wanted.value);
+    return effect == GuardEffect::kApplies ||
+           query_may_have(query, wanted.name, wanted.value, NameCase::kExact);
   });
 }
 
@@ -102,10 +129,7 @@ bool some_key(const config::RuleConfig& rule, const RuleConditionConfig& conditi
             [&] {
               return show(config::Choice<config::SchemeCondition>{}, condition.scheme) == subject.scheme();
             }) ||
-         is(!condition.methods.empty(),
-            [&] {
-              return has_any(condition.methods, [&](const auto& m) { return m == head.method_name; });
-            }) ||
+         is(!condition.methods.empty(), [&] { return has_method(rule, condition, head.method_name); }) ||
          is(!condition.hosts.empty(),
             [&] {
               return has_any(condition.hosts, [&](const auto& h) { return has_host(subject.host(), h); });

@@ -105,7 +105,7 @@ def test_tokens(control, meridian, tmp_path):
     assert done.returncode == 0, done.stderr
     refused = subprocess.run([binary("meridian"), "purge", "--all"], env=other, capture_output=True, text=True,
                              timeout=PATIENCE_S)
-    assert refused.returncode == 1 and "some sites only" in refused.stderr
+    assert refused.returncode == 1 and "some sites only" in refused.stderr and "--site" in refused.stderr
     assert meridian("token", "revoke", made.stdout[4:20]).returncode == 0
     again = subprocess.run([binary("meridian"), "state"], env=other, capture_output=True, text=True, timeout=PATIENCE_S)
     assert again.returncode == 1 and "does not know this token" in again.stderr and "meridian login" in again.stderr, again

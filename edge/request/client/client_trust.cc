@@ -56,8 +56,13 @@ SocketAddress parse_forwarded_element(std::string_view element) {
 // Only a trusted hop may name the hop before it.
 SocketAddress first_untrusted_hop(std::string_view hops, SocketAddress (*parse)(std::string_view),
                                   const TrustedNetworks& trusted) {
-  SocketAddress client = parse(pop_last_member(hops, ','));
-  while (!hops.empty() && trusted.has(client)) client = parse(pop_last_member(hops, ','));
+  SocketAddress client;
+  do {
+    // Empty members are ignored (RFC 9110 section 5.6.1.2).
+    hops = hops.substr(0, hops.find_last_not_of(", \t") + 1);
+    if (hops.empty()) break;
+    client = parse(pop_last_member(hops, ','));
+  } while (trusted.has(client));
   return client;
 }
 

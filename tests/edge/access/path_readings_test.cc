@@ -35,6 +35,14 @@ TEST(PathReadings, PatternsCoverNoNeighbours) {
   EXPECT_FALSE(is_protected("/admin/*", "/a/admin/"));
 }
 
+TEST(PathReadings, DefaultStreamOfNtfsIsCovered) {
+  for (const char* const path : {"/a/b.php::$DATA", "/a/b.php%3A%3A%24data.", "/a/b.php::$DATA/x",
+                                 "/a::$INDEX_ALLOCATION/b.php", "/a:$I30:$INDEX_ALLOCATION/b.php"})
+    EXPECT_TRUE(is_protected("/a/b.php", path)) << path;
+  EXPECT_FALSE(is_protected("/a/b.php", "/a/b.php:run"));
+  EXPECT_TRUE(is_protected("/a/*.pdf", "//a/b::$DATA.pdf"));
+}
+
 TEST(PathReadings, NoSpellingOfAPathIsLeftOut) {
   constexpr std::uint32_t kSeed = 15;
   std::mt19937 random(kSeed);
