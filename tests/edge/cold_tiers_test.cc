@@ -12,18 +12,18 @@ namespace {
 class ColdTiersLate : public ::testing::Test {
  protected:
   ColdTiersLate() {
-    test::SsdHarness before(options());
-    before.ssd().put(test::object_of("kept", 1, 3000));
-    before.ssd().put(test::object_of("removed", 1, 3000));
+    meridian::test::SsdHarness before(options());
+    before.ssd().put(meridian::test::object_of("kept", 1, 3000));
+    before.ssd().put(meridian::test::object_of("removed", 1, 3000));
     cold_.expect_ssd();
   }
   SsdOptions options() {
-    SsdOptions options = test::small_options("disk", SsdIo::kThreads);
+    SsdOptions options = meridian::test::small_options("disk", SsdIo::kThreads);
     options.disk = &disk_;
     return options;
   }
   std::unique_ptr<SsdTier> open() { return SsdTier::open(options()).value(); }
-  test::FaultDisk disk_;
+  meridian::test::FaultDisk disk_;
   ColdTiers cold_;
 };
 

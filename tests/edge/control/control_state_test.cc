@@ -12,8 +12,8 @@
 namespace meridian::edge {
 namespace {
 
-using test::FaultDisk;
-using test::History;
+using meridian::test::FaultDisk;
+using meridian::test::History;
 
 // An edge's state on a disk that fails when told to, and what it has led to.
 struct StatefulEdge {
@@ -26,8 +26,8 @@ struct StatefulEdge {
   ControlState::Taken take(const wire::Event& event, bool is_first = false) {
     return state.take({&event, 1}, is_first);
   }
-  test::Sink sink;
-  test::Subscriber subscriber;
+  meridian::test::Sink sink;
+  meridian::test::Subscriber subscriber;
   ControlState state;
 };
 
@@ -45,7 +45,7 @@ History some(unsigned count) {
 }
 
 TEST(ControlState, ComesBackFromARealDiskAsItWas) {
-  test::Folder folder;
+  meridian::test::Folder folder;
   const std::string path = folder.path("");
   History history = some(20);
   {
@@ -74,7 +74,7 @@ TEST(ControlState, ComesBackFromARealDiskAsItWas) {
 
 // Whatever the order, however often, and from whichever epoch: the same state.
 TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
-  for (unsigned seed = 0; seed < test::rounds(300); ++seed) {
+  for (unsigned seed = 0; seed < meridian::test::rounds(300); ++seed) {
     std::mt19937 random(seed);
     History history;
     std::vector<wire::Event> old;  // as a leader that is none any more would say it
@@ -196,11 +196,11 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
       acknowledged.emplace_back(disk.event_count("d/journal"), edge.state.durable().seq);
     }
   }
-  test::CrashStates states({}, disk.events("d/journal"));
+  meridian::test::CrashStates states({}, disk.events("d/journal"));
   for (std::size_t cut = acknowledged.front().first; cut <= acknowledged.back().first; ++cut) {
     std::uint64_t least = 0;
     for (const auto& [events, seq] : acknowledged) least = events <= cut ? seq : least;
-    for (std::uint64_t i = 0; i < test::rounds(20); ++i) {
+    for (std::uint64_t i = 0; i < meridian::test::rounds(20); ++i) {
       FaultDisk crashed;
       crashed.set_bytes("d/journal", states.state_at(cut, random));
       StatefulEdge edge(crashed, "d", true);
@@ -224,7 +224,7 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
     for (std::size_t i = 4; i < 8; ++i) edge.take(history.deltas()[i]);
   }
   const std::string whole = disk.bytes("d/journal");
-  for (std::size_t at = 0; at < whole.size(); at += test::kIsSanitized ? 13 : 3) {
+  for (std::size_t at = 0; at < whole.size(); at += meridian::test::kIsSanitized ? 13 : 3) {
     std::string bad = whole;
     bad[at] = static_cast<char>(bad[at] ^ 0x10);
     FaultDisk damaged;
@@ -409,7 +409,7 @@ TEST(ControlState, AJournalFullOfChangesWantsASnapshot) {
 }
 
 TEST(ControlState, OnlyOneProcessWrites) {
-  test::Folder folder;
+  meridian::test::Folder folder;
   const std::string path = folder.path("");
   History history = some(4);
   StatefulEdge first(ssd::system_disk(), path);

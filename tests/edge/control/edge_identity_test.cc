@@ -70,7 +70,7 @@ class Node {
   const Clock& clock_;
   const SigningAuthority authority_;
   ListenSocket socket_;
-  test::Peer peer_;
+  meridian::test::Peer peer_;
   std::unique_ptr<Listener> listener_;
 };
 
@@ -92,7 +92,7 @@ class EdgeIdentityTest : public testing::Test {
     identity_->start();
   }
   bool drive(Node& node, const std::function<bool()>& done) {
-    return test::drive(*loop_, [&] {
+    return meridian::test::drive(*loop_, [&] {
       clock_.advance_ms(1);
       node.turn();
       return done();
@@ -115,7 +115,7 @@ class EdgeIdentityTest : public testing::Test {
   }
 
   ManualClock clock_;
-  const std::unique_ptr<EventLoop> loop_ = test::make_loop(clock_);
+  const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop(clock_);
   const std::unique_ptr<Resolver> resolver_ = Resolver::create(*loop_, {});
   const control::Folder folder_;
   std::unique_ptr<EdgeIdentity> identity_;

@@ -7,7 +7,7 @@
 namespace meridian::edge {
 namespace {
 
-using test::History;
+using meridian::test::History;
 
 StreamSnapshot read(const wire::Event& event) {
   auto snapshot = parse_snapshot(event.seq, event.body);

@@ -18,13 +18,13 @@ class AskingNode {
   explicit AskingNode(EventLoop& loop)
       : socket_(ListenSocket::open(SocketAddress::from_ip("127.0.0.1", 0).value()).value()),
         listener_(loop, socket_, nullptr, [this](std::unique_ptr<Stream> stream) {
-          peers_.push_back(std::make_unique<test::Peer>(std::move(stream)));
+          peers_.push_back(std::make_unique<meridian::test::Peer>(std::move(stream)));
         }) {}
   std::string url() const { return "http://" + socket_.address().to_string(); }
 
   // Answers what has come.
   void turn() {
-    std::erase_if(peers_, [this](const std::unique_ptr<test::Peer>& peer) { return take(*peer); });
+    std::erase_if(peers_, [this](const std::unique_ptr<meridian::test::Peer>& peer) { return take(*peer); });
   }
 
   int status = 200;
@@ -33,7 +33,7 @@ class AskingNode {
 
  private:
   // True: it is answered.
-  bool take(test::Peer& peer) {
+  bool take(meridian::test::Peer& peer) {
     const std::string& all = peer.received();
     const std::size_t body = all.find("\r\n\r\n");
     if (body == std::string::npos) return false;
@@ -46,7 +46,7 @@ class AskingNode {
   }
 
   ListenSocket socket_;
-  std::vector<std::unique_ptr<test::Peer>> peers_;
+  std::vector<std::unique_ptr<meridian::test::Peer>> peers_;
   Listener listener_;
 };
 
@@ -78,7 +78,7 @@ class QuestionLinkTest : public testing::Test {
     return serialize(all);
   }
   bool drive(const std::function<bool()>& done) {
-    return test::drive(*loop_, [&] {
+    return meridian::test::drive(*loop_, [&] {
       clock_.advance_ms(1);
       node_.turn();
       return done();
@@ -96,7 +96,7 @@ class QuestionLinkTest : public testing::Test {
   }
 
   ManualClock clock_;
-  const std::unique_ptr<EventLoop> loop_ = test::make_loop(clock_);
+  const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop(clock_);
   const std::unique_ptr<Resolver> resolver_ = Resolver::create(*loop_, {});
   AskingNode node_{*loop_};
   const std::unique_ptr<ControlServers> servers_ =
