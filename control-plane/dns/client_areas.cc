@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <span>
 
-#include "control-plane/dns/client_table.h"
-
 namespace meridian::name_server {
 namespace {
 
@@ -52,9 +50,21 @@ void begin_range(std::uint64_t first, ClientAreas::Place place, std::vector<Clie
 
 }  // namespace
 
-ClientAreas::ClientAreas(const geo::Locator& locator) {
-  v4_ = ranges_of(locator, AF_INET);
-  v6_ = ranges_of(locator, AF_INET6);
+ClientAreas::ClientAreas(const geo::Locator& locator)
+    : v4_(ranges_of(locator, AF_INET)),
+      v6_(ranges_of(locator, AF_INET6)),
+      area_table_(table_of(&Place::area)) {
+  if (!pinned_regions_.empty()) pin_table_.emplace(table_of(&Place::pin));
+}
+
+ClientTable ClientAreas::table_of(std::uint16_t Place::*member) const {
+  const auto select = [member](const std::vector<Range>& ranges) {
+    std::vector<AnswerRange> values;
+    values.reserve(ranges.size());
+    for (const Range& range : ranges) values.push_back({range.first, range.place.*member});
+    return values;
+  };
+  return {select(v4_), select(v6_)};
 }
 
 std::vector<ClientAreas::Range> ClientAreas::ranges_of(const geo::Locator& locator, int family) {
@@ -62,28 +72,31 @@ std::vector<ClientAreas::Range> ClientAreas::ranges_of(const geo::Locator& locat
   locator.for_each_network(family, [&](const Cidr& network, const geo::Place& known) {
     if (!begins_a_network(network)) return;
     const Span span = span_of(network);
-    Place place = place_of(known);
+    const Place place = place_of(known);
     if (known != geo::Place()) return begin_range(span.first, place, ranges);
     const std::vector<Span>& all = private_networks(family);
-    place.is_private =
-        std::any_of(all.begin(), all.end(), [&](const Span& each) { return each.contains(span); });
+    const Place private_place{private_area()};
+    if (std::any_of(all.begin(), all.end(), [&](const Span& each) { return each.contains(span); }))
+      return begin_range(span.first, private_place, ranges);
     begin_range(span.first, place, ranges);
-    if (place.is_private) return;
     for (const Span& each : all) {
       if (!span.contains(each)) continue;
-      begin_range(each.first, {place.area, 0, true}, ranges);
+      begin_range(each.first, private_place, ranges);
       begin_range(each.end, place, ranges);
     }
   });
+  ranges.shrink_to_fit();
   return ranges;
 }
 
 ClientAreas::Place ClientAreas::place_of(const geo::Place& place) {
   Place found{geo::area_of(place.country, place.at)};
   if (place.region.empty()) return found;
-  const auto known = std::find(regions_.begin(), regions_.end(), place.region);
-  found.region = static_cast<std::uint16_t>(known - regions_.begin() + 1);
-  if (known == regions_.end()) regions_.emplace_back(place.region);
+  const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);
+  // The table has room for more names than a fleet has regions, so the further names are not regions.
+  if (known - pinned_regions_.begin() + 1 >= ClientTable::kMostAnswers) return found;
+  found.pin = static_cast<std::uint16_t>(known - pinned_regions_.begin() + 1);
+  if (known == pinned_regions_.end()) pinned_regions_.emplace_back(place.region);
   return found;
 }
 

@@ -57,6 +57,8 @@ ClientTable::ClientTable(std::span<const AnswerRange> v4, std::span<const Answer
     v6_.push_back({first, {answer, static_cast<std::uint8_t>(prefix)}});
   });
   index_v6();
+  v4_blocks_.shrink_to_fit();
+  v6_.shrink_to_fit();
 }
 
 void ClientTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer) {

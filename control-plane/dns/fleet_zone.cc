@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "config/zone_names.h"
-#include "control-plane/dns/steered_answers.h"
 #include "control-plane/steering/fleet/fleet_snapshot.h"
 #include "control-plane/steering/world.h"
 
@@ -62,14 +61,14 @@ bool takes_clients(const Region& region) {
 // Makes the answers of sites: those of one class and one choice share them.
 class SteeredSites {
  public:
-  SteeredSites(const config::SteeringConfig& config, const Map& map,
-               const control::steering::Snapshot& snapshot, const ClientAreas& areas)
+  SteeredSites(const config::SteeringConfig& config, const std::shared_ptr<const Map>& map,
+               const control::steering::Snapshot& snapshot, const std::shared_ptr<const ClientAreas>& areas)
       : name_(config::zone_name(config)),
         ttl_s_(config.ttl_s),
         anycast_(config.anycast),
         map_(map),
         areas_(areas) {
-    for (const Map::Region& region : map.regions()) {
+    for (const Map::Region& region : map->regions()) {
       const auto known = std::find_if(snapshot.regions.begin(), snapshot.regions.end(),
                                       [&](const Region& each) { return each.name == region.name; });
       regions_.push_back(&*known);
@@ -78,7 +77,7 @@ class SteeredSites {
 
   // An index of all().
   std::size_t add(const Fence& fence, const Further& further) {
-    const Map::ClassId of = map_.class_of(fence).value_or(0);
+    const Map::ClassId of = map_->class_of(fence).value_or(0);
     const auto [known, is_new] = indices_.try_emplace({of, further}, all_.size());
     if (is_new) all_.push_back(make(of, further));
     return known->second;
@@ -95,7 +94,7 @@ class SteeredSites {
     if (is_new) {
       if (everybody_ == nullptr) {
         const AnswerRange all[] = {{0, kFirstRegion}};
-        everybody_ = std::make_shared<const ClientTable>(all, all);
+        everybody_ = std::make_shared<const ClientRouter>(ClientTable(all, all));
       }
       all_.push_back({everybody_, kFirstRegion, answers_of(**found, AF_INET), answers_of(**found, AF_INET6)});
     }
@@ -105,17 +104,16 @@ class SteeredSites {
 
  private:
   SteeredAddresses make(Map::ClassId of, const Further& further) {
-    const Fence& fence = map_.classes()[of];
+    const Fence& fence = map_->classes()[of];
     std::vector<bool> allowed, by_hand;
     for (const Region* region : regions_) {
       allowed.push_back(fence.allows(region->name, region->country));
       by_hand.push_back(allowed.back() && !region->draining);
     }
-    std::shared_ptr<const ClientTable>& table = tables_[of];
-    if (table == nullptr)
-      table = std::make_shared<const ClientTable>(steered_answers(areas_, map_, of, by_hand));
-    const std::uint16_t somewhere = map_.region_for(of, geo::area_of(geo::Country(), std::nullopt), 0);
-    return {table, static_cast<std::uint16_t>(kFirstRegion + somewhere), answers(AF_INET, allowed, further),
+    std::shared_ptr<const ClientRouter>& router = routers_[of];
+    if (router == nullptr) router = std::make_shared<const ClientRouter>(areas_, map_, of, by_hand);
+    const std::uint16_t somewhere = map_->region_for(of, geo::area_of(geo::Country(), std::nullopt), 0);
+    return {router, static_cast<std::uint16_t>(kFirstRegion + somewhere), answers(AF_INET, allowed, further),
             answers(AF_INET6, allowed, further)};
   }
 
@@ -168,20 +166,22 @@ class SteeredSites {
   const dns::Name name_;
   const std::uint32_t ttl_s_;
   const std::vector<SocketAddress> anycast_;
-  const Map& map_;
-  const ClientAreas& areas_;
+  const std::shared_ptr<const Map> map_;
+  const std::shared_ptr<const ClientAreas> areas_;
   std::vector<const Region*> regions_;  // in the order of the map
-  std::map<Map::ClassId, std::shared_ptr<const ClientTable>> tables_;
+  std::map<Map::ClassId, std::shared_ptr<const ClientRouter>> routers_;
   std::map<std::pair<Map::ClassId, Further>, std::size_t> indices_;
   std::map<const Region*, std::size_t> in_region_;
-  std::shared_ptr<const ClientTable> everybody_;  // gets the same answer
+  std::shared_ptr<const ClientRouter> everybody_;  // gets the same answer
   std::vector<SteeredAddresses> all_;
 };
 
 }  // namespace
 
-Zone::Contents zone_contents(const config::FleetConfig& fleet, std::uint32_t serial, const Map& map,
-                             const control::steering::Snapshot& snapshot, const ClientAreas& areas) {
+Zone::Contents zone_contents(const config::FleetConfig& fleet, std::uint32_t serial,
+                             const std::shared_ptr<const Map>& map,
+                             const control::steering::Snapshot& snapshot,
+                             const std::shared_ptr<const ClientAreas>& areas) {
   const config::SteeringConfig& steering = *fleet.steering;
   Zone::Contents zone;
   zone.name = config::zone_name(steering);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "config/fleet_config.h"
 #include "control-plane/dns/client_areas.h"
@@ -12,7 +13,9 @@ namespace meridian::name_server {
 
 // The zone of a fleet's document, which has been checked and has `steering.zone`. `map` was made from
 // `snapshot`, and that from the document.
-Zone::Contents zone_contents(const config::FleetConfig& fleet, std::uint32_t serial, const steering::Map& map,
-                             const control::steering::Snapshot& snapshot, const ClientAreas& areas);
+Zone::Contents zone_contents(const config::FleetConfig& fleet, std::uint32_t serial,
+                             const std::shared_ptr<const steering::Map>& map,
+                             const control::steering::Snapshot& snapshot,
+                             const std::shared_ptr<const ClientAreas>& areas);
 
 }  // namespace meridian::name_server

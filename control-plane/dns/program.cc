@@ -273,11 +273,14 @@ void Program::report(stats::Scrape& scrape) const {
   if (zone_ == nullptr) return;
   scrape.set(Sourced::kDnsSerial, zone_->serial());
   std::size_t networks = 0, bytes = 0;
-  std::set<const ClientTable*> tables;
+  std::set<const void*> counted;
   for (const SteeredAddresses& steered : zone_->steered()) {
-    if (!tables.insert(steered.clients.get()).second) continue;
-    networks += steered.clients->networks();
-    bytes += steered.clients->bytes();
+    const ClientAreas* const areas = steered.clients->areas();
+    if (areas != nullptr && counted.insert(areas).second) bytes += areas->bytes();
+    const ClientTable* const merged = steered.clients->merged();
+    if (merged == nullptr || !counted.insert(merged).second) continue;
+    networks += merged->networks();
+    bytes += merged->bytes();
   }
   scrape.set(Sourced::kDnsNetworks, static_cast<double>(networks));
   scrape.set(Sourced::kDnsTableBytes, static_cast<double>(bytes));

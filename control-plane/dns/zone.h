@@ -10,22 +10,18 @@
 #include <utility>
 #include <vector>
 
-#include "control-plane/dns/client_table.h"
+#include "control-plane/dns/client_router.h"
 #include "lib/base/hash.h"
 #include "lib/dns/answer.h"
 
 namespace meridian::name_server {
 
-// The answers of a ClientTable: that for the address from which the query comes, and those of the regions.
-inline constexpr std::uint16_t kAsResolver = 0;
-inline constexpr std::uint16_t kFirstRegion = 1;
-
 // The addresses of sites that all clients get from the same regions.
 struct SteeredAddresses {
-  std::shared_ptr<const ClientTable> clients;
+  std::shared_ptr<const ClientRouter> clients;
   // The answer for a private address that asks for itself.
   std::uint16_t otherwise = 0;
-  // By the numbers of the table. Empty: no client gets an address of this family, because resolvers cache a
+  // By the answers of the router. Empty: no client gets an address of this family, because resolvers cache a
   // negative answer for all of their clients.
   std::vector<dns::Answer> v4;
   std::vector<dns::Answer> v6;

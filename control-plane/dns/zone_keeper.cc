@@ -15,13 +15,18 @@ using control::steering::Region;
 using control::steering::Snapshot;
 using steering::Map;
 
+void widen_scopes_of(const Zone& zone) {
+  for (const SteeredAddresses& steered : zone.steered()) steered.clients->widen_scopes();
+}
+
 }  // namespace
 
 ZoneKeeper::ZoneKeeper(EventLoop& loop, Take take, Place place)
     : loop_(loop),
       take_(std::move(take)),
       step_(loop, [this] { change(); }),
-      thread_(place == Place::kThread ? std::make_unique<BlockingThread>(loop) : nullptr) {}
+      thread_(place == Place::kThread ? std::make_unique<BlockingThread>(loop) : nullptr),
+      geo_thread_(place == Place::kThread ? std::make_unique<BlockingThread>(loop) : nullptr) {}
 
 void ZoneKeeper::use(std::shared_ptr<const config::ZoneDocument> document) {
   sources_.document = std::move(document);
@@ -30,10 +35,8 @@ void ZoneKeeper::use(std::shared_ptr<const config::ZoneDocument> document) {
 }
 
 void ZoneKeeper::use(std::shared_ptr<const geo::Locator> locator) {
-  sources_.locator = std::move(locator);
-  sources_.areas = nullptr;
-  sources_.has_changed = true;
-  change();
+  new_locator_ = std::move(locator);
+  if (has_begun_) run_geo_work();
 }
 
 void ZoneKeeper::use(std::vector<wire::Verdict> verdicts) {
@@ -55,8 +58,10 @@ void ZoneKeeper::follow(std::shared_ptr<const Map> leaders_map) {
 
 void ZoneKeeper::begin() {
   has_begun_ = true;
+  sources_.areas = std::make_shared<const ClientAreas>(*std::exchange(new_locator_, nullptr));
   if (sources_.document == nullptr) return;
   Made made = make(sources_, loop_.wall_ms());
+  widen_scopes_of(*made.zone);
   sources_.has_changed = false;
   take(std::move(made));
 }
@@ -80,14 +85,37 @@ void ZoneKeeper::change() {
 }
 
 void ZoneKeeper::take(Made made) {
-  if (made.sources.locator == sources_.locator) sources_.areas = std::move(made.sources.areas);
   sources_.map = std::move(made.sources.map);
-  if (made.zone != nullptr) take_(std::move(made.zone));
   if (!made.is_settled) step_.arm(kStepMs);
+  if (made.zone == nullptr) return;
+  narrow_zone_ = made.zone;
+  take_(std::move(made.zone));
+  run_geo_work();
+}
+
+// New geo data comes first, because it leads to a new zone anyway.
+void ZoneKeeper::run_geo_work() {
+  if (is_geo_thread_busy_ || (!new_locator_ && !narrow_zone_)) return;
+  is_geo_thread_busy_ = true;
+  std::shared_ptr<const Zone> zone = new_locator_ ? nullptr : std::exchange(narrow_zone_, nullptr);
+  auto work = [locator = std::exchange(new_locator_, nullptr), zone = std::move(zone)] {
+    if (zone) widen_scopes_of(*zone);
+    return locator ? std::make_shared<const ClientAreas>(*locator) : nullptr;
+  };
+  const auto done = [this](std::shared_ptr<const ClientAreas> areas) {
+    is_geo_thread_busy_ = false;
+    if (areas) {
+      sources_.areas = std::move(areas);
+      sources_.has_changed = true;
+      change();
+    }
+    run_geo_work();
+  };
+  if (geo_thread_ == nullptr) return done(work());
+  geo_thread_->ask(std::move(work), done);
 }
 
 ZoneKeeper::Made ZoneKeeper::make(Sources sources, std::int64_t now_ms) {
-  if (sources.areas == nullptr) sources.areas = std::make_shared<const ClientAreas>(*sources.locator);
   Snapshot snapshot = control::steering::snapshot_of(sources.document->fleet);
   snapshot.now_ms = now_ms;
   if (sources.document->fleet.health) {
@@ -106,7 +134,7 @@ ZoneKeeper::Made ZoneKeeper::make(Sources sources, std::int64_t now_ms) {
   if (!made.sources.has_changed && control::steering::serve_alike(map, before)) return made;
   const config::ZoneDocument& document = *made.sources.document;
   made.zone = std::make_shared<const Zone>(
-      zone_contents(document.fleet, document.serial, map, snapshot, *made.sources.areas));
+      zone_contents(document.fleet, document.serial, made.sources.map, snapshot, made.sources.areas));
   return made;
 }
 

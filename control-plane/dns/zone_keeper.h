@@ -17,8 +17,9 @@
 
 namespace meridian::name_server {
 
-// Makes the zone anew when the fleet's document, the health of regions or the geo data have changed. Lives on
-// one loop.
+// Makes the zone anew when the fleet's document, the health of regions or the geo data have changed. Work
+// whose duration depends on the size of the geo data runs on a second thread, so that no change of the map
+// waits for it. Lives on one loop.
 class ZoneKeeper {
  public:
   // While clients move, and while regions are ill or return, the map changes with time.
@@ -48,8 +49,7 @@ class ZoneKeeper {
   // The inputs of a zone. The previous map is one of them, so that few clients move.
   struct Sources {
     std::shared_ptr<const config::ZoneDocument> document;
-    std::shared_ptr<const geo::Locator> locator;
-    std::shared_ptr<const ClientAreas> areas;  // of the locator; nullptr: not made yet
+    std::shared_ptr<const ClientAreas> areas;
     std::vector<wire::Verdict> verdicts;
     std::vector<std::string> draining;
     std::shared_ptr<const steering::Map> leaders_map;
@@ -64,6 +64,7 @@ class ZoneKeeper {
   static Made make(Sources sources, std::int64_t now_ms);
   void change();
   void take(Made made);
+  void run_geo_work();
 
   EventLoop& loop_;
   const Take take_;
@@ -72,7 +73,12 @@ class ZoneKeeper {
   bool is_making_ = false;
   bool has_waited_ = false;  // a change, for the zone that is being made
   Timer step_;
-  std::unique_ptr<BlockingThread> thread_;  // nullptr: the loop makes zones
+  std::unique_ptr<BlockingThread> thread_;  // nullptr: the loop does all work
+  // The waiting work of the second thread. Newer work replaces older work of the same kind.
+  std::shared_ptr<const geo::Locator> new_locator_;
+  std::shared_ptr<const Zone> narrow_zone_;  // whose scopes are not widened yet
+  bool is_geo_thread_busy_ = false;
+  std::unique_ptr<BlockingThread> geo_thread_;
 };
 
 }  // namespace meridian::name_server

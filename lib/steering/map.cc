@@ -69,20 +69,22 @@ void Fence::sort() {
 }
 
 std::uint64_t network_hash(const SocketAddress& client) {
-  constexpr std::size_t kBytesV4 = 3, kBytesV6 = 5;
-  constexpr std::size_t kMappedPrefix = 12;
-  std::string bytes;
   if (client.family() == AF_INET6) {
     const auto& v6 = reinterpret_cast<const sockaddr_in6*>(client.raw())->sin6_addr;
-    const std::string_view all(reinterpret_cast<const char*>(v6.s6_addr), sizeof v6.s6_addr);
-    if (!IN6_IS_ADDR_V4MAPPED(&v6)) return hash_bytes(all.substr(0, kBytesV6));
-    bytes = all.substr(kMappedPrefix, kBytesV4);
-  } else {
-    const auto& v4 = reinterpret_cast<const sockaddr_in*>(client.raw())->sin_addr;
-    bytes.assign(reinterpret_cast<const char*>(&v4), kBytesV4);
+    return network_hash(std::string_view(reinterpret_cast<const char*>(&v6), sizeof v6));
   }
-  bytes.back() = static_cast<char>(static_cast<unsigned char>(bytes.back()) & 0xF0U);
-  return hash_bytes(bytes);
+  const auto& v4 = reinterpret_cast<const sockaddr_in*>(client.raw())->sin_addr;
+  return network_hash(std::string_view(reinterpret_cast<const char*>(&v4), sizeof v4));
+}
+
+std::uint64_t network_hash(std::string_view address) {
+  static_assert(kV4NetworkBits == 20 && kV6NetworkBits % 8 == 0);
+  constexpr std::string_view kMappedPrefix("\0\0\0\0\0\0\0\0\0\0\xFF\xFF", 12);
+  if (address.starts_with(kMappedPrefix)) address.remove_prefix(kMappedPrefix.size());
+  if (address.size() != 4) return hash_bytes(address.substr(0, kV6NetworkBits / 8));
+  const char network[] = {address[0], address[1],
+                          static_cast<char>(static_cast<unsigned char>(address[2]) & 0xF0U)};
+  return hash_bytes({network, sizeof network});
 }
 
 }  // namespace meridian::steering

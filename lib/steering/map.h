@@ -87,8 +87,12 @@ class Map {
   std::int64_t stepped_ms_ = 0;
 };
 
-// The same for all clients of a network (IPv4: /20, IPv6: /40), which therefore get the same region.
+inline constexpr std::uint8_t kV4NetworkBits = 20;
+inline constexpr std::uint8_t kV6NetworkBits = 40;
+// Returns the same value for all clients in a network of that size, which therefore get the same region.
 std::uint64_t network_hash(const SocketAddress& client);
+// The same for the 4 or 16 bytes of an address.
+std::uint64_t network_hash(std::string_view address);
 
 // As JSON. Areas and regions are written by name, so that releases with other areas understand each other: an
 // area that the text lacks is served as the nearest one that it has.

@@ -45,7 +45,7 @@ Zone::Contents contents() {
                             {network("192.0.2.0"), 2},
                             {network("192.0.3.0"), 1}};
   const AnswerRange v6[] = {{0, 1}};
-  SteeredAddresses steered{std::make_shared<ClientTable>(v4, v6), 1, {dns::Answer()}, {}};
+  SteeredAddresses steered{std::make_shared<ClientRouter>(ClientTable(v4, v6)), 1, {dns::Answer()}, {}};
   for (const char* address : {"203.0.113.1", "203.0.113.2"})
     steered.v4.push_back(
         dns::AnswerBuilder(zone.name).answer(record("cdn.test", Type::kA, address)).finish());

@@ -1,0 +1,63 @@
+#include "control-plane/dns/client_router.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace meridian::name_server {
+
+ClientRouter::ClientRouter(std::shared_ptr<const ClientAreas> areas, std::shared_ptr<const steering::Map> map,
+                           steering::Map::ClassId of, const std::vector<bool>& may_pin)
+    : areas_(std::move(areas)), map_(std::move(map)), class_(of) {
+  for (std::size_t area = 0; area < geo::areas().size(); ++area) {
+    const std::span<const steering::Share> shares = map_->shares(of, static_cast<geo::AreaId>(area));
+    const std::uint16_t region = shares.front().region;
+    const bool is_divided = std::any_of(shares.begin(), shares.end(), [region](const steering::Share& each) {
+      return each.region != region;
+    });
+    by_area_.push_back(is_divided ? kDivided : static_cast<std::uint16_t>(kFirstRegion + region));
+  }
+  by_area_.push_back(kAsResolver);
+  by_pin_.emplace_back();
+  for (const std::string& name : areas_->pinned_regions()) {
+    const std::optional<std::uint16_t> region = map_->region_named(name);
+    std::optional<std::uint16_t>& answer = by_pin_.emplace_back();
+    if (region && may_pin[*region] && !map_->regions()[*region].is_out)
+      answer = static_cast<std::uint16_t>(kFirstRegion + *region);
+  }
+}
+
+ClientRouter::ClientRouter(ClientTable answers) : merged_(new ClientTable(std::move(answers))) {}
+
+ClientTable::Found ClientRouter::find_by_area(const dns::IpBytes& client) const {
+  const ClientTable::Found pin = areas_->find_pin(client);
+  if (by_pin_[pin.answer]) return {*by_pin_[pin.answer], pin.scope};
+  const ClientTable::Found area = areas_->find_area(client);
+  const std::uint8_t scope = std::max(area.scope, pin.scope);
+  if (by_area_[area.answer] != kDivided) return {by_area_[area.answer], scope};
+  const std::uint16_t region = map_->region_for(class_, area.answer, steering::network_hash(client.view()));
+  return {static_cast<std::uint16_t>(kFirstRegion + region),
+          std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
+}
+
+void ClientRouter::widen_scopes() const {
+  if (merged() != nullptr) return;
+  merged_.store(new ClientTable(merge(areas_->v4()), merge(areas_->v6())), std::memory_order_release);
+}
+
+std::vector<AnswerRange> ClientRouter::merge(const std::vector<ClientAreas::Range>& ranges) const {
+  std::vector<AnswerRange> answers;
+  std::optional<std::uint16_t> common;
+  bool are_alike = true;
+  for (const ClientAreas::Range& range : ranges) {
+    const std::uint16_t answer = by_pin_[range.place.pin].value_or(by_area_[range.place.area]);
+    if (answers.empty() || answers.back().answer != answer) answers.push_back({range.first, answer});
+    if (answer == kAsResolver) continue;
+    are_alike = are_alike && answer != kDivided && common.value_or(answer) == answer;
+    common = answer;
+  }
+  // If one region serves everybody, the resolver's location does not matter either.
+  return are_alike ? std::vector{AnswerRange{0, common.value_or(kAsResolver)}} : answers;
+}
+
+}  // namespace meridian::name_server
