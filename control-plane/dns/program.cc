@@ -168,9 +168,15 @@ bool Program::follow_map(std::string_view text) {
 }
 
 void Program::use(config::ZoneDocument document) {
-  places_->use(config::geo_sources(config_.geo, document.fleet.places));
+  // New sources are indexed from the start, which takes seconds with a city database.
+  const geo::Keeper::Sources sources = config::geo_sources(config_.geo, document.fleet.places);
+  if (document_ && config::geo_sources(config_.geo, document_->fleet.places).by_hand == sources.by_hand)
+    places_->check_files();
+  else
+    places_->use(sources);
   if (votes_ != nullptr) votes_->use(document.fleet);
-  zones_->use(std::make_shared<const config::ZoneDocument>(std::move(document)));
+  document_ = std::make_shared<const config::ZoneDocument>(std::move(document));
+  zones_->use(document_);
 }
 
 void Program::refuse(const Error& error) {

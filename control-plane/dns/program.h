@@ -70,6 +70,7 @@ class Program {
   PublishedZone published_;
   RateLimit limit_;
   std::unique_ptr<ZoneKeeper> zones_;
+  std::shared_ptr<const config::ZoneDocument> document_;
   std::unique_ptr<geo::Keeper> places_;
   std::unique_ptr<FleetStream> stream_;  // nullptr: the document is a file
   std::unique_ptr<RegionVotes> votes_;   // nullptr: this node does not observe

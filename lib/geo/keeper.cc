@@ -25,6 +25,10 @@ void Keeper::begin(const Sources& sources) {
 void Keeper::use(const Sources& sources) {
   set(sources);
   publish();
+  check_files();
+}
+
+void Keeper::check_files() {
   for (File& file : files_) {
     const FileStamp now = FileStamp::of(file.path);
     if (file.trouble.empty() && file.database.layer && now == file.tried) continue;

@@ -47,6 +47,8 @@ class Keeper {
   // Changes the sources later. Configured networks apply at once, and changed files as soon as they have been
   // read.
   void use(const Sources& sources);
+  // Reads the files that have changed or could not be used, without waiting for the next periodic check.
+  void check_files();
   const std::vector<File>& files() const { return files_; }
 
  private:

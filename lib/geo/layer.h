@@ -22,6 +22,7 @@ struct Layer {
 struct PlacedNetwork {
   Cidr network;
   Place place;
+  bool operator==(const PlacedNetwork&) const = default;
 };
 // Among nested networks the narrowest one counts, and among equal ones the last.
 std::shared_ptr<const Layer> layer_by_hand(const std::vector<PlacedNetwork>& networks);
