@@ -163,7 +163,7 @@ class Clients:
                 if due - now() >= 0.01:
                     await pause(due - now())
 
-    async def _connect(self, request, receive_buffer=0):
+    async def connect(self, request, receive_buffer=0):
         context = self._tls.get(request.protocol)
         connection, began = socket.socket(), now()
         try:
@@ -187,8 +187,8 @@ class Clients:
         opened = now()
         if request.pace.is_slow:
             # A small buffer makes the edge, and not the kernel, hold the bytes that wait.
-            return http1.Stream(*await self._connect(request, receive_buffer=32768)), opened
-        reader, writer, opened = idle.pop() if idle else (*await self._connect(request), opened)
+            return http1.Stream(*await self.connect(request, receive_buffer=32768)), opened
+        reader, writer, opened = idle.pop() if idle else (*await self.connect(request), opened)
 
         def release(reader, writer):
             idle.append((reader, writer, opened))
@@ -206,7 +206,7 @@ class Clients:
                 connection.retire()
             if not connection or not connection.accepts_streams:
                 opened = now()
-                connection = http2.Connection(*await self._connect(request), request.window)
+                connection = http2.Connection(*await self.connect(request), request.window)
                 self._multiplexed[key] = connection, opened
                 self._run.spawn(connection.run())
                 await connection.has_settings.wait()

@@ -22,7 +22,7 @@ def _translated_errors():
 class Stream:
     def __init__(self, reader, writer, release=None):
         """`release(reader, writer)` receives the connection if it can carry another exchange."""
-        self._reader, self._writer, self._release = reader, writer, release
+        self._reader, self.writer, self._release = reader, writer, release
         self.trailers = {}
         self.chunk_bytes = 1 << 20  # the largest chunk that write() sends
         self.ends_by_close = False  # sends a body without a length unchunked
@@ -110,7 +110,7 @@ class Stream:
             data = b"".join(b"%x\r\n%s\r\n" % (len(chunk), chunk) for chunk in chunks)
         self._send(data)
         with _translated_errors():
-            await self._writer.drain()
+            await self.writer.drain()
 
     def end(self, trailers=None):
         self._sent_all = True
@@ -118,12 +118,12 @@ class Stream:
             self._send("".join(["0\r\n", *(f"{name}: {value}\r\n" for name, value in (trailers or {}).items()), "\r\n"]).encode())
 
     def _send(self, data):
-        if not self._writer.is_closing():
-            self._writer.write(data)
+        if not self.writer.is_closing():
+            self.writer.write(data)
 
     def abort(self):
         self.keeps_alive = False
-        disconnect(self._writer)
+        disconnect(self.writer)
 
     @property
     def is_reusable(self):
@@ -131,6 +131,6 @@ class Stream:
 
     def close(self):
         if self.is_reusable and self._release:
-            self._release(self._reader, self._writer)
+            self._release(self._reader, self.writer)
         else:
             self.abort()

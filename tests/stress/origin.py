@@ -38,7 +38,7 @@ class Delivery:
     early_hints: bool
     chunk_bytes: int  # HTTP/1.1 only, like `close`
     close: str  # "": keeps the connection; "now", "late": after the response; "delimits": the close ends the body
-    fault: str  # "", "error", "reset", "cut" or "ignore-range"
+    fault: str  # "", "error", "reset", "cut", "ignore-range" or "range-as-200"
 
     @staticmethod
     def draw(rng, resource):
@@ -52,7 +52,7 @@ class Delivery:
             early_hints=rng.random() < 0.2,
             chunk_bytes=max(rng.choice([1000, 16384, 1 << 20]), resource.size // 100),
             close=rng.choice([""] * 9 + ["now", "late", "" if faulty else "delimits"]),
-            fault=rng.choices(["", "error", "reset", "cut", "ignore-range"], [82, 4, 2, 7, 5])[0] if faulty else "")
+            fault=rng.choices(["", "error", "reset", "cut", "ignore-range", "range-as-200"], [74, 4, 2, 7, 5, 8])[0] if faulty else "")
         return dataclasses.replace(drawn, **resource.delivery)
 
 
@@ -159,6 +159,8 @@ class Origins:
         status, fields, body = select(resource, request, delivery.fault != "ignore-range")
         if delivery.fault == "error":
             status, fields, body = self._rng.choice([500, 502, 503]), {}, b"the origin has failed"
+        if delivery.fault == "range-as-200" and status == 206:
+            status = 200
         self._note(request, resource, status, delivery)
         if delivery.early_hints and "link" in fields:
             stream.send_head({":status": "103", "link": fields["link"]})
