@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "edge/forms/form_head.h"
+#include "edge/store/stored_fields.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
 
@@ -236,7 +238,9 @@ bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& id
   Store& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
   // Without a validator, each range would need its own fetch of the whole body.
-  if (stall.has_several_ranges && identity.validator().empty() && hold(object)) return false;
+  const bool is_hard_to_fetch =
+      stall.has_several_ranges || is_unrepeatable_encoding(StoredFields(object, context_.loop.name()).get());
+  if (identity.validator().empty() && is_hard_to_fetch && hold(object)) return false;
   const std::uint64_t hash = object.key_hash();
   if (const Ref<const Object> stored = store.find(hash, object.key()))
     return identity.matches(*stored, context_.loop.name(), now_s) || !hold(object);

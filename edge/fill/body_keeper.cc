@@ -6,6 +6,7 @@
 
 #include "edge/fill/sliced_object.h"
 #include "edge/fill/stored_part.h"
+#include "edge/forms/form_head.h"
 #include "edge/store/slice_plan.h"
 #include "edge/store/stored_head.h"
 #include "edge/store/stored_object.h"
@@ -234,7 +235,8 @@ void BodyKeeper::share_unstored(SlowReaderBudget::For readers) {
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
   using Proof = FanoutBuffer::Proof;
-  Proof proof = scope_.fill->head().status == 206 ? Proof::kNone : Proof::kDigest;
+  Proof proof =
+      scope_.fill->head().status == 206 || is_unrepeatable_encoding(fields) ? Proof::kNone : Proof::kDigest;
   if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
   const std::uint64_t most_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
   scope_.fill->body().stop_retaining(

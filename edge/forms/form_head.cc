@@ -18,6 +18,10 @@ bool describes_plain_bytes(const http::Field& field) {
 
 }  // namespace
 
+bool is_unrepeatable_encoding(const http::FieldList& response) {
+  return is_encoded(response) && response.value(http::FieldId::kAcceptRanges) == "none";
+}
+
 bool is_encoded(const http::FieldList& response) {
   constexpr http::FieldId kId = http::FieldId::kContentEncoding;
   return response.has(kId) &&

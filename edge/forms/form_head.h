@@ -14,6 +14,9 @@ namespace meridian::edge {
 // Whether the response names a content coding. Some origins answer with the "identity" that they were asked
 // for, which is none.
 bool is_encoded(const http::FieldList& response);
+// Returns true if the response was compressed on the fly, as the owner of a key does for its peers. A second
+// fetch gives other bytes, even if the content is the same.
+bool is_unrepeatable_encoding(const http::FieldList& response);
 
 // The header fields of a response, and those of its forms. Uses its memory again, so a hit allocates nothing.
 class FormHead {

@@ -304,6 +304,23 @@ TEST_F(StalledSources, ManySlowReadersOfABodyThatIsNotStored) {
   }
 }
 
+TEST_F(StalledSources, AFillWaitsForASlowReaderOfABodyThatWasCompressedOnTheFly) {
+  site.insert(0, "    cache: { max_object: 1MiB, slice: 0 }\n");
+  validator = "Content-Encoding: zstd\r\nAccept-Ranges: none\r\n";
+  is_chunked = true;
+  start();
+  fill_bytes += kUsedUp;
+  const auto slow = stalled("/film");
+  const auto fast = client();
+  fast->ask("/film");
+  ASSERT_TRUE(drive([&] { return fast->body().size() > FanoutBuffer::kWindow; }));
+  turns(2000);
+  EXPECT_TRUE(gets_chunks(*slow));
+  EXPECT_TRUE(gets_chunks(*fast));
+  EXPECT_EQ(asked.size(), 1U);
+  fill_bytes -= kUsedUp;
+}
+
 // The rest is fetched with the cookies of whoever comes first, and the app may know him by now.
 TEST_F(StalledSources, ARestThatIsOneVisitorsOwnIsNotForOthers) {
   site.insert(0, "    cache: { max_object: 1MiB, slice: 0 }\n");
