@@ -107,6 +107,9 @@ void Revalidation::update_by_head(const http::ResponseHead& head) {
     case http::HeadEffect::kUpdate:
       break;
   }
+  // RFC 9111 section 4.3.5 allows this update, but without validators a changed body of the same length would
+  // get the new header fields and a new lifetime.
+  if (!stored.has(http::FieldId::kEtag) && !stored.has(http::FieldId::kLastModified)) return;
   // It confirms no body: what a purge has made stale or doubtful stays so.
   if (!store.judge(stale).alive()) return;
   ResponseRules::Updated now;

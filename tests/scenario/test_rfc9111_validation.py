@@ -306,6 +306,14 @@ def test_4_3_5_head_freshens_or_invalidates(stage, fields, same):
         assert got.body == b"new body" and "If-None-Match" not in stage.asked(path)
 
 
+def test_4_3_5_head_does_not_freshen_a_body_without_validators(stage):
+    path = stage.say(Say(200, FRESH + [("Version", "1")], "one"), Say(200, FRESH + [("Version", "2")], "two"))
+    stage.get(path)
+    assert stage.get(path, {"Cache-Control": "no-cache"}, method="HEAD")["Version"] == "2"
+    got = stage.get(path)
+    assert (got["Version"], got.body) == ("1", b"one")
+
+
 def test_4_3_5_a_head_that_fails_changes_nothing(stage):
     path = stage.say(Say(200, STALE + [("ETag", '"v"')], "body"), Say(410, FRESH), Say(304, FRESH + [("ETag", '"v"')]))
     stage.get(path)
