@@ -8,6 +8,7 @@
 #include <csignal>
 #include <thread>
 
+#include "control-plane/cli/drill/all/cpu_pressure.h"
 #include "control-plane/cli/drill/all/overview.h"
 #include "control-plane/cli/drill/child_process.h"
 #include "control-plane/cli/drill/own_lab.h"
@@ -50,13 +51,17 @@ TrialRunner::TrialRunner(const Setup& setup, const Plan& plan, std::vector<Trial
 }
 
 void TrialRunner::run(std::size_t jobs) {
+  {
+    const MutexLock lock(mutex_);
+    jobs = std::min(jobs, total_);
+  }
   run_pending(jobs, true);
   {
     const MutexLock lock(mutex_);
     if (is_interrupted_) return;
     pending_.swap(retries_);
   }
-  // Too many labs for the machine can spoil a start, so second attempts run alone.
+  // Too many labs for the machine can spoil a start or a measurement, so second attempts run alone.
   run_pending(1, false);
 }
 
@@ -65,8 +70,8 @@ void TrialRunner::run_pending(std::size_t count, bool may_retry) {
   std::vector<std::thread> workers;
   workers.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
-    workers.emplace_back([this, &working, may_retry] {
-      work(may_retry);
+    workers.emplace_back([this, &working, may_retry, count] {
+      work(may_retry, count > 1);
       --working;
     });
   }
@@ -98,14 +103,20 @@ Trial* TrialRunner::next_trial() {
   return trial;
 }
 
-void TrialRunner::work(bool may_retry) {
+void TrialRunner::work(bool may_retry, bool is_parallel) {
   while (Trial* const trial = next_trial()) {
+    const Trial untried = *trial;
+    const CpuPressure pressure;
     attempt(*trial);
     if (trial->grade == Grade::kNotRun) return;
+    const bool never_injected = trial->grade == Grade::kUnjudged && trial->diagnosis.evidence.fault_us == 0;
+    const bool was_starved = is_parallel && trial->grade != Grade::kPassed && pressure.is_overloaded();
     const MutexLock lock(mutex_);
-    if (may_retry && trial->grade == Grade::kUnjudged && trial->diagnosis.evidence.fault_us == 0) {
+    if (may_retry && (never_injected || was_starved)) {
+      Progress().say(progress_line(*trial) + (was_starved ? "; the machine was overloaded" : "") +
+                     "; trying again at the end");
+      if (was_starved) *trial = untried;
       retries_.push_back(trial);
-      Progress().say(progress_line(*trial) + "; trying again at the end");
       continue;
     }
     Progress().say("[" + std::to_string(++finished_) + "/" + std::to_string(total_) + "] " +

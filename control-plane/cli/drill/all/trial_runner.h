@@ -24,7 +24,7 @@ class TrialRunner {
 
  private:
   void run_pending(std::size_t jobs, bool may_retry);
-  void work(bool may_retry);
+  void work(bool may_retry, bool is_parallel);
   Trial* next_trial();
   void attempt(Trial& trial);
   [[nodiscard]] Result<std::string> drill_in(const std::string& lab, const Trial& trial);
@@ -40,7 +40,7 @@ class TrialRunner {
   // Held to take or report a trial, and to start or signal a child process.
   Mutex mutex_;
   std::vector<Trial*> pending_ GUARDED_BY(mutex_);  // the next one is last
-  std::vector<Trial*> retries_ GUARDED_BY(mutex_);  // whose fault was never injected
+  std::vector<Trial*> retries_ GUARDED_BY(mutex_);  // for a second attempt, alone
   std::set<pid_t> drills_ GUARDED_BY(mutex_);       // running child processes
   std::size_t total_ GUARDED_BY(mutex_) = 0;
   std::size_t finished_ GUARDED_BY(mutex_) = 0;

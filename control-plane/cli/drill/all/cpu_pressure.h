@@ -1,0 +1,28 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace meridian::drill {
+
+// Returns the microseconds during which some task has waited for a processor, from the contents of
+// /proc/pressure/cpu. Returns nullopt if the text has no such total.
+std::optional<std::uint64_t> parse_cpu_stall_us(std::string_view pressure);
+
+// Measures the contention for processors since its construction.
+class CpuPressure {
+ public:
+  CpuPressure();
+
+  // Returns true if tasks waited for a processor most of the time. Returns false if the kernel has no
+  // pressure stall information.
+  bool is_overloaded() const;
+
+ private:
+  std::chrono::steady_clock::time_point start_;
+  std::optional<std::uint64_t> start_stall_us_;
+};
+
+}  // namespace meridian::drill
