@@ -62,6 +62,7 @@ void ProbeLoop::send(const Request& request) {
   sent.target = request.target;
   http::append_field(sent.fields, "Connection", "close");
   http::append_field(sent.fields, "User-Agent", context_.agent);
+  if (request.is_direct) http::append_field(sent.fields, "If-Match", "*");
   sent.timeout_ms = timeout_ms_;
   http::Client::StreamHandlers handlers;
   handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };

@@ -37,6 +37,8 @@ class ProbeLoop {
     std::string server_name = {};
     std::string target = "/";
     std::int64_t extra_ms = 0;  // is added to the timeout
+    // Makes the edge send the request to the origin itself, as it does with requests that it cannot cache.
+    bool is_direct = false;
   };
   struct Response {
     health::Probe probe;

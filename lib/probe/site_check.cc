@@ -39,7 +39,11 @@ void SiteCheck::suspect(const std::string& url) {
   if (suspect.loop != nullptr) return;
   ProbeLoop::Callbacks callbacks{
       // A page that is slow everywhere must not time out here.
-      .next = [this, url] { return request_to(url, 2 * reference_ms_); },
+      .next =
+          [this, url, &suspect] {
+            suspect.was_direct = is_direct_;
+            return request_to(url, 2 * reference_ms_);
+          },
       .done = [this, &suspect](const ProbeLoop::Response& response) { on_suspect(suspect, response); },
       .pause_ms = [this,
                    &suspect] { return suspect.comparison.pause_ms(reference_results_, context_.rules); }};
@@ -55,14 +59,17 @@ bool SiteCheck::expire() {
   return !suspects_.empty();
 }
 
-// Each request has a new cache key, so that it reaches the origin on the path that a miss takes.
+// Each request has a new cache key, so that it reaches the origin.
 ProbeLoop::Request SiteCheck::request_to(const std::string& url, std::int64_t extra_ms) const {
   const std::string number = std::to_string(context_.loop.random().u64());
   const char* const separator = site_.path.find('?') == std::string::npos ? "?" : "&";
   return {
-      url, site_.host, site_.host,
+      url,
+      site_.host,
+      site_.host,
       uses_random_path() ? "/meridian-probe/" + number : site_.path + separator + "meridian-probe=" + number,
-      extra_ms};
+      extra_ms,
+      is_direct_};
 }
 
 // Returns "" for a good response, and nullopt for one that says nothing about the origin.
@@ -75,9 +82,16 @@ std::optional<std::string> SiteCheck::failure_of(const ProbeLoop::Response& resp
   return response.is_cached ? std::nullopt : std::optional<std::string>("");
 }
 
+bool SiteCheck::has_failing_suspect() const {
+  return std::any_of(suspects_.begin(), suspects_.end(), [this](const auto& each) {
+    return each.second.comparison.needs_reference(context_.rules);
+  });
+}
+
 void SiteCheck::on_suspect(Suspect& suspect, const ProbeLoop::Response& response) {
   std::optional<std::string> failure = failure_of(response);
   if (!failure) return;
+  if (!has_failing_suspect()) is_direct_ = failure->empty() ? !suspect.was_direct : suspect.was_direct;
   suspect.comparison.add(*std::move(failure));
   compare();
 }

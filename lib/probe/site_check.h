@@ -43,12 +43,14 @@ class SiteCheck {
   struct Suspect {
     health::SiteComparison comparison;
     std::int64_t suspected_ms = 0;
+    bool was_direct = false;  // the route of the last request
     std::unique_ptr<ProbeLoop> loop;
   };
   // The cache key of the site ignores the query. A single hit may come from an edge that was asked twice.
   bool uses_random_path() const { return cached_in_a_row_ >= 3; }
   ProbeLoop::Request request_to(const std::string& url, std::int64_t extra_ms) const;
   std::optional<std::string> failure_of(const ProbeLoop::Response& response);
+  bool has_failing_suspect() const;
   void on_suspect(Suspect& suspect, const ProbeLoop::Response& response);
   std::optional<ProbeLoop::Request> next_reference();
   void on_reference(const ProbeLoop::Response& response);
@@ -58,6 +60,9 @@ class SiteCheck {
   const ProbeContext& context_;
   health::ProbedSite site_;
   const std::function<void()> changed_;
+  // Misses go through peers and the shield, and uncacheable requests go to the origin directly. Either route
+  // can fail alone, so requests alternate between them, and stay on a route while it fails.
+  bool is_direct_ = false;
   unsigned cached_in_a_row_ = 0;  // among the good responses
   std::map<std::string, Suspect> suspects_;
   std::vector<std::string> references_;

@@ -225,3 +225,22 @@ def test_the_control_plane_takes_out_drained_and_dead_edges(cluster, start, app,
     assert [(fault["addresses"], fault["state"]) for fault in region["faults"]] == [([EU_1], "dead")]
     for command in (("why", "eu"), ("region", "list")):
         assert f"eu {EU_1} (all) dead edge-2: no answer" in " ".join(meridian(*command).stdout.split())
+
+
+def test_a_site_leaves_a_region_where_only_uncacheable_requests_fail(lone_edges):
+    """The origin acts like one that blocks the region, whose misses still succeed through a shield."""
+    fleet = lone_edges()
+
+    def direct_requests_fail(connection, asked):
+        return Say(500 if "If-Match" in asked else 200)(connection, asked)
+
+    def fails(address):
+        with Client((address, fleet.port), host="shop.test") as client:
+            return client.ask("/page", fields={"If-Match": "*"}).status == 500
+
+    for address in (EU_1, EU_2):
+        fleet.origins[address].say("*", direct_requests_fail)
+    until(lambda: fails(EU_1) and fails(EU_2) and fleet.tells("shop", US))
+    for address in (EU_1, EU_2):
+        fleet.origins[address].say("*", Say(200))
+    until(lambda: fleet.tells("shop", EU_1, EU_2))
