@@ -11,6 +11,7 @@ import socket
 import ssl
 import struct
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 
@@ -54,6 +55,8 @@ class Fleet:
         try:
             wait_until(is_ready, "the start of the lab")
         except BaseException:
+            logs = [folder / "log", *self.state.glob("**/ns*/log")]
+            print(*(f"{each}:\n{each.read_text(encoding='utf-8', errors='replace')[-1000:]}" for each in logs), sep="\n", file=sys.stderr)
             self.close()
             raise
         self.map = json.loads((self.state / "world.json").read_text(encoding="utf-8"))
