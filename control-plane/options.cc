@@ -16,7 +16,7 @@ constexpr std::string_view kFooter =
     "\nThe first start writes an administrator's token to DATA/admin.token. Only its owner can read that "
     "file.\n"
     "Signals: SIGTERM and SIGINT finish running requests and exit; SIGHUP reloads the certificate.\n"
-    "The program prints its address as 'listening on ADDRESS:PORT'. See docs/control-plane.md.";
+    "The program prints its address as 'listening on ADDRESS:PORT'. See docs/operate/control-plane.md.";
 
 struct Flags {
   std::string file, listen, data, node, restore;

@@ -1,5 +1,5 @@
 // meridian-replay: plays recorded or generated requests through the edge's cache policies and others, and
-// reports their hit ratios. docs/replay.md explains its use.
+// reports their hit ratios. docs/operate/replay.md explains its use.
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
@@ -132,7 +132,7 @@ class Program {
       play(generate(mix, options_.objects, options_.requests, options_.seed),
            own_ssd || !options_.ssd.empty());
     }
-    if (results_.rows.empty()) give_up("no generated stream has this name; docs/replay.md lists them");
+    if (results_.rows.empty()) give_up("no generated stream has this name; docs/operate/replay.md lists them");
   }
   void play(const Trace& trace, bool with_ssd) {
     const std::vector<Row> rows = compare(trace, settings_);

@@ -1,4 +1,4 @@
-# A shop with downloads by signed link, an API by token, and an admin area by country and password. docs/access.md says how to
+# A shop with downloads by signed link, an API by token, and an admin area by country and password. docs/serve/access.md says how to
 # make the files.
 listen: [ { address: 127.0.0.1:8080 } ]
 geo: { databases: [/var/lib/meridian/geo/country.mmdb] }

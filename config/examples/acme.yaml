@@ -1,4 +1,4 @@
-# HTTPS without certificate files: the edge obtains and renews a certificate for each host. See docs/acme.md.
+# HTTPS without certificate files: the edge obtains and renews a certificate for each host. See docs/serve/acme.md.
 listen:
   - address: ":80"
   - { address: ":443", tls: {} }

@@ -11,7 +11,7 @@ listen:
     # tls:
     #   # PEM file with the default certificate and its chain, the server's certificate first.
     #   # Clients get it if they name no host, or one that no other certificate covers. See
-    #   # https.md.
+    #   # serve/https.md.
     #   # certificate: cert.pem
     #   # PEM file with the private key of `certificate`.
     #   # key: key.pem
@@ -28,10 +28,10 @@ listen:
     #   # folder: certificates
     #   # The oldest TLS version that the listener accepts.
     #   min_version: "1.2"
-    #   # Offers HTTP/2 beside HTTP/1.1 in the TLS handshake (ALPN). See http2.md.
+    #   # Offers HTTP/2 beside HTTP/1.1 in the TLS handshake (ALPN). See serve/http2.md.
     #   http2: true
     # A listener without TLS also accepts clients that begin with HTTP/2 (prior knowledge), as gRPC
-    # clients and load balancers do. See http2.md.
+    # clients and load balancers do. See serve/http2.md.
     h2c: false
     # Networks of the proxies in front of this listener. Only from these does the edge accept the
     # client's address (see `client_address_header`), the scheme (X-Forwarded-Proto) and request
@@ -45,17 +45,17 @@ listen:
     client_address_header: X-Forwarded-For
     # Networks of load balancers that begin each connection with a header of the PROXY protocol
     # (version 1 or 2), which names the client. Their connections without one are closed. All other
-    # addresses are clients. See https.md.
+    # addresses are clients. See serve/https.md.
     # proxy_protocol: [10.0.0.0/24]
     # Connections that may wait in the kernel to be accepted.
     backlog: 4096
 # File with at least 32 random bytes. Edges that have the same file resume each other's TLS
 # sessions. Default: the secret of the control plane, or else random keys of this process. See
-# https.md.
+# serve/https.md.
 # ticket_secret: ticket.secret
 # Obtains and renews a certificate for every host that no file covers. With this block you accept
 # the terms of service of the authorities. With `control.servers` the block in the fleet's
-# configuration replaces this one. See acme.md.
+# configuration replaces this one. See serve/acme.md.
 # acme:
 #   # Mail address at which the authorities reach you about the account.
 #   # contact: ops@example.test
@@ -230,7 +230,7 @@ cache:
   #   read_timeout: 1s
   #   # How long a response waits for the next part of its body. After that the response is cut off.
   #   stall_timeout: 30s
-# Limits of the work for sites with `compress`. See compression.md.
+# Limits of the work for sites with `compress`. See serve/compression.md.
 compression:
   # Largest stored body that the edge compresses. Clients get a larger one uncompressed.
   max_body: 8MiB
@@ -250,7 +250,7 @@ compression:
   streams: 128
   # Hits at one worker after which a compressed form is made again with the best level. 0: never.
   hot_after: 100
-# Limits of the work for sites with `require`. See access.md.
+# Limits of the work for sites with `require`. See serve/access.md.
 access:
   # Memory of each worker for signatures, tokens and passwords that it has verified. When the memory
   # is full, the worker forgets the least recently used ones.
@@ -265,7 +265,7 @@ access:
   # data: /var/lib/meridian/access
 # Name of the region that this edge belongs to.
 # region: eu-west
-# The other edges of this region, with which this edge shares cached responses. See peers.md.
+# The other edges of this region, with which this edge shares cached responses. See internals/peer-protocol.md.
 # peers:
 #   # Name of this edge in `members`.
 #   self: edge-1
@@ -354,7 +354,7 @@ access:
 #   prefetch: 0.1
 #   # Bytes per second that this edge fetches from a region or edge that drains.
 #   prefetch_rate: 16MiB
-# How the edge finds out where clients are. See geo.md.
+# How the edge finds out where clients are. See operate/geoip.md.
 geo:
   # Database files: MMDB with countries, cities or AS numbers, or geofeeds (RFC 8805); also as `.gz`
   # or `.tar.gz`. Each file fills the gaps of the earlier ones. A file is read again when it has
@@ -386,7 +386,7 @@ geo:
 #         # Weight of this edge. An edge with weight 2 owns about twice as many keys as one of the
 #         # same region with weight 1.
 #         weight: 1
-# Announces addresses to routers (BGP, by BIRD) while this edge serves. See bgp.md.
+# Announces addresses to routers (BGP, by BIRD) while this edge serves. See operate/bgp.md.
 # announce:
 #   # Name of the network device that holds the addresses, at most 11 characters. The edge makes the
 #   # device when it starts. No other program on the machine may have one with this name.
@@ -426,7 +426,7 @@ geo:
 #   #   bfd: 100ms
 #   #   # How long a router keeps the route without a message from BIRD, if there is no BFD.
 #   #   hold: 90s
-# The control plane that this edge follows. See control-plane.md.
+# The control plane that this edge follows. See operate/control-plane.md.
 # control:
 #   # The nodes of the control plane, each as `http://host:7400` or `https://host:7400`. List all of
 #   # them: the edge follows one node and reports to every node. Empty: a PURGE request takes effect
@@ -480,7 +480,7 @@ geo:
 #     enabled: false
 # The sites that this edge serves, each with its hosts, origins and policy. Required unless
 # `control` has `servers`. With `servers` the sites come from the control plane, and the sites in
-# this file are used only until the first ones have arrived. See fleet.md.
+# this file are used only until the first ones have arrived. See operate/rollouts.md.
 sites:
     # Name of the site in logs and metrics. Default: the first host.
   - name: www
@@ -498,7 +498,7 @@ sites:
         # with weight 1.
         weight: 1
         # Limits of the load that the whole fleet puts on the origin. Each edge keeps to its share.
-        # See guide.md.
+        # See serve/guide.md.
         budget:
           # Requests per second that the origin gets at most from all edges together. 0: no limit.
           requests: 0
@@ -509,7 +509,7 @@ sites:
         # site is available, or has all of its requests back (`upstream.slow_start`). A GET or HEAD
         # that the other origins answer with 502, 503 or 504 is repeated at a backup.
         backup: false
-    # Redirects to https, and HSTS. See https.md. In a fleet, add it only when every edge runs a
+    # Redirects to https, and HSTS. See serve/https.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     https:
       # Whether the edge redirects requests over plain HTTP to https, by 308. Purges and the
@@ -526,7 +526,7 @@ sites:
       # Whether browsers' makers may put the host on their built-in lists. Needs `hsts_subdomains`,
       # and `hsts` of 365d or more.
       hsts_preload: false
-    # Admits clients by their TLS certificates. See https.md. In a fleet, add it only when every
+    # Admits clients by their TLS certificates. See serve/https.md. In a fleet, add it only when every
     # edge runs a release that knows it.
     client_certificate:
       # PEM file with the authorities that sign clients' certificates. With it, the edge asks the
@@ -549,7 +549,7 @@ sites:
     # asking the origin. Empty: every region asks the origin.
     # shield: us-east
     # The edge probes the site's origins, and skips those that are down. `{}` turns it on with the
-    # defaults. See guide.md. In a fleet, add it only when every edge runs a release that knows it.
+    # defaults. See serve/guide.md. In a fleet, add it only when every edge runs a release that knows it.
     # health_check:
     #   # Path that the edge requests from each origin, by GET. The path of the origin's url is put
     #   # in front of it, as for every request.
@@ -649,7 +649,7 @@ sites:
       slow_start: 0
       # Whether the edge speaks HTTP/2 to the origins. An https origin chooses between HTTP/2 and
       # HTTP/1.1 (ALPN); an http origin must speak HTTP/2 (h2c). WebSockets always use HTTP/1.1. See
-      # grpc.md. In a fleet, add it only when every edge runs a release that knows it.
+      # serve/grpc.md. In a fleet, add it only when every edge runs a release that knows it.
       http2: false
       # Requests that share one HTTP/2 connection, or fewer if the origin says so. Further requests
       # get another connection.
@@ -828,10 +828,10 @@ sites:
     # forwarded. Off: the edge answers such a request without the upgrade.
     upgrade: true
     # Whether the origins serve gRPC. The edge then speaks HTTP/2 to them, keeps the deadlines of
-    # calls, and lets calls be silent. See grpc.md. In a fleet, add it only when every edge runs a
+    # calls, and lets calls be silent. See serve/grpc.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     grpc: false
-    # Which clients get 103 Early Hints. See early-hints.md. In a fleet, add it only when every edge
+    # Which clients get 103 Early Hints. See serve/early-hints.md. In a fleet, add it only when every edge
     # runs a release that knows it.
     early_hints:
       # Clients that get the origin's own 103. `browsers`: requests over HTTP/2 with
@@ -848,7 +848,7 @@ sites:
     # always refused.
     # methods: [GET, HEAD, POST]
     # Clients that may purge this site by PURGE, BAN or PURGEKEYS, which otherwise get 405. See
-    # control-plane.md.
+    # operate/control-plane.md.
     # purge:
     #   # Networks from which clients may purge. Behind `trusted_proxies` the address of the real
     #   # client counts. Empty: any address, but then a token is required.
@@ -890,7 +890,7 @@ sites:
     #   status: 302
     # Keys of the site that have other values for some requests. The edge reads the rules from top
     # to bottom. If several matching rules set a key, the last one wins; headers count one by one,
-    # and `require` adds up. See rules.md.
+    # and `require` adds up. See serve/rules.md.
     # rules:
     #     # Paths to which the rule applies: one pattern, or a list of which one must match. `*`
     #     # matches any characters, `/` too. The pattern is compared with the whole path, without
@@ -961,7 +961,7 @@ sites:
     #     cache:
     #       enabled: false
     # Whether the edge compresses text for clients, with brotli, zstd or gzip. The origin is then
-    # asked for uncompressed responses. See compression.md. In a fleet, add it only when every edge
+    # asked for uncompressed responses. See serve/compression.md. In a fleet, add it only when every edge
     # runs a release that knows it.
     compress: false
     # Paths that are releases of one file, such as `/assets/app-*.js`. A browser that has one of
@@ -978,7 +978,7 @@ sites:
     deny: off
     # Requirements that a client must meet to get an answer, from the cache too. All keys that are
     # set must hold, and so must the `require` of the site and of every rule that matches. See
-    # access.md. In a fleet, add it only when every edge runs a release that knows it.
+    # serve/access.md. In a fleet, add it only when every edge runs a release that knows it.
     # require:
     #   # The client's address must be in one of these networks. Behind `trusted_proxies` the
     #   # address of the real client counts.
@@ -1044,13 +1044,13 @@ sites:
     #   # it. Turn this on only if your app answers OPTIONS without content. `network` and `country`
     #   # still apply.
     #   pass_preflights: false
-    # Whether the origin gets the header Client-Geo, which says where the client is. See geo.md.
+    # Whether the origin gets the header Client-Geo, which says where the client is. See operate/geoip.md.
     client_geo: false
     # Whether the site has metrics of its own wherever it stands in the list. See `metrics.sites`.
     # In a fleet, add it only when every edge runs a release that knows it.
     own_metrics: false
     # Regions to which clients of this site are sent. The key applies in the document of a fleet,
-    # for steering. Default: all regions. See steering.md.
+    # for steering. Default: all regions. See concepts/steering.md.
     # serve_from:
     #   # Names of regions that may serve the site. Empty: all regions.
     #   # regions: [eu-west, us-east]
@@ -1061,10 +1061,10 @@ sites:
     #   # Browsers try them when the region does not answer.
     #   anycast: false
     #   # Whether clients get an address of the region next to theirs too, behind those of their
-    #   # own. Browsers try it when their region does not answer. See dns.md.
+    #   # own. Browsers try it when their region does not answer. See operate/dns.md.
     #   next: false
     # Redirects clients that DNS has brought to a region far from them. The key applies in the
-    # document of a fleet, with `steering`. See steering.md.
+    # document of a fleet, with `steering`. See concepts/steering.md.
     region_redirect:
       # Whether the edge redirects a client (307), once, to the region that steering assigns to it,
       # if that is another region. Needs `host`. Answered in place: requests with cookies other than
@@ -1080,7 +1080,7 @@ sites:
       # neither the cache nor the origin is asked first.
       min_body: 0
     # Rate limits: requests beyond one of them get 429. One limit needs no list around it. The
-    # `limit` of a rule replaces the site's. See rate-limits.md. In a fleet, add it only when every
+    # `limit` of a rule replaces the site's. See serve/rate-limits.md. In a fleet, add it only when every
     # edge runs a release that knows it.
     # limit:
     #     # Requests that may pass in a period, such as `100/1m`. Without `burst`, no span of that
@@ -1111,10 +1111,10 @@ sites:
     #     # same name share their counts. Default: the rate, and the counts are not shared.
     #     # name: api
     # Whether an overloaded edge may refuse these requests. Turn it off in a rule, for the few paths
-    # that must always be answered. See overload.md. In a fleet, add it only when every edge runs a
+    # that must always be answered. See operate/overload.md. In a fleet, add it only when every edge runs a
     # release that knows it.
     shed: true
-# The metrics of single sites. See monitoring.md.
+# The metrics of single sites. See operate/monitoring.md.
 metrics:
   # How many sites have metrics of their own, counted from the top of the list of sites. Sites with
   # `own_metrics` have them too. All others are counted together, as site `other`.
@@ -1140,7 +1140,7 @@ access_log:
   # Query parameters whose values are shown as `***`, in `path` and `referer` of every format, and
   # in traces. Names are compared without regard to case.
   # hide_query: [email, session]
-# Traces of requests, for a collector that speaks OpenTelemetry's protocol. See tracing.md.
+# Traces of requests, for a collector that speaks OpenTelemetry's protocol. See operate/tracing.md.
 # tracing:
 #   # URL of the collector, which must accept OTLP over HTTP as JSON. `http://127.0.0.1:4318` stands
 #   # for that server's `/v1/traces`; a url with a path is used as it is.
@@ -1203,7 +1203,7 @@ limits:
   # Client connections that may be open at the same time. Further connections are closed at once and
   # counted. 0: as many as the limit on open files allows.
   connections: 0
-# Further limits of client connections that speak HTTP/2. See http2.md.
+# Further limits of client connections that speak HTTP/2. See serve/http2.md.
 http2:
   # Requests that may run at the same time on one connection. Clients know the number and wait with
   # further requests.
@@ -1221,9 +1221,9 @@ http2:
   # every response. A connection that exceeds it is closed with GOAWAY.
   control_frames: 10000
 # Clients, or other keys, that the rate limits of all sites remember together. Each takes 100 to 600
-# bytes. See rate-limits.md. Changes at a restart.
+# bytes. See serve/rate-limits.md. Changes at a restart.
 rate_limit_keys: 200000
-# When the edge refuses some requests to serve the others. See overload.md.
+# When the edge refuses some requests to serve the others. See operate/overload.md.
 overload:
   # Processor time that a worker may need for the requests that wait for it. If the lag stays above
   # this value for twenty times as long, the worker offers fewer streams. From twice this lag the

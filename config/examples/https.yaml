@@ -1,4 +1,4 @@
-# Many certificates at one address, behind a load balancer that sends the PROXY protocol. docs/https.md explains each part.
+# Many certificates at one address, behind a load balancer that sends the PROXY protocol. docs/serve/https.md explains each part.
 listen:
   - address: 127.0.0.1:8080
     proxy_protocol: [10.0.0.0/24]

@@ -1,5 +1,5 @@
 # A shop on the internet: automatic HTTPS, HTTP/2, compressed responses, a limited API, downloads by signed link, and an admin area by
-# country and password. docs/access.md says how to make the files url-keys.pem and admins, and docs/geo.md how to get the database.
+# country and password. docs/serve/access.md says how to make the files url-keys.pem and admins, and docs/operate/geoip.md how to get the database.
 listen: [ { address: ":80" }, { address: ":443", tls: {} } ]
 acme: { contact: ops@example.test }
 geo: { databases: [/var/lib/meridian/geo/country.mmdb] }

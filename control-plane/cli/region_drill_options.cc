@@ -110,7 +110,7 @@ void add_drill(CLI::App& app, Options& options) {
   region
       ->add_option(
           "--kind", plan.kind,
-          "the fault; see docs/drill.md. Only `drain` is possible in your fleet, the others need a lab")
+          "the fault; see docs/operate/drills.md. Only `drain` is possible in your fleet, the others need a lab")
       ->required()
       ->check(CLI::IsMember(kinds));
   CLI::Option* const lab =

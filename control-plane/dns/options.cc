@@ -17,7 +17,7 @@ constexpr std::string_view kFooter =
     "\nSignals: SIGTERM and SIGINT exit; SIGHUP reads the fleet's document and the secret for cookies "
     "again.\n"
     "The program prints its addresses as 'listening on ADDRESS:PORT' and 'admin on ADDRESS:PORT'. See "
-    "docs/dns.md.";
+    "docs/operate/dns.md.";
 
 struct Flags {
   std::string file;

@@ -1,6 +1,6 @@
 # A CDN of three regions on one machine, in front of a demo app, with Prometheus and Grafana:
 #   docker compose -f deploy/containers/compose.yaml up --build
-# docs/containers.md says what to look at.
+# docs/operate/containers.md says what to look at.
 name: meridian
 
 x-program: &program

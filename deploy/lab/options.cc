@@ -29,7 +29,7 @@ constexpr std::string_view kFooter =
     "  cut ap                        drop all packets from and to ap; 'eu>us' names one direction\n"
     "  heal ap                       undo cut\n"
     "  show                          print the packets sent and lost in each direction\n"
-    "The lab ends when standard input closes, or on SIGTERM. See docs/lab.md.";
+    "The lab ends when standard input closes, or on SIGTERM. See docs/operate/lab.md.";
 
 struct Flags {
   Plan plan;

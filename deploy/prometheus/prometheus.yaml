@@ -3,7 +3,7 @@
 # Longer intervals make alerts later, and graphs of Grafana empty (`timeInterval` of its data source).
 global: { scrape_interval: 15s, evaluation_interval: 15s }
 scrape_configs:
-  # Edges that have joined a control plane need no list here: docs/monitoring.md has a job that discovers them.
+  # Edges that have joined a control plane need no list here: docs/operate/monitoring.md has a job that discovers them.
   - job_name: meridian-edge
     static_configs:
       - targets: ["10.0.1.11:9180"]

@@ -116,8 +116,8 @@ std::string fleet_page() {
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
       "-->\n\n"
       "One YAML or JSON document configures all edges. `meridian config apply` sends it to the control plane "
-      "([fleet.md](../fleet.md)). Unknown and repeated keys are refused, and so are keys that belong in the "
-      "configuration file of each edge ([configuration.md](configuration.md)). Paths must be absolute; each "
+      "([operate/rollouts.md](../operate/rollouts.md)). Unknown and repeated keys are refused, and so are keys that belong in the "
+      "configuration file of each edge ([reference/configuration.md](configuration.md)). Paths must be absolute; each "
       "edge reads the files on its own disk.\n\n"
       "- Sizes: `4096`, `16KiB`, `256MiB`, `8GiB`.\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"
@@ -130,7 +130,7 @@ std::string drill_page() {
   std::string page =
       "# Budget of a drill\n\n<!-- Made by meridian-docs from config/params/*.def. Edit those, then run "
       "meridian-docs --write. -->\n\nThe file limits the impact on users while `meridian drill` runs "
-      "([drill.md](../drill.md)). Limits count from the moment of the fault. A figure without a limit is not "
+      "([operate/drills.md](../operate/drills.md)). Limits count from the moment of the fault. A figure without a limit is not "
       "judged.\n";
   PageVisitor::write<DrillBudget>("", "The limits at the top level are for all clients.", page);
   return page;
@@ -150,7 +150,7 @@ std::string control_page() {
 }
 
 std::string dns_page() {
-  std::string page = head_of("meridian-dns", "[dns.md](../dns.md) has an example.");
+  std::string page = head_of("meridian-dns", "[operate/dns.md](../operate/dns.md) has an example.");
   PageVisitor::write<DnsConfig>("", "The keys at the top level.", page);
   return page;
 }
@@ -160,7 +160,7 @@ std::string world_page() {
       "# A world for meridian-lab\n\n"
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
       "-->\n\n"
-      "`meridian-lab --world FILE` reads a YAML file ([lab.md](../lab.md)). With `--check` it reports every "
+      "`meridian-lab --world FILE` reads a YAML file ([operate/lab.md](../operate/lab.md)). With `--check` it reports every "
       "mistake in the file and exits. Unknown and repeated keys are refused. "
       "[world.yaml](../../config/examples/world.yaml) is the world that the lab starts without a file.\n\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"

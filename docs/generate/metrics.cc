@@ -35,7 +35,7 @@ void append_values(const stats::MetricRow& row, std::string& page) {
   for (std::size_t i = 0; i < row.set_count; ++i) {
     const stats::LabelRow& set = stats::label_row(row.sets[i]);
     page.append(" `").append(set.name).append("` is ");
-    if (set.values.empty()) page += "a word of [reasons.md](reasons.md).";
+    if (set.values.empty()) page += "a word of [reference/reasons.md](reasons.md).";
     for (std::size_t v = 0; v < set.values.size(); ++v) {
       page.append(v == 0 ? "" : v + 1 == set.values.size() ? " or " : ", ").append("`").append(set.values[v]);
       page += "`";

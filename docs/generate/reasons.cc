@@ -38,15 +38,15 @@ std::string reasons_page() {
 #undef NOT_STORED
   append_head("Why access was refused",
               "The word appears as `detail` in the access log and in Cache-Status, and as `reason` in "
-              "`meridian_edge_access_refused_total`. See [access.md](../access.md).",
+              "`meridian_edge_access_refused_total`. See [serve/access.md](../serve/access.md).",
               "| reason | status | meaning |\n| --- | --- | --- |", page);
 #define REFUSAL(id, token, status, explanation) append_row({code(token), #status, explanation}, page);
 #include "edge/access/refusal.def"
 #undef REFUSAL
   append_head("Why a request was limited",
               "The word appears as `detail` in Cache-Status and in the access log, also where a stale copy "
-              "answers in place of the status. See [rate-limits.md](../rate-limits.md) and "
-              "[overload.md](../overload.md).",
+              "answers in place of the status. See [serve/rate-limits.md](../serve/rate-limits.md) and "
+              "[operate/overload.md](../operate/overload.md).",
               "| reason | status | meaning |\n| --- | --- | --- |", page);
 #define SHED(id, word, status, explanation) append_row({code(word), #status, explanation}, page);
 #include "edge/limits/refusal.def"

@@ -29,14 +29,14 @@ std::vector<Page> all_pages() {
 
 std::string linked(std::string_view text) {
   constexpr std::string_view kEnd = ".md", kFolder = "docs/";
-  constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-";
+  constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-/";
   std::string out;
   for (std::size_t end; (end = text.find(kEnd)) != text.npos; text.remove_prefix(end + kEnd.size())) {
     const std::size_t before = text.substr(0, end).find_last_not_of(kNameCharacters);
     const std::size_t begin = before == text.npos ? 0 : before + 1;
-    const std::string page(text.substr(begin, end + kEnd.size() - begin));
+    std::string_view page = text.substr(begin, end + kEnd.size() - begin);
+    if (page.starts_with(kFolder)) page.remove_prefix(kFolder.size());
     out.append(text.substr(0, begin));
-    if (out.ends_with(kFolder)) out.resize(out.size() - kFolder.size());
     const bool is_beside = page == "reasons.md";
     out.append("[").append(page).append(is_beside ? "](" : "](../").append(page).append(")");
   }

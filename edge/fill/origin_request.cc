@@ -227,7 +227,7 @@ const HopFetch::Answer* OriginRequest::answer_of_edge() const {
   return rerouting_ == nullptr ? nullptr : rerouting_->answer();
 }
 
-// --- other edges: docs/peers.md
+// --- other edges: docs/internals/peer-protocol.md
 
 // Only for what a store could answer; see may_collapse() in edge/request/forward/forwarding.cc. An edge that
 // lacks purges cannot tell another one which purges that one has to know.

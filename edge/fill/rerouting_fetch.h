@@ -19,7 +19,7 @@ namespace meridian::edge {
 class OriginRequest;
 
 // A request to the origin in a fleet of several regions. Takes the direct path, or goes through a relay (an
-// edge of another region) if the direct path fails or is known to be broken. See docs/peers.md. The handler
+// edge of another region) if the direct path fails or is known to be broken. See docs/internals/peer-protocol.md. The handler
 // sees one ordinary fetch. On one loop.
 class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
  public:

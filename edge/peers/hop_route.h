@@ -12,7 +12,7 @@
 #include "lib/wire/hop.h"
 #include "lib/wire/ring.h"
 
-// Which edges are asked for a key, in which order, before the origin is: docs/peers.md, as pure functions.
+// Which edges are asked for a key, in which order, before the origin is: docs/internals/peer-protocol.md, as pure functions.
 namespace meridian::edge {
 
 // The edges of one region as an edge sees them. Immutable.

@@ -9,7 +9,7 @@ namespace meridian::edge {
 
 // Decides whether this edge bypasses a site's shield because only the shield gets 5xx from the origin. The
 // evidence is a comparison: a request that has failed at the shield is repeated on the next path. See
-// docs/peers.md. Thread-safe.
+// docs/internals/peer-protocol.md. Thread-safe.
 class ShieldMonitor {
  public:
   static constexpr unsigned kFailuresToCompare = 5;

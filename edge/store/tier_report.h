@@ -17,7 +17,7 @@ void report_ssd(const SsdTier* ssd, bool is_recovering, stats::Scrape& to);
 // The miss ratio that the tier would have at other sizes.
 void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::uint64_t capacity_bytes,
                        stats::Scrape& to);
-// `era`: of the log that they are from; see docs/purge.md.
+// `era`: of the log that they are from; see docs/serve/purging.md.
 void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::Scrape& to);
 std::string_view name_of(ssd::Health::State state);
 

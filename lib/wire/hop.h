@@ -6,7 +6,7 @@
 #include <string_view>
 
 // The header fields that edges exchange in addition to the request and the response: two fields, with pure
-// functions that write and read them. docs/peers.md says who may send them and what follows. Both fields are
+// functions that write and read them. docs/internals/peer-protocol.md says who may send them and what follows. Both fields are
 // removed from every message that does not come from an edge, and from every message that does not go to one.
 namespace meridian::wire {
 
@@ -43,7 +43,7 @@ struct HopAsk {
   std::string scheme = {};      // "http" or "https": how it asked; may be empty
   std::string request_id = {};  // may be empty
   // Which of the site's rules apply, where what is stored depends on more than the key; see
-  // docs/peers.md#rules. Else empty.
+  // docs/internals/peer-protocol.md#rules. Else empty.
   std::string rules = {};
   // The request's traceparent is the edge's own, and not what a client has sent.
   bool traced = false;

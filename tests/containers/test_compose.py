@@ -74,7 +74,7 @@ def test_prometheus_asks_every_program(fleet):
 
 
 def test_a_lost_region_costs_nobody_else_anything(fleet):
-    """What docs/containers.md proposes to try."""
+    """What docs/operate/containers.md proposes to try."""
     for name in ("eu-1", "eu-2", "control-eu", "etcd-eu"):
         fleet.running.pop(name).stop()
     status, _, _ = fleet.network.get(f"http://{fleet.addresses['ap-1']}:8080/guide.html")

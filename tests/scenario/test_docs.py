@@ -8,7 +8,9 @@ import pytest
 
 from conftest import ROOT, binary
 
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+ALL_PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
+# The runbooks have tests of their own, and so have the generated pages.
+PAGES = [page for page in ALL_PAGES if page.parent.name != "runbooks" and "Made by meridian-docs" not in page.read_text(encoding="utf-8")]
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```", re.M | re.S)
 LISTEN = "listen: [ { address: 127.0.0.1:0 } ]\n"
 SITES = 'sites: [ { hosts: ["*"], origins: [ { url: "http://127.0.0.1:1" } ] } ]\n'
@@ -43,7 +45,7 @@ def program_of(page, text):
         return "meridian-control"
     if page.name == "control-plane.md" and not text.startswith("control:"):
         return "meridian-control"
-    return "meridian-origin" if page.name == "origin.md" else "meridian-edge"
+    return "meridian-origin" if page.name == "file-server.md" else "meridian-edge"
 
 
 @pytest.fixture(scope="module")
@@ -124,7 +126,7 @@ def anchors(page):
 
 def test_every_link_in_the_docs_leads_somewhere():
     lost = []
-    for page in [*PAGES, *(ROOT / "docs/reference").glob("*.md"), *(ROOT / "docs/runbooks").glob("*.md")]:
+    for page in ALL_PAGES:
         for target, anchor in re.findall(r"\]\(([^)#\s]*)(?:#([^)\s]*))?\)", page.read_text(encoding="utf-8")):
             file = page.parent / target if target else page
             if "://" not in target and not (file.exists() and (not anchor or file.suffix != ".md" or anchor in anchors(file))):

@@ -25,20 +25,20 @@ def reader(app, start, tmp_path):
 def test_every_section_of_a_way_in_is_followed_here():
     """A page that grows needs a look at its test."""
     headings = {page: re.findall(r"^## (.*)$", (ROOT / "docs" / page).read_text(), re.M) for page in
-                ("start-app.md", "start-fleet.md", "start-drill.md")}
+                ("start/app.md", "start/fleet.md", "start/drill.md")}
     assert headings == {
-        "start-app.md": ["Start an edge", "Set cache headers", "Write a file", "Purge what has changed", "Next steps"],
-        "start-fleet.md": ["Start the control plane", "Configure the sites", "Add the edges", "Monitor the fleet", "Purge and change",
+        "start/app.md": ["Start an edge", "Set cache headers", "Write a file", "Purge what has changed", "Next steps"],
+        "start/fleet.md": ["Start the control plane", "Configure the sites", "Add the edges", "Monitor the fleet", "Purge and change",
                            "Upgrade", "Next steps"],
-        "start-drill.md": ["Describe a fleet", "Try every failure", "Read the report", "Gate a change", "Look at one failure", "Next steps"]}
+        "start/drill.md": ["Describe a fleet", "Try every failure", "Read the report", "Gate a change", "Look at one failure", "Next steps"]}
 
 
 def test_an_edge_in_front_of_an_app(reader, app):
     app.say("/assets/app.js", Say(200, {"Cache-Control": "max-age=60"}, "one"))
     first = reader.here("meridian-edge --listen 127.0.0.1:8080 --origin http://127.0.0.1:3000")
-    reader.follow("start-app.md", "Start an edge")
+    reader.follow("start/app.md", "Start an edge")
     # Its headers do what its table says.
-    table = section("start-app.md", "Set cache headers")
+    table = section("start/app.md", "Set cache headers")
     for i, row in enumerate(re.findall(r"^\| .* \| (.*`.*) \| .* \|$", table, re.M)):
         fields = [field.split(": ", 1) for field in re.findall(r"`([\w-]+: [^`]+)`", row)]
         app.say(f"/{i}", Say(200, dict(fields), "body"))
@@ -46,32 +46,32 @@ def test_an_edge_in_front_of_an_app(reader, app):
         assert ("; hit" in answers[1]) == ("private" not in row), row
     assert i == 2
     reader.stop(first)
-    reader.follow("start-app.md", "Write a file")
+    reader.follow("start/app.md", "Write a file")
     asked = reader.here("curl -s http://127.0.0.1:8080/assets/app.js")
     assert reader.type_in(asked) == "one"
     app.say("/assets/app.js", Say(200, {"Cache-Control": "max-age=60"}, "two"))
     assert reader.type_in(asked) == "one"
-    reader.follow("start-app.md", "Purge what has changed")
+    reader.follow("start/app.md", "Purge what has changed")
     assert reader.type_in(asked) == "two"
 
 
 def test_a_fleet(reader, app):
     app.say("/", Say(200, {"Cache-Control": "max-age=60", "Surrogate-Key": "product-42"}, "front"))
     for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
-        reader.follow("start-fleet.md", heading)
-    seen = reader.follow("start-fleet.md", "Monitor the fleet")
+        reader.follow("start/fleet.md", heading)
+    seen = reader.follow("start/fleet.md", "Monitor the fleet")
     assert "fra-1" in seen["meridian edge list"] and "nyc-1" in seen["meridian edge list"]
     assert "/#link=" in seen["meridian console"]
     # What the page leaves to its reader.
     document = reader.folder / "fleet.yaml"
     document.write_text(document.read_text() + "    cache: { query: sort }\n")
-    done = reader.follow("start-fleet.md", "Purge and change")
+    done = reader.follow("start/fleet.md", "Purge and change")
     assert "applied by 2 of 2 edges" in done["meridian purge --tag product-42 --wait"]
     assert "verified: 2 of 2" in done["meridian purge --url http://127.0.0.1:8080/ --verify"]
     assert "query" in done["meridian config diff fleet.yaml"]
     edge = "meridian-edge --config fra-1.yaml"
     reader.stands_for["PID"] = str(reader.running[edge].pid)
-    reader.follow("start-fleet.md", "Upgrade")
+    reader.follow("start/fleet.md", "Upgrade")
     reader.see_upgrade(edge)
 
 
@@ -83,8 +83,8 @@ def test_a_region_is_lost(reader):
         pytest.skip("network namespaces and TUN devices need root")
     if not shutil.which("unbound"):
         pytest.skip("no unbound")
-    reader.follow("start-drill.md", "Describe a fleet")
-    command = re.search(r"^sudo (meridian drill .*)$", section("start-drill.md", "Try every failure"), re.M)[1]
+    reader.follow("start/drill.md", "Describe a fleet")
+    command = re.search(r"^sudo (meridian drill .*)$", section("start/drill.md", "Try every failure"), re.M)[1]
     fleet = reader.folder / "fleet.yaml"
     fleet.write_text(re.sub(r".*backup: true.*\n", "", fleet.read_text()))
     done = reader.run(command + " --only kill:eu --before 3s --for 3s", 6 * PATIENCE_S)
@@ -92,6 +92,6 @@ def test_a_region_is_lost(reader):
     in_time("the fleet is not ready for a drill" not in done.stderr, done.stderr)
     assert done.returncode == 6, done.stderr
     assert "single origin region" in (reader.folder / "report.html").read_text()
-    assert re.search(r"```\n(.*?)```", section("start-drill.md", "Gate a change"), re.S)[1] in done.stdout
-    heads = re.search(r"```\n(.*)", section("start-drill.md", "Read the report"))[1]
+    assert re.search(r"```\n(.*?)```", section("start/drill.md", "Gate a change"), re.S)[1] in done.stdout
+    heads = re.search(r"```\n(.*)", section("start/drill.md", "Read the report"))[1]
     assert heads.split() in [line.split() for line in done.stdout.splitlines()]

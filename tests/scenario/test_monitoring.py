@@ -1,4 +1,4 @@
-"""The commands of docs/monitoring.md give Grafana what it needs."""
+"""The commands of docs/operate/monitoring.md give Grafana what it needs."""
 
 import re
 import subprocess
@@ -8,7 +8,7 @@ from test_docs import BLOCK
 
 
 def test_grafana_finds_the_dashboards(tmp_path):
-    commands = BLOCK.search((ROOT / "docs/monitoring.md").read_text(encoding="utf-8").split("\n## Grafana\n")[1])[2]
+    commands = BLOCK.search((ROOT / "docs/operate/monitoring.md").read_text(encoding="utf-8").split("\n## Grafana\n")[1])[2]
     # A folder of the test stands for the root of Grafana's machine.
     typed, restarted = re.subn(r"^sudo systemctl restart grafana-server\n", "", commands, flags=re.M)
     assert restarted == 1

@@ -1,4 +1,4 @@
-"""The commands of the runbooks, of docs/operations.md and of docs/security.md, typed at a small real fleet: each is known, works
+"""The commands of the runbooks, of docs/operate/operations.md and of docs/operate/security.md, typed at a small real fleet: each is known, works
 and says something. Queries find series."""
 
 import re
@@ -30,7 +30,7 @@ class Fleet:
     def __init__(self, reader: Reader):  # noqa: F811
         self.reader, self.versions = reader, 0
         for heading in ("Start the control plane", "Configure the sites", "Add the edges"):
-            reader.follow("start-fleet.md", heading)
+            reader.follow("start/fleet.md", heading)
         reader.units = {"meridian-control": CONTROL, "meridian-edge": EDGE}
         reader.stands_for = {
             "/etc/meridian/edge.yaml": "fra-1.yaml", "/etc/meridian/": "", "/var/lib/meridian-control": "service", "/var/lib/meridian": ".",
@@ -129,25 +129,25 @@ def test_every_span_of_a_runbook_is_known():
 
 def test_operations(fleet):
     reader = fleet.reader  # noqa: F811
-    reader.follow("operations.md", "Upgrade a fleet")
-    saved = reader.follow("operations.md", "Backup and restore")
+    reader.follow("operate/operations.md", "Upgrade a fleet")
+    saved = reader.follow("operate/operations.md", "Backup and restore")
     assert saved["meridian log --kind era"]
     reader.type_in("meridian token make --name ci --role purger")
     reader.type_in("meridian purge --tag a")
-    done = reader.follow("operations.md", "Keys, certificates and tokens")
+    done = reader.follow("operate/operations.md", "Keys, certificates and tokens")
     assert "ci-2" in done["meridian token list"]
-    assert "us" in reader.follow("operations.md", "Loss of a region")["meridian map show"]
+    assert "us" in reader.follow("operate/operations.md", "Loss of a region")["meridian map show"]
 
 
 def test_a_stolen_edge(fleet):
-    done = fleet.reader.follow("security.md", "A stolen edge")
+    done = fleet.reader.follow("operate/security.md", "A stolen edge")
     assert "applied by 1 of 1 edge" in done["meridian purge --all --wait"], "the others are waited for, and not the thief's"
     assert re.search(r"^fra-1 .*not-joined", fleet.reader.type_in("meridian edge list"), re.M)
 
 
 def test_sections_with_commands_are_followed_here():
-    followed = {"operations.md": {"Upgrade a fleet", "Backup and restore", "Keys, certificates and tokens", "Loss of a region"},
-                "security.md": {"A stolen edge"}}
+    followed = {"operate/operations.md": {"Upgrade a fleet", "Backup and restore", "Keys, certificates and tokens", "Loss of a region"},
+                "operate/security.md": {"A stolen edge"}}
     for page, headings in followed.items():
         all_headings = re.findall(r"^## (.*)$", (ROOT / "docs" / page).read_text(), re.M)
         assert {each for each in all_headings if "```" in section(page, each)} == headings

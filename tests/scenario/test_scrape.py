@@ -18,7 +18,7 @@ from test_edges import cluster  # noqa: F401 - a fixture
 
 def documented_job():
     """The scrape configuration of monitoring.md."""
-    text = (ROOT / "docs/monitoring.md").read_text()
+    text = (ROOT / "docs/operate/monitoring.md").read_text()
     found = re.search(r"^ +```yaml\n( +scrape_configs:.*?)^ +```$", text, re.M | re.S)
     return textwrap.dedent(found[1])
 

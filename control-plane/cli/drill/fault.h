@@ -7,7 +7,7 @@
 
 namespace meridian::drill {
 
-// The fault that a drill injects into a region. docs/drill.md describes each.
+// The fault that a drill injects into a region. docs/operate/drills.md describes each.
 enum class Fault : std::uint8_t {
   kKill,
   kPartition,

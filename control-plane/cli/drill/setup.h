@@ -39,7 +39,7 @@ struct Setup {
   std::string shield;  // "": none
   std::size_t sites = 1;
   std::int64_t ttl_ms = 30'000;
-  // The longest time from a partition to its verdict; see docs/health.md.
+  // The longest time from a partition to its verdict; see docs/concepts/health.md.
   std::int64_t detection_ms = 8100;
   bool has_health = true;
   bool has_origin_checks = false;

@@ -86,7 +86,7 @@ export const region: Board = {
     {
       title: "Does it refuse requests?",
       panels: [
-        lines(70, "Refused for overload", "reqps", "The edge gets more than it can take. docs/overload.md explains the words.",
+        lines(70, "Refused for overload", "reqps", "The edge gets more than it can take. docs/operate/overload.md explains the words.",
           [query("{{edge}} {{instance}} {{shed}} ({{cause}})", edge.rate("meridian_edge_overload_shed_total", "edge, instance, shed, cause"))]),
         lines(71, "Overloaded workers", "short", "A worker first offers fewer streams, then refuses misses, and last hits.",
           [query("{{step}}", edge.sum("meridian_edge_overloaded_workers", "step"))]),
@@ -104,7 +104,7 @@ export const region: Board = {
     {
       title: "What do clients ask for?",
       panels: [
-        lines(20, "Requests by result", "reqps", "What the cache did. docs/guide.md explains the words, under \"The access log\".",
+        lines(20, "Requests by result", "reqps", "What the cache did. docs/serve/guide.md explains the words, under \"The access log\".",
           [query("{{result}}", edge.rate("meridian_edge_requests_total", "result"))], { stacked: true }),
         lines(21, "Requests by tier", "reqps", "Where the body came from.",
           [query("{{tier}}", edge.rate("meridian_edge_served_total", "tier"))], { stacked: true }),
@@ -121,9 +121,9 @@ export const region: Board = {
           [query("HTTP/{{version}} {{transport}}", edge.rate("meridian_edge_requests_by_version_total", "version, transport"))]),
         lines(25, "Received from clients", "Bps", "Requests with their bodies. A jump is an upload, or an attack.",
           [query("{{edge}} {{instance}}", edge.rate("meridian_edge_client_received_bytes_total", "edge, instance"))]),
-        lines(28, "Calls of gRPC", "reqps", "`unavailable`: the origin fails, or `upstream.connections` is too low. docs/grpc.md explains the codes.",
+        lines(28, "Calls of gRPC", "reqps", "`unavailable`: the origin fails, or `upstream.connections` is too low. docs/serve/grpc.md explains the codes.",
           [query("{{code}}", edge.rate("meridian_edge_grpc_calls_total", "code"))], { stacked: true }),
-        lines(29, "Early hints", "reqps", "None from the edge: the pages are hits, or name no links. See docs/early-hints.md.",
+        lines(29, "Early hints", "reqps", "None from the edge: the pages are hits, or name no links. See docs/serve/early-hints.md.",
           [query("from the {{source}}", edge.rate("meridian_edge_early_hints_total", "source"))]),
       ],
     },
@@ -131,7 +131,7 @@ export const region: Board = {
       title: "Does it work with its neighbours?",
       panels: [
         lines(30, "Requests to other edges", "reqps",
-          "`failed` or `refused` for one edge: see it below. docs/peers.md explains the outcomes.",
+          "`failed` or `refused` for one edge: see it below. docs/internals/peer-protocol.md explains the outcomes.",
           [
             query("{{outcome}}", edge.rate("meridian_edge_peer_requests_total", "outcome")),
             query("damaged body", edge.rate("meridian_edge_peer_digest_failures_total", "")),
@@ -184,9 +184,9 @@ export const region: Board = {
             query("written", edge.rate("meridian_edge_log_lines_total", "")),
             query("lost", edge.rate("meridian_edge_log_lines_dropped_total", "")),
           ]),
-        lines(54, "Spans of traces", "ops", "`lost`: the collector has refused them, or has not answered: docs/tracing.md.",
+        lines(54, "Spans of traces", "ops", "`lost`: the collector has refused them, or has not answered: docs/operate/tracing.md.",
           [query("{{result}}", edge.rate("meridian_edge_spans_total", "result"))]),
-        lines(52, "Age of geo data", "s", "Fetch the database again when it is months old: docs/geo.md.",
+        lines(52, "Age of geo data", "s", "Fetch the database again when it is months old: docs/operate/geoip.md.",
           // 0: the file was never read.
           [query("{{file}}", `time() - min by (file) (${edge.of("meridian_edge_geo_built_timestamp_seconds")} > 0)`)]),
         timeline(53, "Geo files", "`unreadable`: `meridian geo status http://EDGE` says why. The older data stay in use.",

@@ -63,7 +63,7 @@ export const steering: Board = {
           [query("{{event}}", all.rate("meridian_edge_region_redirects_total", "event"))]),
         lines(22, "Filled before clients came", "ops", "Responses that edges have taken over from a region that drains.",
           [query("{{outcome}}", all.rate("meridian_edge_prefetched_total", "outcome"))]),
-        lines(23, "Addresses that edges announce", "short", "By BGP. An edge that serves and has `none` is not reached: docs/bgp.md.",
+        lines(23, "Addresses that edges announce", "short", "By BGP. An edge that serves and has `none` is not reached: docs/operate/bgp.md.",
           [query("{{preference}}", all.sum("meridian_edge_announced", "preference"))]),
       ],
     },

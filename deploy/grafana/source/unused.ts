@@ -61,7 +61,7 @@ export const unused: Record<string, string> = {
   meridian_control_connections_timed_out_total: "idle clients, with nothing to do about them",
   meridian_control_bad_requests_total: "the answers by status have a panel",
 
-  meridian_dns_queries_with_subnet_total: "for who tunes the map; docs/steering.md explains it",
+  meridian_dns_queries_with_subnet_total: "for who tunes the map; docs/concepts/steering.md explains it",
   meridian_dns_connections: "closed and lost ones tell more, and TCP is rare",
   meridian_dns_connections_closed_total: "bounded by `tcp_connections`, and TCP is rare",
   meridian_dns_geo_file_loaded: "`/readyz` of the node tells the same, with the reason",

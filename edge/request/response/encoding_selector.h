@@ -22,7 +22,7 @@ namespace meridian::edge {
 void prepare_for_compression(RequestFacts& facts);
 
 // Selects the content coding of a response, waits for that encoded variant (a "form" in edge/forms), and
-// starts its delivery; see docs/compression.md. It is used if the site compresses, and for every response
+// starts its delivery; see docs/serve/compression.md. It is used if the site compresses, and for every response
 // that is stored compressed.
 class EncodingSelector {
  public:

@@ -10,7 +10,7 @@
 #include "edge/tiers/ssd/place.h"
 
 // The format of one record of the log on disk (little-endian): how a record is written and how it is
-// recognised. docs/tiers.md has the table.
+// recognised. docs/concepts/tiers.md has the table.
 namespace meridian::ssd {
 
 enum class RecordKind : std::uint8_t {

@@ -12,7 +12,7 @@
 #include "edge/tiers/ssd/record.h"
 
 // The format around the records: the first pages of the file, the first page of a segment, and at a segment's
-// end the table of contents and the page that describes it. docs/tiers.md has the tables.
+// end the table of contents and the page that describes it. docs/concepts/tiers.md has the tables.
 namespace meridian::ssd {
 
 // The shape of a file. Two copies of it stand in the file's first two pages.

@@ -1,5 +1,5 @@
 // Verdicts, maps and the answers of name servers in one simulation, from seeds. The bars are those of
-// docs/health.md and docs/steering.md.
+// docs/concepts/health.md and docs/concepts/steering.md.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

@@ -1,4 +1,4 @@
-// Whole fleets in simulated time, from seeds. The bars are those of docs/health.md.
+// Whole fleets in simulated time, from seeds. The bars are those of docs/concepts/health.md.
 #include <gmock/gmock.h>
 
 #include <set>

@@ -1,4 +1,4 @@
-// Name servers without a leader, in simulated time, from seeds. The bars are those of docs/health.md.
+// Name servers without a leader, in simulated time, from seeds. The bars are those of docs/concepts/health.md.
 #include <gmock/gmock.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Faults of single edges, address families and sites. The bars are those of docs/health.md.
+// Faults of single edges, address families and sites. The bars are those of docs/concepts/health.md.
 #include <gtest/gtest.h>
 
 #include "tests/base/rounds.h"

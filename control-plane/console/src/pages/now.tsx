@@ -33,7 +33,7 @@ function Since({ finding }: { finding: Finding }) {
 function allIsWell({ node, regions, settled }: Overview): string {
   if (!settled) return `${node} has just started. The edges will report in a few seconds.`;
   const edges = allEdges(regions);
-  if (edges === 0) return 'No edge has joined yet: see docs/control-plane.md, “Add edges”.';
+  if (edges === 0) return 'No edge has joined yet: see docs/operate/control-plane.md, “Add edges”.';
   const serving = `${plural(edges, 'edge')} in ${plural(regions.length, 'region')} answer ${shortNumber(allRequests(regions))} requests a second`;
   return `${serving}; ${whatUsersFeel(regions)}.`;
 }
