@@ -1,5 +1,5 @@
-# Meridian's build. Each room is a target (lib/cmake/module.cmake). docs/architecture.md says which room may include which, and
-# tests/tidy holds the sources to that.
+# Meridian's build. Each module is a target (lib/cmake/module.cmake). docs/architecture.md says which module may include which, and
+# tests/tidy enforces that.
 cmake_minimum_required(VERSION 3.25)
 project(meridian VERSION 0.1.0 LANGUAGES C CXX)
 
@@ -11,6 +11,8 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 option(MERIDIAN_FUZZ "Build the libFuzzer targets of tests/fuzz (needs clang)" OFF)
 option(MERIDIAN_FUZZ_COMPARISONS "Show the fuzzer the values of all comparisons: slower, and better for long runs" OFF)
+option(MERIDIAN_QUICK_COMPILE "Optimize the code that no request runs through less, which halves the build time" OFF)
+option(MERIDIAN_COVERAGE "Count the lines that tests execute (needs clang)" OFF)
 set(MERIDIAN_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'thread'")
 # A newer compiler or library brings new warnings, which must not stop a user's build.
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Debug is_debug_build)
@@ -44,8 +46,10 @@ add_subdirectory(docs)
 add_subdirectory(bench/replay)
 # What a user runs (`ninja programs`); the rest of a build is for tests, benches and docs.
 include(deploy/install.cmake)
-enable_testing()
-add_subdirectory(tests)
+if(BUILD_TESTING)
+  enable_testing()
+  add_subdirectory(tests)
+endif()
 # Under a sanitizer a benchmark would measure the sanitizer.
 if(NOT MERIDIAN_SANITIZE)
   add_subdirectory(bench)

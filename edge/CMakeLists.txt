@@ -1,4 +1,4 @@
-# A library for each room. What it links, with all that follows from that, is what the room may include.
+# One library for each module. A module may include the modules that it links, directly or indirectly.
 meridian_module(meridian_tiers UNIT tiers DIR tiers LINK meridian_base meridian_stats)
 meridian_module(meridian_ssd UNIT tiers DIR tiers/ssd LINK meridian_tiers meridian_net meridian_stats)
 meridian_module(meridian_memcached UNIT tiers DIR tiers/memcached

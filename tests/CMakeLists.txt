@@ -1,9 +1,9 @@
-# tests/<room>/*_test.cc mirrors the sources. The tests of related rooms share a binary, which a unity build compiles as one file.
-# `ninja unit_tests` builds all of them.
+# Each folder has the unit tests of one module. `ninja unit_tests` builds all of them.
 include(GoogleTest)
 add_custom_target(unit_tests)
-# gold links in half the time.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
+# gold links in half the time. Debian 13 has it only in an optional package.
+find_program(GOLD ld.gold)
+if(GOLD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
   set(test_link_options -fuse-ld=gold)
 endif()
 
@@ -11,16 +11,11 @@ add_library(source_dir STATIC base/source_dir.cc)
 target_link_libraries(source_dir PRIVATE meridian_flags)
 target_compile_definitions(source_dir PRIVATE MERIDIAN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-# meridian_tests(name [OPTIMIZED] DIRS folders... SOURCES helpers... LINK libraries...)
-# OPTIMIZED is for simulated disks and fleets and for whole traces, where the tests themselves do the work.
-function(meridian_tests name)
-  cmake_parse_arguments(ARG "OPTIMIZED" "" "DIRS;SOURCES;LINK" ${ARGN})
-  list(TRANSFORM ARG_DIRS APPEND /*_test.cc)
-  file(GLOB sources CONFIGURE_DEPENDS ${ARG_DIRS} ${ARG_SOURCES})
+function(meridian_test_binary name optimized sources libraries)
   add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE ${ARG_LINK} source_dir GTest::gmock GTest::gtest_main)
+  target_link_libraries(${name} PRIVATE ${libraries} source_dir GTest::gmock GTest::gtest_main)
   target_link_options(${name} PRIVATE ${test_link_options})
-  if(ARG_OPTIMIZED AND NOT MERIDIAN_SANITIZE)
+  if(optimized AND NOT MERIDIAN_SANITIZE)
     target_compile_options(${name} PRIVATE ${cold_options})
     meridian_use_precompiled(${name} cold_headers)
   else()
@@ -31,7 +26,38 @@ function(meridian_tests name)
   add_test(NAME ${name} COMMAND ${name})
 endfunction()
 
-meridian_tests(edge_test DIRS edge edge/access edge/body edge/control edge/health edge/limits purge tiers tiers/memcached LINK meridian_edge)
+# meridian_tests(name [OPTIMIZED] DIRS folders... SOURCES helpers... LINK libraries...)
+# A unity build compiles the tests of all these folders as one file, into the binary `name`. Other builds make one binary for each
+# folder: edge_request_test for edge/request. OPTIMIZED is for simulated disks and fleets and for whole traces, where the tests
+# themselves do the work.
+function(meridian_tests name)
+  cmake_parse_arguments(ARG "OPTIMIZED" "" "DIRS;SOURCES;LINK" ${ARGN})
+  if(ARG_SOURCES)
+    file(GLOB helpers CONFIGURE_DEPENDS ${ARG_SOURCES})
+  endif()
+  if(CMAKE_UNITY_BUILD)
+    list(TRANSFORM ARG_DIRS APPEND /*_test.cc)
+    file(GLOB sources CONFIGURE_DEPENDS ${ARG_DIRS})
+    list(APPEND sources ${helpers})
+    list(SORT sources)
+    meridian_test_binary(${name} ${ARG_OPTIMIZED} "${sources}" "${ARG_LINK}")
+    return()
+  endif()
+  if(helpers)
+    add_library(${name}_helpers STATIC ${helpers})
+    target_link_libraries(${name}_helpers PUBLIC ${ARG_LINK} source_dir GTest::gmock)
+    set(ARG_LINK ${name}_helpers)
+  endif()
+  foreach(folder ${ARG_DIRS})
+    file(GLOB sources CONFIGURE_DEPENDS ${folder}/*_test.cc)
+    string(MAKE_C_IDENTIFIER ${folder}_test binary)
+    meridian_test_binary(${binary} ${ARG_OPTIMIZED} "${sources}" "${ARG_LINK}")
+  endforeach()
+endfunction()
+
+set(edge_folders access announce body control fill fleet health limits listen peers request server sites store telemetry upgrade worker)
+list(TRANSFORM edge_folders PREPEND edge/)
+meridian_tests(edge_test DIRS ${edge_folders} purge tiers tiers/memcached LINK meridian_edge)
 meridian_tests(control_plane_test DIRS control-plane health SOURCES control-plane/etcd_servers.cc control-plane/failing_vfs.cc
   LINK meridian_control)
 meridian_tests(lib_test DIRS acme coding config dns docs geo http http/h2 live origin probe wire

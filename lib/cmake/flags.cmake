@@ -1,4 +1,4 @@
-# The options of the compiler: warnings, sanitizers, and the levels of optimization.
+# The options of the compiler: warnings, hardening, sanitizers, and the levels of optimization.
 add_library(meridian_flags INTERFACE)
 # Our own code throws nothing, and the compiler is an eighth quicker when it knows that. A target that includes yaml-cpp or CLI11 sets
 # the property MERIDIAN_EXCEPTIONS.
@@ -20,6 +20,31 @@ else()
     target_compile_options(meridian_flags INTERFACE -Wno-subobject-linkage)
   endif()
 endif()
+
+# The hardening of Debian's dpkg-buildflags with hardening=+all, which its nginx uses. Sanitizers have stricter checks of their own.
+if(NOT MERIDIAN_SANITIZE)
+  add_compile_options(-fstack-protector-strong -fstack-clash-protection -Wformat -Werror=format-security)
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+    add_compile_options(-fcf-protection)
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+    add_compile_options(-mbranch-protection=standard)
+  endif()
+  # The checks need optimization. Ubuntu's compiler defines a level of its own.
+  if(NOT is_debug_build)
+    add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  endif()
+  # CMAKE_POSITION_INDEPENDENT_CODE would compile the static libraries with the slower -fPIC.
+  set(is_shared_object $<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>)
+  add_compile_options($<$<NOT:${is_shared_object}>:-fPIE>)
+  add_link_options($<$<NOT:${is_shared_object}>:-pie> -Wl,-z,relro,-z,now,-z,noexecstack)
+endif()
+
+if(MERIDIAN_COVERAGE)
+  # Each program merges its counts into one file when it exits.
+  add_compile_options(-fprofile-instr-generate=${CMAKE_BINARY_DIR}/profiles/%m.profraw -fcoverage-mapping)
+  add_link_options(-fprofile-instr-generate)
+endif()
+
 if(MERIDIAN_SANITIZE)
   # g++ 12 sees uninitialized members in the standard library's own code once sanitizers are on.
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
@@ -42,25 +67,25 @@ if(MERIDIAN_FUZZ)
 endif()
 
 # Without the second option g++ compiles a function for each type that std::move or std::forward gets.
-set(unoptimized_options -O0)
+set(unoptimized_options -O0 -U_FORTIFY_SOURCE)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND unoptimized_options -ffold-simple-inlines)
 endif()
 
-# Cold code runs at the start, or for a person. With less optimization it compiles in half the time.
+# Cold code is the code that no request runs through. With less optimization it compiles in half the time.
 if(MERIDIAN_SANITIZE)
   # With sanitizers, optimizing the large hot units takes longer than their tests gain from it.
   set(large_options -O0)
   set(cold_options -O0)
-  # The rooms that compute with addresses are not cold.
+  # The modules that compute with addresses are not cold.
   if(MERIDIAN_SANITIZE MATCHES undefined)
     list(APPEND cold_options -fno-sanitize=alignment,pointer-overflow)
   endif()
-else()
-  # With -O1 g++ 12 takes an std::optional that is checked for one that is not.
-  set(cold_options $<$<CONFIG:RelWithDebInfo>:-O1> $<$<CONFIG:RelWithDebInfo>:-g0> $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+elseif(MERIDIAN_QUICK_COMPILE)
+  # With -O1 g++ 12 warns of uninitialized values in an std::optional that has been checked.
+  set(cold_options -O1 -g0 $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   # Cold code gains from inlining. These passes of -O1 take a sixth of the time, and gain it little.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     list(APPEND cold_options -fno-tree-pta -fno-tree-dominator-opts -fno-tree-loop-optimize -fno-tree-dse -fno-tree-bit-ccp -fno-tree-sink
       -fno-tree-reassoc -fno-thread-jumps -fno-forward-propagate -fno-dse -fno-move-loop-invariants -fno-shrink-wrap -fno-ipa-modref
       -fno-inline-functions-called-once -fira-region=one)
@@ -72,6 +97,9 @@ if(MERIDIAN_SANITIZE)
   set(test_options ${cold_options})
 elseif(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
   set(test_options ${unoptimized_options})
+endif()
+if(MERIDIAN_COVERAGE)
+  list(APPEND test_options -fno-coverage-mapping)
 endif()
 # The fuzzer needs to see no branches of tests.
 if(MERIDIAN_FUZZ)

@@ -1,6 +1,6 @@
-# Rooms, and the units in which they are compiled.
+# Modules, and the units in which they are compiled.
 #
-# A unit is a library of several rooms. A unity build compiles it as one file, so the compiler reads each header and makes each
+# A unit is a library of several modules. A unity build compiles it as one file, so the compiler reads each header and makes each
 # template once. A name in an unnamed namespace must therefore be unique in its unit.
 #
 # The compiler needs up to 2 GB for a unit, and 10 GB for all at once. A machine with less memory compiles them in parts.
@@ -42,7 +42,7 @@ meridian_unit(cli ${cold_options})
 meridian_unit(tiers)
 # The readers of all command lines (the files *options.cc) and of YAML. They share a unit because CLI11 and yaml-cpp throw exceptions and
 # are slow to compile.
-meridian_unit(readers ${cold_options} ${unoptimized_options})
+meridian_unit(readers ${cold_options})
 set_target_properties(unit_readers PROPERTIES MERIDIAN_EXCEPTIONS ON)
 target_link_libraries(unit_readers PUBLIC meridian_config PRIVATE CLI11::CLI11)
 meridian_unit(name_server ${large_options})
@@ -54,14 +54,20 @@ meridian_unit(origin ${cold_options})
 foreach(name control edge_cold lib_cold cli lab steering origin)
   meridian_use_precompiled(unit_${name} cold_headers)
 endforeach()
-# The two halves of a room call each other.
+# A unity build reads the headers of these units only once, and their options differ.
+if(MERIDIAN_PRECOMPILE AND NOT CMAKE_UNITY_BUILD)
+  foreach(name edge_hot lib_hot tiers name_server replay)
+    meridian_use_precompiled(unit_${name} cold_headers)
+  endforeach()
+endif()
+# The two halves of a module call each other.
 foreach(name lib edge)
   target_link_libraries(unit_${name}_hot PUBLIC unit_${name}_cold)
   target_link_libraries(unit_${name}_cold PUBLIC unit_${name}_hot)
 endforeach()
 
-# meridian_module(name UNIT unit DIR folder [COLD names...] [READERS names...] LINK libraries...): a room, with the sources of a folder (not
-# below it) except main.cc. In a room of lib_hot or edge_hot, COLD names the sources that no request runs through: they go to lib_cold or
+# meridian_module(name UNIT unit DIR folder [COLD names...] [READERS names...] LINK libraries...): a module, with the sources of a folder (not
+# below it) except main.cc. In a module of lib_hot or edge_hot, COLD names the sources that no request runs through: they go to lib_cold or
 # edge_cold. READERS names more sources for the unit `readers`.
 function(meridian_module name)
   cmake_parse_arguments(ARG "" "UNIT;DIR" "COLD;READERS;LINK" ${ARGN})
@@ -82,7 +88,7 @@ function(meridian_module name)
   add_library(${name} INTERFACE)
   target_link_libraries(${name} INTERFACE unit_${ARG_UNIT})
   # The linker keeps the first copy of a template, and that must be the most optimized one. Objects come before libraries.
-  if(ARG_UNIT MATCHES "_hot$|^tiers$" AND NOT MERIDIAN_SANITIZE)
+  if(ARG_UNIT MATCHES "_hot$|^tiers$" AND MERIDIAN_QUICK_COMPILE)
     target_link_libraries(${name} INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:$<TARGET_OBJECTS:unit_${ARG_UNIT}>>)
   endif()
   if(readers)

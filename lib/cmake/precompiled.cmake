@@ -1,5 +1,5 @@
-# Precompiled headers. In a unity build the cold units share one set, and the tests another. The preset `debug` and clang-tidy read
-# every header from its source.
+# Precompiled headers: one set for the programs and one for the tests. The preset `debug` and clang-tidy read every header from its source.
+option(MERIDIAN_PRECOMPILE "Precompile common headers (the default in unity builds)" ${CMAKE_UNITY_BUILD})
 set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <cstring> <deque> <filesystem> <fstream> <functional> <map>
   <memory> <optional> <set> <span> <sstream> <string> <string_view> <thread> <unordered_map> <utility> <vector>)
 foreach(header config/edge_config config/fleet_config lib/base/digest lib/base/hash lib/http/client lib/http/server lib/net/event_loop
@@ -9,7 +9,7 @@ endforeach()
 
 # meridian_precompile(name OPTIONS options... [HEADERS more...] [LINK libraries...]): a set for the targets with these options.
 function(meridian_precompile name)
-  if(NOT CMAKE_UNITY_BUILD)
+  if(NOT MERIDIAN_PRECOMPILE)
     return()
   endif()
   cmake_parse_arguments(ARG "" "" "OPTIONS;HEADERS;LINK" ${ARGN})
@@ -22,10 +22,12 @@ function(meridian_precompile name)
 endfunction()
 
 function(meridian_use_precompiled target name)
-  if(CMAKE_UNITY_BUILD)
+  if(MERIDIAN_PRECOMPILE)
     target_precompile_headers(${target} REUSE_FROM ${name})
   endif()
 endfunction()
 
 meridian_precompile(cold_headers OPTIONS ${cold_options})
-meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)
+if(BUILD_TESTING)
+  meridian_precompile(test_headers OPTIONS ${test_options} HEADERS <gmock/gmock.h> <gtest/gtest.h> LINK GTest::gmock)
+endif()
