@@ -26,6 +26,12 @@ class BenchError(Exception):
     """A measurement is impossible. The message says what to do about it."""
 
 
+def default_build() -> pathlib.Path:
+    """Returns the build folder of the preset `package`, which published figures use, or else that of `release`."""
+    package = ROOT / "build" / "package"
+    return package if (package / "bin" / "meridian-edge").exists() else ROOT / "build" / "release"
+
+
 def add_habit(parser):
     parser.add_argument("--quick", action="store_true", help="take about two minutes: shorter rounds, smaller sets")
     parser.add_argument("--json", metavar="FILE", help="write the results to this file, too")

@@ -127,10 +127,10 @@ build_preset() {
   if [[ ${#targets[@]} -eq 0 ]]; then
     mapfile -t targets < <(unit_test_names "$preset")
     case $preset in
-      release) if $everything; then targets+=(sim_test); fi ;;
       asan-ubsan) targets+=(programs fuzz_targets) ;;
       tsan) if $soak; then targets+=(programs); fi ;;
-      debug) targets=(all) ;;
+      debug | dev) targets=(all) ;;
+      coverage) targets+=(programs meridian-docs) ;;
     esac
   fi
   cmake --build --preset "$preset" -j "$jobs" --target "${targets[@]}"
@@ -261,6 +261,9 @@ corpora() {
 # lab, where the search for leaks looks into the wrong /proc.
 not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py drill_all.py failover.py fleet_drill.py guide.py incidents.py input_limits.py install.py lab.py lab_faults.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py released_offers.py runbooks.py)
 
+# These test the decisions of the control plane and of observers, with code that other scenarios and unit tests run under sanitizers.
+sanitized_in_soak=(control_etcd.py doctor.py every_state.py health.py observers.py region_returns.py rollout.py scaling.py site_tokens.py)
+
 # scenarios PRESET PATH...: they wait more than they work, so there are more of them at once than processors.
 scenarios() {
   local preset=$1
@@ -280,10 +283,10 @@ scenarios() {
   "$python" tests/results.py pytest "$preset scenarios" "$status" "$report" "$again" >>"$results"
 }
 
-# counted NAME COMMAND: the command prints "N passed, N failed, N skipped" as its last line.
+# counted NAME COMMAND...: the command prints "N passed, N failed, N skipped" as its last line. $limit_s is its time limit.
 counted() {
   local out=$logs/$1.out status
-  MERIDIAN_BIN_DIR=$PWD/build/release/bin timeout --foreground 900 "$2" >"$out" 2>&1
+  MERIDIAN_BIN_DIR=$PWD/build/release/bin timeout --foreground "${limit_s:-900}" "${@:2}" >"$out" 2>&1
   status=$?
   cat "$out"
   "$python" tests/results.py counted "$1" "$status" "$out" >>"$results"
@@ -306,6 +309,10 @@ stress() {
 
 simulation() {
   local report=$PWD/$logs/simulation.json status
+  if ! build_preset release sim_test; then
+    failed "simulation: build" 1
+    return 1
+  fi
   build/release/bin/sim_test --gtest_output="json:$report"
   status=$?
   "$python" tests/results.py gtest "simulation" "$status" "$report" >>"$results"
@@ -357,6 +364,13 @@ check_shell() {
 check_benchmarks() {
   git ls-files -z 'bench/*.cc' ':!bench/replay' |
     xargs -0 -n 1 -P "$jobs" clang++ -std=c++20 -I. -fsyntax-only -fno-exceptions -Wall -Wextra -Wconversion -Wthread-safety -Werror
+}
+
+# Debian has no actionlint. Where micromamba exists, this takes it from conda-forge.
+find_actionlint() {
+  local folder=$PWD/build/actionlint
+  PATH=$PATH:$folder/bin
+  command -v actionlint >/dev/null || micromamba create -q -y -p "$folder" -c conda-forge --override-channels actionlint &>/dev/null
 }
 
 check_alerts() {
