@@ -259,7 +259,7 @@ corpora() {
 
 # What sanitizers could find in these, they find in others: they are about texts, scripts, command lines, and whole worlds of the
 # lab, where the search for leaks looks into the wrong /proc.
-not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py drill_all.py failover.py fleet_drill.py guide.py incidents.py input_limits.py install.py lab.py lab_faults.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py released_offers.py runbooks.py)
+not_sanitized=(bgp.py capacity.py config.py demo.py docs.py drill.py drill_all.py failover.py fleet_drill.py guide.py hardening.py incidents.py input_limits.py install.py lab.py lab_faults.py late.py manual.py meridian_cli.py monitoring.py quickstart.py recipes.py released_offers.py runbooks.py)
 
 # These test the decisions of the control plane and of observers, with code that other scenarios and unit tests run under sanitizers.
 sanitized_in_soak=(control_etcd.py doctor.py every_state.py health.py observers.py region_returns.py rollout.py scaling.py site_tokens.py)

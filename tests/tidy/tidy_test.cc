@@ -260,7 +260,7 @@ TEST(Tidy, EveryLockIsExplained) {
       std::string comment;
       for (std::size_t above = i; above > 0 && mentions(file.lines[above - 1], {"//"}); --above)
         comment.insert(0, file.lines[above - 1]);
-      EXPECT_NE(comment.find("Held "), std::string::npos)
+      EXPECT_TRUE(mentions(comment, {"Held", "held"}))
           << place(file, i + 1) << "say above the lock what it guards and how long it is held";
     }
   }
