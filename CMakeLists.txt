@@ -1,7 +1,8 @@
 # Meridian's build. Each module is a target (lib/cmake/module.cmake). docs/architecture.md says which module may include which, and
 # tests/tidy enforces that.
 cmake_minimum_required(VERSION 3.25)
-project(meridian VERSION 0.1.0 LANGUAGES C CXX)
+# This is the only place of the version number.
+project(meridian VERSION 0.2.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 
 #include "config/values.h"
+#include "lib/base/version.h"
 
 namespace meridian::control {
 namespace {
@@ -59,7 +60,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option(
       "--restore", flags.restore,
       "put this backup file in the place of the log of this node, which must be stopped, and exit");
-  app.set_version_flag("--version", "meridian-control " MERIDIAN_VERSION);
+  app.set_version_flag("--version", version_line("meridian-control"));
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "control-plane/store/sqlite_store.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
+#include "lib/base/version.h"
 #include "lib/net/heartbeat.h"
 #include "lib/probe/allowed_resolver.h"
 
@@ -114,7 +115,7 @@ Program::~Program() = default;
 
 Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& config) {
   std::unique_ptr<Program> program(new Program(config));
-  program->registry_ = stats::Registry::create(stats::Program::kControl, MERIDIAN_VERSION);
+  program->registry_ = stats::Registry::create(stats::Program::kControl, build_version());
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   program->loop_ = *std::move(loop);

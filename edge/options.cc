@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "edge/server/version.h"
+#include "lib/base/version.h"
 
 namespace meridian::edge {
 namespace {
@@ -32,7 +32,7 @@ void add_options(CLI::App& app, Flags& flags) {
       "--admin", flags.admin, "Address and port for /metrics, /healthz and /readyz, if there is no --config");
   for (CLI::Option* option : {listen, origin, admin}) option->excludes(file);
   app.add_flag("--check", flags.check, "Check the configuration, print all mistakes, and exit");
-  app.set_version_flag("--version", std::string("meridian-edge ") + kVersion);
+  app.set_version_flag("--version", version_line("meridian-edge"));
 }
 
 }  // namespace

@@ -1,6 +1,14 @@
+set(version_source ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
+add_custom_target(version_source BYPRODUCTS ${version_source} VERBATIM COMMENT "Reading the version"
+  COMMAND ${CMAKE_COMMAND} -DNUMBER=${PROJECT_VERSION} -DSOURCES=${PROJECT_SOURCE_DIR} -DOUTPUT=${version_source}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/cmake/version.cmake)
+add_library(unit_version STATIC ${version_source})
+set_target_properties(unit_version PROPERTIES UNITY_BUILD OFF ARCHIVE_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_dependencies(unit_version version_source)
+
 meridian_module(meridian_base UNIT lib_hot DIR base
-  COLD bounded_file private_file systemd
-  LINK PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
+  COLD bounded_file crash_report private_file systemd
+  LINK unit_version PkgConfig::XXHASH OpenSSL::Crypto Threads::Threads)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # Chosen at run time, where the processor has it.
   set_source_files_properties(base/hash_avx2.cc TARGET_DIRECTORY unit_lib_hot PROPERTIES COMPILE_OPTIONS "-mavx2;-O3")

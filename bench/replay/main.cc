@@ -10,6 +10,7 @@
 #include "bench/replay/options.h"
 #include "bench/replay/report.h"
 #include "bench/replay/trace_reader.h"
+#include "lib/base/crash_report.h"
 
 namespace meridian::replay {
 namespace {
@@ -132,7 +133,8 @@ class Program {
       play(generate(mix, options_.objects, options_.requests, options_.seed),
            own_ssd || !options_.ssd.empty());
     }
-    if (results_.rows.empty()) give_up("no generated stream has this name; docs/operate/replay.md lists them");
+    if (results_.rows.empty())
+      give_up("no generated stream has this name; docs/operate/replay.md lists them");
   }
   void play(const Trace& trace, bool with_ssd) {
     const std::vector<Row> rows = compare(trace, settings_);
@@ -175,4 +177,7 @@ int run(int argc, char** argv) {
 }  // namespace
 }  // namespace meridian::replay
 
-int main(int argc, char** argv) { return meridian::replay::run(argc, argv); }
+int main(int argc, char** argv) {
+  meridian::install_crash_report("meridian-replay");
+  return meridian::replay::run(argc, argv);
+}

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "control-plane/cli/output.h"
+#include "lib/base/version.h"
 #include "lib/http/client.h"
 
 namespace meridian::cli {
@@ -44,7 +45,7 @@ Result<http::ClientRequest> request_for_url(const std::string& url) {
   if (std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
     return wrong("the URL has spaces or characters that are not ASCII");
   request.timeout_ms = request.silence_ms = kDownloadSilenceMs;
-  http::append_field(request.fields, "User-Agent", "meridian");
+  http::append_field(request.fields, "User-Agent", user_agent("meridian"));
   return request;
 }
 

@@ -2,8 +2,10 @@
 
 #include "control-plane/cli/options.h"
 #include "control-plane/cli/output.h"
+#include "lib/base/crash_report.h"
 
 int main(int argc, char** argv) {
+  meridian::install_crash_report("meridian");
   using meridian::cli::Options;
   const meridian::cli::CommandLine line = meridian::cli::parse_command_line(argc, argv);
   if (line.options.command == Options::Command::kNone) {

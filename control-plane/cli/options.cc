@@ -10,6 +10,7 @@
 #include "control-plane/cli/fleet_options.h"
 #include "control-plane/cli/region_drill.h"
 #include "lib/base/clock.h"
+#include "lib/base/version.h"
 
 namespace meridian::cli {
 namespace {
@@ -202,7 +203,7 @@ void add_all(CLI::App& app, std::string& output, Options& options) {
   app.fallthrough();
   app.add_option("--output", output, "output format: json or table")->check(CLI::IsMember({"json", "table"}));
   app.add_option("--login", options.login_file, "file with the login, in place of the default one");
-  app.set_version_flag("--version", "meridian " MERIDIAN_VERSION);
+  app.set_version_flag("--version", version_line("meridian"));
   add_login(app, options);
   add_looking(app, options);
   add_live(app, options);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/bounded_file.h"
+#include "lib/base/version.h"
 #include "lib/wire/region_drain.h"
 
 namespace meridian::name_server {
@@ -32,7 +33,7 @@ Result<std::string> token_of(const std::string& path) {
 std::string fields_with(const std::string& token) {
   std::string fields;
   http::append_field(fields, "Authorization", "Bearer " + token);
-  http::append_field(fields, "User-Agent", "meridian-dns");
+  http::append_field(fields, "User-Agent", user_agent("meridian-dns"));
   return fields;
 }
 

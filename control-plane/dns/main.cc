@@ -3,6 +3,7 @@
 
 #include "control-plane/dns/options.h"
 #include "control-plane/dns/program.h"
+#include "lib/base/crash_report.h"
 #include "lib/base/systemd.h"
 #include "lib/net/signal_watch.h"
 
@@ -36,6 +37,7 @@ int run(const meridian::config::DnsConfig& config) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  meridian::install_crash_report("meridian-dns");
   // A reload signal that arrives while the configuration is read must not end the process.
   SignalWatch::block({SIGHUP});
   const auto line = meridian::name_server::parse_command_line(argc, argv);

@@ -5,6 +5,7 @@
 
 #include "control-plane/dns/kept_state.h"
 #include "lib/base/bounded_file.h"
+#include "lib/base/version.h"
 
 namespace meridian::name_server {
 
@@ -65,7 +66,7 @@ void NeighbourDiscovery::begin_round() {
   if (const Result<std::string> token = read_first_line(config_.token_file); token && !token->empty()) {
     fields_.clear();
     http::append_field(fields_, "Authorization", "Bearer " + *token);
-    http::append_field(fields_, "User-Agent", "meridian-dns");
+    http::append_field(fields_, "User-Agent", user_agent("meridian-dns"));
     http::append_field(fields_, "Content-Type", "application/json");
   }
   pending_ = nodes_.size();

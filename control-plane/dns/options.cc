@@ -4,6 +4,7 @@
 
 #include "config/geo_warnings.h"
 #include "lib/base/clock.h"
+#include "lib/base/version.h"
 
 namespace meridian::name_server {
 namespace {
@@ -29,7 +30,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option("--config", flags.file, "configuration file (docs/reference/dns.md)")->required();
   app.add_flag("--check", flags.check,
                "check the configuration and the document that it names, print their errors, and exit");
-  app.set_version_flag("--version", "meridian-dns " MERIDIAN_VERSION);
+  app.set_version_flag("--version", version_line("meridian-dns"));
 }
 
 // Unusable GeoIP files are only warnings, because the node starts without them.

@@ -14,6 +14,7 @@
 #include "lib/base/aead.h"
 #include "lib/base/private_file.h"
 #include "lib/base/systemd.h"
+#include "lib/base/version.h"
 #include "lib/net/heartbeat.h"
 
 namespace meridian::name_server {
@@ -51,7 +52,7 @@ Result<std::unique_ptr<Program>> Program::create(const config::DnsConfig& config
 
 Program::Program(const config::DnsConfig& config)
     : config_(config),
-      registry_(stats::Registry::create(stats::Program::kDns, MERIDIAN_VERSION)),
+      registry_(stats::Registry::create(stats::Program::kDns, build_version())),
       limit_(config.rate_limit),
       serial_(serial_folder(config)) {}
 

@@ -6,6 +6,7 @@
 #include "deploy/lab/options.h"
 #include "deploy/lab/router.h"
 #include "deploy/lab/run_world.h"
+#include "lib/base/crash_report.h"
 
 namespace {
 
@@ -52,6 +53,7 @@ int run_networks(const lab::Plan& plan) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  meridian::install_crash_report("meridian-lab");
   // Whoever reads what the lab writes may be gone.
   std::signal(SIGPIPE, SIG_IGN);
   const auto line = lab::parse_command_line(argc, argv);

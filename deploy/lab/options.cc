@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "lib/base/version.h"
+
 namespace meridian::lab {
 namespace {
 
@@ -84,7 +86,7 @@ void add_options(CLI::App& app, Flags& flags) {
          "applies")
       ->type_name("WAYS=SHAPE")
       ->needs(region);
-  app.set_version_flag("--version", "meridian-lab " MERIDIAN_VERSION);
+  app.set_version_flag("--version", version_line("meridian-lab"));
 }
 
 }  // namespace

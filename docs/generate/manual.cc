@@ -13,7 +13,6 @@
 #include "docs/generate/defaults.h"
 #include "docs/generate/pages.h"
 #include "edge/options.h"
-#include "edge/server/version.h"
 #include "origin/server/options.h"
 
 // Manual pages in the man(7) macros, which mandoc and groff read alike.
@@ -64,7 +63,7 @@ std::string head(std::string_view name, char section, std::string_view about) {
   std::string page =
       ".\\\" Made by meridian-docs. Edit the tables and command lines, then run meridian-docs --write.\n";
   page.append(".TH ").append(upper(name)).append(" ").append(1, section);
-  page.append(" \"\" \"Meridian ").append(edge::kVersion).append("\" Meridian\n.SH NAME\n");
+  page.append(" \"\" Meridian Meridian\n.SH NAME\n");
   return page.append(roff(name)).append(" \\- ").append(roff(about)).append("\n");
 }
 

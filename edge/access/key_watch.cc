@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/version.h"
+
 namespace meridian::edge {
 namespace {
 
@@ -76,7 +78,7 @@ Result<void> KeyWatch::fetch(const KeySource::Place& place) {
   http::ClientRequest request;
   request.target = (url.compare(path, 1, "/") == 0 ? "" : "/") + url.substr(path);
   http::append_field(request.fields, "Accept", "application/jwk-set+json, application/json");
-  http::append_field(request.fields, "User-Agent", "meridian-edge");
+  http::append_field(request.fields, "User-Agent", user_agent("meridian-edge"));
   fetch_ = client_->send(std::move(request), [this](Result<http::ClientResponse> response) {
     take(key_set_in(std::move(response)));
     fetch_.reset();

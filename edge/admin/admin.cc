@@ -1,9 +1,9 @@
 #include "edge/admin/admin.h"
 
 #include "edge/admin/status_json.h"
-#include "edge/server/version.h"
 #include "lib/base/bounded_file.h"
 #include "lib/base/digest.h"
+#include "lib/base/version.h"
 #include "lib/http/bearer.h"
 #include "lib/wire/json.h"
 #include "lib/wire/json_format.h"
@@ -23,7 +23,7 @@ std::string config_version_json(const config::EdgeConfig& config) {
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object();
-  json.key("program").string(kVersion);
+  json.key("program").string(build_version());
   json.key("source").string(config.source);
   json.key("version").string(config.version);
   json.end_object();

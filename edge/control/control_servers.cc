@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/hash.h"
+#include "lib/base/version.h"
 #include "lib/http/message.h"
 
 namespace meridian::edge {
@@ -42,7 +43,7 @@ void ControlServers::begin_anew() {
 std::string ControlServers::fields() const {
   std::string fields;
   if (!token_.empty()) http::append_field(fields, "Authorization", "Bearer " + token_);
-  http::append_field(fields, "User-Agent", "meridian-edge");
+  http::append_field(fields, "User-Agent", user_agent("meridian-edge"));
   return fields;
 }
 

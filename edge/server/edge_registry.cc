@@ -2,8 +2,6 @@
 
 #include <string_view>
 
-#include "edge/server/version.h"
-
 namespace meridian::edge {
 namespace {
 
@@ -25,13 +23,14 @@ constexpr std::string_view kMissTokens[] = {
 #define REFUSAL(id, token, status, explanation) token,
 constexpr std::string_view kAccessTokens[] = {
 #include "edge/access/refusal.def"
+#include "lib/base/version.h"
 };
 #undef REFUSAL
 
 }  // namespace
 
 std::unique_ptr<stats::Registry> create_edge_registry() {
-  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, kVersion);
+  std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, build_version());
   registry->register_labels(stats::LabelSet::kBadRequestReason, kBadMessageTokens);
   registry->register_labels(stats::LabelSet::kNotStoredReason, kNotStoredTokens);
   registry->register_labels(stats::LabelSet::kMissReason, kMissTokens);

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "edge/fleet/control_report.h"
-#include "edge/server/version.h"
+#include "lib/base/version.h"
 
 namespace meridian::edge {
 
@@ -14,7 +14,7 @@ Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::E
   if (!log) return Failure(log.error());
   telemetry->log_ = *std::move(log);
   if (!config.tracing) return telemetry;
-  auto tracing = Tracing::start(config, telemetry->log_->records(), kVersion, std::move(say));
+  auto tracing = Tracing::start(config, telemetry->log_->records(), build_version(), std::move(say));
   if (!tracing) return Failure(tracing.error());
   telemetry->tracing_ = *std::move(tracing);
   return telemetry;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "edge/server/edge_registry.h"
-#include "edge/server/version.h"
 #include "edge/store/tier_report.h"
+#include "lib/base/version.h"
 
 namespace meridian::edge {
 namespace {
@@ -103,7 +103,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
                                    .site_series = sites_.series(),
                                    .fleet_config = loader_.fleet(),
                                    .is_draining = [this] { return draining(); },
-                                   .version = kVersion,
+                                   .version = build_version(),
                                    .say = say_});
     if (!agent) return Failure(agent.error());
     agent_ = *std::move(agent);

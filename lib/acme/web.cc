@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lib/acme/messages.h"
+#include "lib/base/version.h"
 #include "lib/http/date.h"
 #include "lib/wire/managed_certificate.h"
 
@@ -82,7 +83,7 @@ std::unique_ptr<Operation> Web::send(std::string method, const std::string& url,
   request.target = url.substr(path);
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
   request.timeout_ms = request.silence_ms = timeout_ms_;
-  http::append_field(request.fields, "User-Agent", "meridian");
+  http::append_field(request.fields, "User-Agent", user_agent("meridian"));
   if (!body.empty()) http::append_field(request.fields, "Content-Type", "application/jose+json");
   request.body = std::move(body);
 

@@ -29,7 +29,6 @@ endif()
 function(meridian_unit name)
   add_library(unit_${name} STATIC)
   target_compile_options(unit_${name} PRIVATE ${ARGN})
-  target_compile_definitions(unit_${name} PRIVATE MERIDIAN_VERSION="${PROJECT_VERSION}")
 endfunction()
 
 # The largest units come first, so that no processor works alone at the end.

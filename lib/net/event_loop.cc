@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "lib/base/check.h"
+#include "lib/base/crash_report.h"
 #include "lib/net/send_batch.h"
 #include "lib/net/system_error.h"
 #include "lib/net/timer_wheel.h"
@@ -87,6 +88,7 @@ EventLoop::~EventLoop() {
 }
 
 void EventLoop::run() {
+  use_signal_stack();
   do {
     turn(!stopping_.load(std::memory_order_acquire));
   } while (!stopping_.load(std::memory_order_acquire));

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "lib/base/version.h"
 #include "lib/probe/allowed_resolver.h"
 #include "lib/probe/asked_addresses.h"
 
@@ -32,7 +33,7 @@ std::vector<std::string> seen_by_node(const std::string& self, const std::vector
 
 Observer::Observer(Parts parts)
     : parts_(std::move(parts)),
-      context_{parts_.loop, parts_.program + " (observer " + parts_.self + ")", nullptr, nullptr},
+      context_{parts_.loop, user_agent(parts_.program) + " (observer " + parts_.self + ")", nullptr, nullptr},
       requests_timer_(parts_.loop, [this] { look_at_requests(); }) {}
 
 Result<std::unique_ptr<Observer>> Observer::create(Parts parts) {

@@ -2,6 +2,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "lib/base/version.h"
+
 namespace meridian::origin {
 namespace {
 
@@ -64,7 +66,7 @@ void add_options(CLI::App& app, Flags& flags) {
   app.add_option("--seed", flags.seed, "seed for the random choices of faults, to repeat a run");
   app.add_flag("--listing", flags.listing, "list folders that have no index file");
   app.add_flag("--check", flags.check, "check the configuration, print all mistakes, and exit");
-  app.set_version_flag("--version", "meridian-origin " MERIDIAN_VERSION);
+  app.set_version_flag("--version", version_line("meridian-origin"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lib/base/systemd.h"
+#include "lib/base/version.h"
 #include "lib/http/bad_message.h"
 #include "lib/net/heartbeat.h"
 
@@ -31,7 +32,7 @@ Result<std::unique_ptr<Program>> Program::create(const config::OriginServerConfi
 Program::Program(const config::OriginServerConfig& config)
     : config_(config),
       rules_(config.rules),
-      registry_(stats::Registry::create(stats::Program::kOrigin, MERIDIAN_VERSION)) {
+      registry_(stats::Registry::create(stats::Program::kOrigin, build_version())) {
   registry_->register_labels(stats::LabelSet::kBadRequestReason, bad_request_reasons());
 }
 

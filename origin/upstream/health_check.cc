@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/random.h"
+#include "lib/base/version.h"
 #include "lib/stats/table.h"
 #include "origin/upstream/grpc_health.h"
 #include "origin/upstream/shared_group.h"
@@ -48,7 +49,8 @@ void HealthCheck::ask() {
   head.method_name = options.grpc_service ? "POST" : "GET";
   head.method = http::method_of(head.method_name);
   head.path = options.grpc_service ? kGrpcHealthPath : options.path;
-  head.fields.add("User-Agent", "Meridian (health check)");
+  static const std::string agent = "Meridian (health check) " + user_agent("meridian-edge");
+  head.fields.add("User-Agent", agent);
   if (options.grpc_service)
     head.fields.add(http::FieldId::kContentType, http::kGrpcType);
   else

@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 
+import dns.message
+import dns.query
 import pytest
 from conftest import ROOT
 from machine import Machine, until
@@ -26,6 +28,8 @@ regions: [ { name: eu, country: IE, addresses: [192.0.2.10] } ]
 steering: { zone: cdn.example.test, name_servers: [ { name: ns1.cdn.example.test, addresses: [192.0.2.53] } ] }
 sites: [ { name: shop, hosts: [shop.example.test], origins: [ { url: "http://127.0.0.1:8000" } ] } ]
 """
+# Matches every package except those whose name ends with "-dbgsym".
+NO_SYMBOLS = "*[!m]_*_*.deb"
 # What the machine itself writes.
 PASSING = re.compile(r"/(dev|proc|run|shared|sys|tmp)/|/var/(cache|log/journal|lib/dpkg|lib/systemd)/|/var/log/dpkg\.log$"
                      r"|/etc/((passwd|g?shadow|group)-|\.pwd\.lock)$")
@@ -98,7 +102,7 @@ def test_lintian_has_no_complaint(packages: pathlib.Path) -> None:
 
 
 def test_installed_services_say_which_file_they_want(machine: Machine, before: tuple[set[str], str]) -> None:
-    said = machine.must("sh", "-c", "dpkg --install /shared/*.deb")
+    said = machine.must("sh", "-c", f"dpkg --install /shared/{NO_SYMBOLS}")
     for service in CONFIGURATIONS:
         assert f"{service} does not start without {config_of(service)}" in said
         assert machine.run("systemctl", "start", service).returncode != 0
@@ -123,6 +127,60 @@ def test_services_start_in_a_sandbox_and_not_as_root(machine: Machine) -> None:
         checked = machine.run("systemd-analyze", "security", "--threshold=20", service)
         assert checked.returncode == 0, checked.stdout
     assert get(EDGE, KEPT)[0] == 200
+
+
+def test_services_do_their_jobs_as_one_fleet(machine: Machine) -> None:
+    """The origin serves a file, which an edge caches for a control plane that purges it. The name server steers to the edge."""
+    control, edge = "/var/lib/meridian-control/fleet", "/var/lib/meridian/fleet"
+    machine.must("install", "-d", "-o", "meridian-control", control)
+    machine.must("install", "-d", "-o", "meridian-edge", edge)
+    machine.must("install", "-d", "/srv/www")
+
+    def restart(service: str, text: str) -> None:
+        machine.write(config_of(service), text)
+        machine.must("systemctl", "restart", service)
+
+    def meridian(*words: str) -> str:
+        return machine.must("env", "MERIDIAN_LOGIN=/tmp/login.json", "meridian", *words)
+
+    try:
+        machine.write("/srv/www/page.txt", "first")
+        restart("meridian-origin", "listen: 127.0.0.1:8000\nroot: /srv/www\n")
+        restart("meridian-control", f"listen: 127.0.0.1:7400\ndata: {control}\ntls: {{ own: true }}\n")
+        meridian("login", "--server", "https://127.0.0.1:7400", "--token-file", f"{control}/admin.token", "--ca", f"{control}/ca.pem")
+        machine.write("/tmp/fleet.yaml", FLEET.replace("[shop.example.test],", "[www.example.test], cache: { default_ttl: 1h },"))
+        meridian("config", "apply", "/tmp/fleet.yaml")
+        machine.must("sh", "-euc", f"MERIDIAN_LOGIN=/tmp/login.json meridian edge add eu-1 --region eu >{edge}/token; chown meridian-edge {edge}/token")
+        restart("meridian-edge", f"""listen: [ {{ address: ":80" }} ]\nregion: eu\npeers: {{ self: eu-1 }}
+cache: {{ ram: 32MiB, ssd: {{ path: {edge}/ssd, size: 256MiB }} }}
+control: {{ servers: ["https://127.0.0.1:7400"], data: {edge}, join_token: {edge}/token }}\n""")
+        until(lambda: get(EDGE, "/page.txt") == (200, b"first"), "the file at the edge")
+        machine.write("/srv/www/page.txt", "second")
+        assert get(EDGE, "/page.txt") == (200, b"first")
+        meridian("purge", "--site", "shop", "--wait")
+        assert get(EDGE, "/page.txt") == (200, b"second")
+        assert machine.must("meridian-edge", "--version").split()[1] in meridian("edge", "list")
+        answer = dns.query.udp(dns.message.make_query("shop.cdn.example.test", "A"), "127.0.0.1", timeout=60)
+        assert [record.address for record in answer.answer[0]] == ["192.0.2.10"]
+    finally:
+        for service, text in CONFIGURATIONS.items():
+            restart(service, text)
+        machine.must("rm", "-r", control, edge, "/srv/www")
+
+
+def test_symbol_packages_resolve_the_addresses_of_a_backtrace(packages: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    for package in (*packages.glob("meridian-edge_*.deb"), *packages.glob("meridian-edge-dbgsym_*")):
+        subprocess.run(["dpkg-deb", "--extract", package, tmp_path], check=True)
+
+    def read(*command: str | pathlib.Path) -> str:
+        return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+
+    program = tmp_path / "usr/bin/meridian-edge"
+    assert ".debug_line" not in read("readelf", "-SW", program)
+    build_id, = re.findall(r"Build ID: (\w+)", read("readelf", "-n", program))
+    symbols = tmp_path / f"usr/lib/debug/.build-id/{build_id[:2]}/{build_id[2:]}.debug"
+    address, = re.findall(r"(?m)^(\w+) T meridian::EventLoop::run\(\)$", read("nm", "-C", symbols))
+    assert "lib/net/event_loop.cc:" in read("addr2line", "-ie", symbols, address)
 
 
 def test_the_watchdog_ends_what_hangs(machine: Machine) -> None:
@@ -213,14 +271,14 @@ def test_a_stop_after_an_upgrade_finishes_requests(machine: Machine) -> None:
 def test_other_services_restart_with_an_upgrade(machine: Machine) -> None:
     others = [service for service in CONFIGURATIONS if service != "meridian-edge"]
     old = {service: machine.show(service, "MainPID") for service in others}
-    machine.must("sh", "-c", "dpkg --install /shared/meridian-[cdeo]*.deb")
+    machine.must("sh", "-c", f"dpkg --install /shared/meridian-[cdeo]{NO_SYMBOLS}")
     for service in others:
         assert machine.show(service, "MainPID") not in ("0", old[service])
 
 
 def test_a_stopped_service_stays_stopped_in_an_upgrade(machine: Machine) -> None:
     machine.must("systemctl", "stop", "meridian-edge", "meridian-dns")
-    said = machine.must("sh", "-c", "dpkg --install /shared/meridian-[cdeo]*.deb")
+    said = machine.must("sh", "-c", f"dpkg --install /shared/meridian-[cdeo]{NO_SYMBOLS}")
     for service in CONFIGURATIONS:
         is_stopped = service in ("meridian-edge", "meridian-dns")
         assert machine.show(service, "ActiveState") == ("inactive" if is_stopped else "active")
@@ -243,7 +301,7 @@ def test_removed_packages_keep_configuration_and_data(machine: Machine) -> None:
         assert machine.run("systemctl", "is-active", service).returncode != 0
         assert machine.must("cat", config_of(service)) == text
     machine.must("test", "-s", "/var/lib/meridian-control/log.db")
-    machine.must("sh", "-c", "dpkg --install /shared/meridian-[cdeo]*.deb")
+    machine.must("sh", "-c", f"dpkg --install /shared/meridian-[cdeo]{NO_SYMBOLS}")
     machine.must("systemctl", "is-active", *CONFIGURATIONS)
 
 

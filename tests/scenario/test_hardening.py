@@ -1,5 +1,6 @@
 """The programs are built with the compiler's hardening."""
 
+import pathlib
 import re
 import subprocess
 
@@ -17,6 +18,6 @@ def test_program_is_hardened(program):
     assert "__stack_chk_fail" in elf
     assert "GNU_RELRO" in elf and re.search(r"Flags:.* NOW.* PIE", elf)
     assert re.search(r"GNU_STACK.* RW  ?0x", elf), "the stack is executable"
-    cache = binary(program).parent.parent / "CMakeCache.txt"
+    cache = pathlib.Path(binary(program)).parent.parent / "CMakeCache.txt"
     if cache.exists() and "CMAKE_BUILD_TYPE:STRING=RelWithDebInfo" in cache.read_text(encoding="utf-8"):
         assert re.search(r"__\w+_chk@", elf), "_FORTIFY_SOURCE had no effect"

@@ -304,7 +304,7 @@ def run(*arguments):
 def test_help_and_version():
     wanted = run("--help")
     assert wanted.returncode == 0 and "--root" in wanted.stdout and "/faults" in wanted.stdout
-    assert re.fullmatch(r"meridian-origin \d+\.\d+\.\d+\n", run("--version").stdout)
+    assert re.fullmatch(r"meridian-origin \d+\.\d+\.\d+(\+\w+)?\n", run("--version").stdout)
 
 
 def test_mistakes_are_named(tmp_path):

@@ -1,0 +1,94 @@
+#include "lib/base/crash_report.h"
+
+#include <execinfo.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <cstring>
+#include <initializer_list>
+#include <memory>
+
+#include "lib/base/version.h"
+
+namespace meridian {
+namespace {
+
+#ifdef MERIDIAN_SANITIZED
+constexpr bool kReportsCrashes = false;
+#else
+constexpr bool kReportsCrashes = true;
+#endif
+
+struct FatalSignal {
+  int number;
+  const char* name;
+};
+constexpr FatalSignal kFatalSignals[] = {{SIGSEGV, "SIGSEGV"}, {SIGBUS, "SIGBUS"},   {SIGILL, "SIGILL"},
+                                         {SIGFPE, "SIGFPE"},   {SIGABRT, "SIGABRT"}, {SIGTRAP, "SIGTRAP"}};
+constexpr int kMaxFrames = 64;
+// SIGALRM ends the process after this time, in case standard error is a full pipe.
+constexpr unsigned kCrashReportTimeoutS = 5;
+
+const char* crashing_program = "";
+
+class SignalStack {
+ public:
+  SignalStack() : memory_(new char[kBytes]) {
+    const stack_t stack{.ss_sp = memory_.get(), .ss_flags = 0, .ss_size = kBytes};
+    ::sigaltstack(&stack, nullptr);
+  }
+  ~SignalStack() {
+    const stack_t none{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
+    ::sigaltstack(&none, nullptr);
+  }
+  SignalStack(const SignalStack&) = delete;
+  SignalStack& operator=(const SignalStack&) = delete;
+
+ private:
+  static constexpr std::size_t kBytes = std::size_t{64} * 1024;
+  std::unique_ptr<char[]> memory_;
+};
+
+// Must not allocate or lock, because the crash may have happened inside malloc().
+void on_fatal_signal(int number) {
+  ::alarm(kCrashReportTimeoutS);
+  const char* name = "";
+  for (const FatalSignal& signal : kFatalSignals) {
+    if (signal.number == number) name = signal.name;
+  }
+  for (const char* text :
+       {crashing_program, " ", build_version(), " crashed with ", name, ". Backtrace:\n"}) {
+    if (::write(STDERR_FILENO, text, std::strlen(text)) < 0) break;
+  }
+  std::array<void*, kMaxFrames> frames{};
+  ::backtrace_symbols_fd(frames.data(), ::backtrace(frames.data(), kMaxFrames), STDERR_FILENO);
+  // The signal stays blocked until the handler returns, so a core dump shows the place of the fault.
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
+}  // namespace
+
+void install_crash_report(const char* program) {
+  if (!kReportsCrashes) return;
+  crashing_program = program;
+  // The first call loads the unwinder, which allocates.
+  void* frame = nullptr;
+  ::backtrace(&frame, 1);
+  use_signal_stack();
+  struct sigaction action {};
+  action.sa_handler = on_fatal_signal;
+  action.sa_flags = SA_ONSTACK;
+  sigemptyset(&action.sa_mask);
+  // A closed standard error must not replace the fatal signal by SIGPIPE.
+  sigaddset(&action.sa_mask, SIGPIPE);
+  for (const FatalSignal& signal : kFatalSignals) ::sigaction(signal.number, &action, nullptr);
+}
+
+void use_signal_stack() {
+  if (!kReportsCrashes) return;
+  thread_local const SignalStack stack;
+}
+
+}  // namespace meridian
