@@ -7,7 +7,7 @@
 #include "control-plane/program.h"
 #include "lib/net/certificates.h"
 
-// The numbers of a node, as its parts have counted them.#include "lib/wire/fault_summary.h"
+// The metrics of a control node.
 
 namespace meridian::control {
 namespace {
