@@ -10,11 +10,12 @@ namespace {
 
 class LiveRequestsTest : public testing::Test {
  protected:
-  static std::shared_ptr<const live::OpenQuestion> question(std::string id, std::optional<live::TopBy> top,
-                                                            std::vector<live::FilterText> filter) {
-    auto made = live::RequestFilter::make(filter).value();
-    return std::make_shared<const live::OpenQuestion>(
-        live::OpenQuestion{{std::move(id), top, std::move(filter), 10}, std::move(made)});
+  static std::shared_ptr<const meridian::live::OpenQuestion> question(
+      std::string id, std::optional<meridian::live::TopBy> top,
+      std::vector<meridian::live::FilterText> filter) {
+    auto made = meridian::live::RequestFilter::make(filter).value();
+    return std::make_shared<const meridian::live::OpenQuestion>(
+        meridian::live::OpenQuestion{{std::move(id), top, std::move(filter), 10}, std::move(made)});
   }
   // A request that has ended, as a worker shows it.
   void end(const std::string& path, int status, stats::CacheResult result = stats::CacheResult::kHit) {
@@ -22,7 +23,7 @@ class LiveRequestsTest : public testing::Test {
     RequestOutcome outcome;
     outcome.status = status;
     outcome.cache.forwarded(result);
-    const live::SeenRequest seen{"shop", "GET", exchange.request().path, status, result, 3};
+    const meridian::live::SeenRequest seen{"shop", "GET", exchange.request().path, status, result, 3};
     if (!live_.wants(seen)) return;
     RequestRecord record{exchange, outcome};
     record.client = "192.0.2.7";
@@ -37,46 +38,47 @@ class LiveRequestsTest : public testing::Test {
 TEST_F(LiveRequestsTest, ShowsWhatEachQuestionIsAbout) {
   live_.use({question("errors", std::nullopt, {{"status", "5xx"}}),
              question("elsewhere", std::nullopt, {{"client", "198.51.100.0/24"}}),
-             question("urls", live::TopBy::kUrl, {})});
+             question("urls", meridian::live::TopBy::kUrl, {})});
   end("/a?token=1", 200);
   end("/a?token=2", 502);
   end("/b", 503);
-  const std::vector<live::PartialAnswer> parts = live_.take();
+  const std::vector<meridian::live::PartialAnswer> parts = live_.take();
   ASSERT_EQ(parts.size(), 3U);
   EXPECT_EQ(parts[0].id, "errors");
-  const std::vector<live::WeightedLine> lines = parts[0].lines.weighted();
+  const std::vector<meridian::live::WeightedLine> lines = parts[0].lines.weighted();
   ASSERT_EQ(lines.size(), 2U);
   EXPECT_NE(lines[0].json.find(R"("path":"/a?token=2")"), std::string::npos) << lines[0].json;
   EXPECT_NE(lines[0].json.find(R"("edge":"fra-1")"), std::string::npos) << lines[0].json;
   EXPECT_EQ(parts[1].lines.requests(), 0U);
   EXPECT_EQ(parts[2].requests, 3U);
-  EXPECT_EQ(parts[2].top, (std::vector<live::KeyCount>{{"/a", 2}, {"/b", 1}}));
+  EXPECT_EQ(parts[2].top, (std::vector<meridian::live::KeyCount>{{"/a", 2}, {"/b", 1}}));
 }
 
 // Lines are told once; a top has all since the question came.
 TEST_F(LiveRequestsTest, GoesOnWithQuestionsThatStay) {
   const auto errors = question("errors", std::nullopt, {{"status", "5xx"}});
-  const auto urls = question("urls", live::TopBy::kError, {});
+  const auto urls = question("urls", meridian::live::TopBy::kError, {});
   live_.use({errors, urls});
   end("/a", 502);
   EXPECT_EQ(live_.take()[0].lines.requests(), 1U);
   live_.use({urls, question("new", std::nullopt, {})});
   end("/a", 502);
   end("/a", 404);
-  const std::vector<live::PartialAnswer> parts = live_.take();
+  const std::vector<meridian::live::PartialAnswer> parts = live_.take();
   ASSERT_EQ(parts.size(), 2U);
-  EXPECT_EQ(parts[0].top, (std::vector<live::KeyCount>{{"502 /a", 2}}));
+  EXPECT_EQ(parts[0].top, (std::vector<meridian::live::KeyCount>{{"502 /a", 2}}));
   EXPECT_EQ(parts[1].lines.requests(), 2U);
   EXPECT_EQ(live_.take()[1].lines.requests(), 0U);
 }
 
 TEST_F(LiveRequestsTest, CountsMissesAndClients) {
-  live_.use({question("misses", live::TopBy::kMissedUrl, {}), question("clients", live::TopBy::kClient, {})});
+  live_.use({question("misses", meridian::live::TopBy::kMissedUrl, {}),
+             question("clients", meridian::live::TopBy::kClient, {})});
   end("/a", 200, stats::CacheResult::kMiss);
   end("/b", 200);
-  const std::vector<live::PartialAnswer> parts = live_.take();
-  EXPECT_EQ(parts[0].top, (std::vector<live::KeyCount>{{"/a", 1}}));
-  EXPECT_EQ(parts[1].top, (std::vector<live::KeyCount>{{"192.0.2.7", 2}}));
+  const std::vector<meridian::live::PartialAnswer> parts = live_.take();
+  EXPECT_EQ(parts[0].top, (std::vector<meridian::live::KeyCount>{{"/a", 1}}));
+  EXPECT_EQ(parts[1].top, (std::vector<meridian::live::KeyCount>{{"192.0.2.7", 2}}));
 }
 
 }  // namespace
