@@ -1,4 +1,4 @@
-"""What docs/operate/operations.md says an open connection takes, so that operators can plan by it."""
+"""What docs/operate/capacity.md says an open connection takes, so that operators can plan by it."""
 
 import re
 import socket
@@ -20,7 +20,7 @@ def memory_kib(pid):
 
 @pytest.mark.parametrize("by_tls", [False, True])
 def test_memory_of_a_connection(start, app, tmp_path, by_tls):
-    row = section("operate/operations.md", "An edge")
+    row = section("operate/capacity.md", "An edge")
     documented = int(re.search(r"(\d+) KiB for each open connection with TLS" if by_tls else r"(\d+) KiB for one without", row)[1])
     app.say("/", Say(200, {"Cache-Control": "max-age=600"}, "ok"))
     certificate, key = Authority(tmp_path / "authority").issue("site")

@@ -168,7 +168,7 @@ def test_without_a_quorum_reads_and_streams_go_on_and_the_rest_is_said(control, 
 
 
 def test_one_server_goes_on_when_the_others_are_lost_for_good(control, etcd):
-    """As docs/operate/operations.md says."""
+    """As docs/operate/recovery.md says."""
     cluster = etcd(3)
     nodes, admin = fleet(control, cluster)
     before = purged(nodes[0], admin, "before")

@@ -1,4 +1,4 @@
-"""The commands of the runbooks, of docs/operate/operations.md and of docs/operate/security.md, typed at a small real fleet: each is known, works
+"""The commands of the runbooks, and of the pages on upgrades, backups, recovery and security, typed at a small real fleet: each is known, works
 and says something. Queries find series."""
 
 import re
@@ -129,14 +129,14 @@ def test_every_span_of_a_runbook_is_known():
 
 def test_operations(fleet):
     reader = fleet.reader  # noqa: F811
-    reader.follow("operate/operations.md", "Upgrade a fleet")
-    saved = reader.follow("operate/operations.md", "Backup and restore")
+    reader.follow("operate/upgrades.md", "Upgrade a fleet")
+    saved = reader.follow("operate/backups.md", "Backup and restore")
     assert saved["meridian log --kind era"]
     reader.type_in("meridian token make --name ci --role purger")
     reader.type_in("meridian purge --tag a")
-    done = reader.follow("operate/operations.md", "Keys, certificates and tokens")
+    done = reader.follow("operate/backups.md", "Keys, certificates and tokens")
     assert "ci-2" in done["meridian token list"]
-    assert "us" in reader.follow("operate/operations.md", "Loss of a region")["meridian map show"]
+    assert "us" in reader.follow("operate/recovery.md", "Loss of a region")["meridian map show"]
 
 
 def test_a_stolen_edge(fleet):
@@ -146,7 +146,9 @@ def test_a_stolen_edge(fleet):
 
 
 def test_sections_with_commands_are_followed_here():
-    followed = {"operate/operations.md": {"Upgrade a fleet", "Backup and restore", "Keys, certificates and tokens", "Loss of a region"},
+    followed = {"operate/upgrades.md": {"Upgrade a fleet"},
+                "operate/backups.md": {"Backup and restore", "Keys, certificates and tokens"},
+                "operate/recovery.md": {"Loss of a region"},
                 "operate/security.md": {"A stolen edge"}}
     for page, headings in followed.items():
         all_headings = re.findall(r"^## (.*)$", (ROOT / "docs" / page).read_text(), re.M)
