@@ -356,7 +356,7 @@ def test_edges_that_know_each_other_by_certificate(fleet, app, certificates):
 
 
 def test_the_guides_files_are_taken_as_pasted(start, tmp_path):
-    guide = (ROOT / "docs/serve/guide.md").read_text().split("## Several edges, several regions")[1].split("\n## ")[0]
+    guide = (ROOT / "docs/operate/peers.md").read_text().split("## Without a control plane")[1].split("\n## ")[0]
     files = re.findall(r"```yaml\n(.*?)```", guide, re.S)
     assert len(files) == 3
     for number, text in enumerate(files[:2]):
