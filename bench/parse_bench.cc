@@ -41,9 +41,9 @@ void ours(benchmark::State& state, std::string_view bytes) {
   RequestHead head;
   for (auto _ : state) {
     benchmark::DoNotOptimize(bytes.data());
-    const ParseResult result = parse_request_head(bytes, limits, head);
+    ParseResult result = parse_request_head(bytes, limits, head);
     Framing framing;
-    const ParseResult framed = request_framing(head, framing);
+    ParseResult framed = request_framing(head, framing);
     benchmark::DoNotOptimize(result);
     benchmark::DoNotOptimize(framed);
     benchmark::ClobberMemory();

@@ -95,8 +95,8 @@ Result<std::unique_ptr<UdpWorker>> UdpWorker::open(const SocketAddress& address,
   std::unique_ptr<UdpWorker> worker(new UdpWorker(fd, address, parts));
   if (fd >= 0 && prepare_udp(fd, address) && ::bind(fd, address.raw(), address.raw_size()) == 0)
     return worker;
-  return io_failure("cannot receive queries at " + address.to_string() + " by UDP", errno, ErrorCode::kIo,
-                    ErrorSource::kOperator);
+  const int error = errno;
+  return bind_failure("cannot receive queries at " + address.to_string() + " by UDP", address.port(), error);
 }
 
 UdpWorker::UdpWorker(int fd, const SocketAddress& address, const Parts& parts)

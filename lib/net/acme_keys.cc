@@ -125,8 +125,7 @@ Result<std::string> make_challenge_certificate(std::string_view key, const std::
       ASN1_INTEGER_set(X509_get_serialNumber(certificate), 1) == 1 &&
       X509_gmtime_adj(X509_getm_notBefore(certificate), -kChallengeLifeS) != nullptr &&
       X509_gmtime_adj(X509_getm_notAfter(certificate), kChallengeLifeS) != nullptr &&
-      X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName, MBSTRING_UTF8,
-                                 octets("ACME challenge"), -1, -1, 0) == 1 &&
+      set_subject(certificate, "ACME challenge") &&
       X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
       X509_set_pubkey(certificate, own.get()) == 1 && X509_add_ext(certificate, names.get(), -1) == 1 &&
       X509_add_ext(certificate, proof.get(), -1) == 1 && X509_sign(certificate, own.get(), EVP_sha256()) > 0;

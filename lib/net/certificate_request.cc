@@ -59,14 +59,13 @@ Result<std::string> make_certificate_request(std::string_view key, std::string_v
     return bad_certificate("a common name must have 1 to 64 bytes");
   const X509RequestPtr request(X509_REQ_new());
   const BioPtr bio = memory_bio();
-  const auto* const name = reinterpret_cast<const unsigned char*>(common_name.data());
-  const bool is_made =
-      request != nullptr && bio != nullptr && X509_REQ_set_version(request.get(), X509_REQ_VERSION_1) == 1 &&
-      X509_NAME_add_entry_by_NID(X509_REQ_get_subject_name(request.get()), NID_commonName, MBSTRING_UTF8,
-                                 name, static_cast<int>(common_name.size()), -1, 0) == 1 &&
-      X509_REQ_set_pubkey(request.get(), own.get()) == 1 &&
-      X509_REQ_sign(request.get(), own.get(), EVP_sha256()) > 0 &&
-      PEM_write_bio_X509_REQ(bio.get(), request.get()) == 1;
+  const X509NamePtr subject = make_subject(common_name);
+  const bool is_made = request != nullptr && bio != nullptr &&
+                       X509_REQ_set_version(request.get(), X509_REQ_VERSION_1) == 1 && subject != nullptr &&
+                       X509_REQ_set_subject_name(request.get(), subject.get()) == 1 &&
+                       X509_REQ_set_pubkey(request.get(), own.get()) == 1 &&
+                       X509_REQ_sign(request.get(), own.get(), EVP_sha256()) > 0 &&
+                       PEM_write_bio_X509_REQ(bio.get(), request.get()) == 1;
   if (!is_made) return tls_failure("cannot create a certificate request", ErrorSource::kEdge);
   return text_of(bio.get());
 }

@@ -61,12 +61,6 @@ bool add_names(X509* certificate, const std::vector<std::string>& names) {
   return X509_add1_ext_i2d(certificate, NID_subject_alt_name, list.get(), 0, 0) == 1;
 }
 
-bool set_subject(X509* certificate, std::string_view common_name) {
-  return X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName, MBSTRING_UTF8,
-                                    reinterpret_cast<const unsigned char*>(common_name.data()),
-                                    static_cast<int>(common_name.size()), -1, 0) == 1;
-}
-
 // Below an authority stand its successors, each signed by the one before; see cross_sign().
 bool add_authority_extensions(X509* certificate, X509* issuer) {
   return add_extension(certificate, issuer, NID_basic_constraints, "critical,CA:TRUE,pathlen:8") &&

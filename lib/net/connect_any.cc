@@ -8,6 +8,12 @@
 namespace meridian {
 namespace {
 
+// Ranks the errors of a host's addresses; the highest is reported. A failed TLS handshake reached the server.
+// kIo is usually "Network is unreachable", for an address family that this machine lacks.
+int connect_error_rank(ErrorCode code) {
+  return code == ErrorCode::kTls ? 2 : code == ErrorCode::kIo ? 0 : 1;
+}
+
 class ConnectingToAny final : public Operation {
  public:
   ConnectingToAny(EventLoop& loop, std::vector<SocketAddress> addresses, const ConnectOptions& options,
@@ -54,8 +60,9 @@ class ConnectingToAny final : public Operation {
       return finish(std::move(stream));
     }
     unanswered_.add(addresses_[index], loop_.now_ms());
-    // "Network is unreachable", for a family that this machine does not have, would hide the cause.
-    if (error_.context.empty() || stream.error().code != ErrorCode::kIo) error_ = std::move(stream.error());
+    const int rank = connect_error_rank(stream.error().code);
+    if (error_.context.empty() || rank >= std::max(connect_error_rank(error_.code), 1))
+      error_ = std::move(stream.error());
     if (loop_.now_ms() < end_ms_) try_next();
     if (running() == 0) finish(Failure(std::move(error_)));
   }

@@ -38,7 +38,8 @@ bool prepare(int fd, const SocketAddress& address) {
 }
 
 Failure cannot_listen(const SocketAddress& address) {
-  return io_failure("cannot listen on " + address.to_string(), errno, ErrorCode::kIo, ErrorSource::kOperator);
+  const int error = errno;
+  return bind_failure("cannot listen on " + address.to_string(), address.port(), error);
 }
 
 }  // namespace

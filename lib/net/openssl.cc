@@ -27,6 +27,16 @@ constexpr const char* kTls12Ciphers =
 constexpr const char* kTls13Ciphers =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 constexpr const char* kGroups = "X25519:P-256:P-384";
+// The syntax of OpenSSL 3.5. A server prefers the groups before the slash. A client sends a key share for
+// each group with an asterisk, so that a server without ML-KEM needs no extra round trip.
+constexpr const char* kPostQuantumGroups = "*X25519MLKEM768/*X25519:P-256:P-384";
+
+// The loaded library and its providers decide whether ML-KEM is available.
+bool set_key_exchange_groups(SSL_CTX* context) {
+  if (SSL_CTX_set1_groups_list(context, kPostQuantumGroups) == 1) return true;
+  ERR_clear_error();
+  return SSL_CTX_set1_groups_list(context, kGroups) == 1;
+}
 
 }  // namespace
 
@@ -59,8 +69,7 @@ Result<void> set_common_options(SSL_CTX* context, const std::string& min_version
   SSL_CTX_set_read_ahead(context, 1);
   SSL_CTX_set_default_passwd_cb(context, no_passphrase);
   if (SSL_CTX_set_cipher_list(context, kTls12Ciphers) != 1 ||
-      SSL_CTX_set_ciphersuites(context, kTls13Ciphers) != 1 ||
-      SSL_CTX_set1_groups_list(context, kGroups) != 1) {
+      SSL_CTX_set_ciphersuites(context, kTls13Ciphers) != 1 || !set_key_exchange_groups(context)) {
     return tls_failure("cannot set the TLS ciphers", ErrorSource::kEdge);
   }
   return {};

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "lib/net/x509.h"
+
 namespace meridian {
 
 int choose_alpn(SSL*, const unsigned char** chosen, unsigned char* chosen_size, const unsigned char* offered,
@@ -26,8 +28,7 @@ SSL_TICKET_RETURN judge_again(SSL*, SSL_SESSION* session, const unsigned char*, 
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   const X509* const client = SSL_SESSION_get0_peer(session);
-  if (client != nullptr && X509_cmp_current_time(X509_get0_notAfter(client)) <= 0)
-    return SSL_TICKET_RETURN_IGNORE_RENEW;
+  if (client != nullptr && is_in_the_past(X509_get0_notAfter(client))) return SSL_TICKET_RETURN_IGNORE_RENEW;
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }
 

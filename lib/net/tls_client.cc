@@ -12,6 +12,7 @@
 #include "lib/net/openssl.h"
 #include "lib/net/tls.h"
 #include "lib/net/tls_pin.h"
+#include "lib/net/x509.h"
 
 namespace meridian {
 namespace {
@@ -174,14 +175,14 @@ class ClientContext final : public TlsClientContext {
     }
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     return SSL_set_tlsext_host_name(ssl, name.c_str()) == 1 &&
-           (!verify || SSL_set1_host(ssl, name.c_str()) == 1);
+           (!verify || X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl), name.c_str(), 0) == 1);
   }
 
   // Returns 1 if the server's own certificate is within its validity period.
   static int check_dates(X509_STORE_CTX* chain, void*) {
     const X509* const certificate = X509_STORE_CTX_get0_cert(chain);
-    const bool has_expired = X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
-    if (!has_expired && X509_cmp_current_time(X509_get0_notBefore(certificate)) <= 0) return 1;
+    const bool has_expired = is_in_the_past(X509_get0_notAfter(certificate));
+    if (!has_expired && is_in_the_past(X509_get0_notBefore(certificate))) return 1;
     X509_STORE_CTX_set_error(chain,
                              has_expired ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_NOT_YET_VALID);
     return 0;

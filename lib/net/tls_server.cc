@@ -19,11 +19,11 @@ constexpr std::string_view kSessionContext = "meridian";
 
 // Changes with the authorities that a context trusts, wherever they came from.
 std::string digest_of_authorities(SSL_CTX* context) {
-  const STACK_OF(X509_OBJECT)* const all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  const X509ListPtr all(X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context)));
   std::vector<std::string> prints;
-  for (int i = 0; i < sk_X509_OBJECT_num(all); ++i) {
-    if (const X509* const each = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i)))
-      prints.push_back(fingerprint_of(each));
+  for (int i = 0; i < sk_X509_num(all.get()); ++i) {
+    const X509Ptr each(sk_X509_value(all.get(), i));
+    prints.push_back(fingerprint_of(each.get()));
   }
   std::sort(prints.begin(), prints.end());
   std::string joined(kSessionContext);

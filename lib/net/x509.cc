@@ -79,6 +79,21 @@ std::string pem_of(X509* certificate) {
                                                                            : std::string();
 }
 
+X509NamePtr make_subject(std::string_view common_name) {
+  X509NamePtr name(X509_NAME_new());
+  if (name == nullptr ||
+      X509_NAME_add_entry_by_NID(name.get(), NID_commonName, MBSTRING_UTF8,
+                                 reinterpret_cast<const unsigned char*>(common_name.data()),
+                                 static_cast<int>(common_name.size()), -1, 0) != 1)
+    return nullptr;
+  return name;
+}
+
+bool set_subject(X509* certificate, std::string_view common_name) {
+  const X509NamePtr subject = make_subject(common_name);
+  return subject != nullptr && X509_set_subject_name(certificate, subject.get()) == 1;
+}
+
 std::string common_name_of(const X509_NAME* name) {
   const int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
   // Two of them could be understood differently.
@@ -136,5 +151,7 @@ std::int64_t ms_of(const ASN1_TIME* time) {
   }
   return static_cast<std::int64_t>(timegm(&parts)) * 1000;
 }
+
+bool is_in_the_past(const ASN1_TIME* time) { return ASN1_TIME_cmp_time_t(time, std::time(nullptr)) <= 0; }
 
 }  // namespace meridian

@@ -20,6 +20,7 @@ struct X509Deleter {
   void operator()(BIO* bio) const { BIO_free_all(bio); }
   void operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
   void operator()(X509* certificate) const { X509_free(certificate); }
+  void operator()(X509_NAME* name) const { X509_NAME_free(name); }
   void operator()(X509_REQ* request) const { X509_REQ_free(request); }
   void operator()(X509_STORE* store) const { X509_STORE_free(store); }
   void operator()(X509_STORE_CTX* context) const { X509_STORE_CTX_free(context); }
@@ -32,6 +33,7 @@ struct X509Deleter {
 using BioPtr = std::unique_ptr<BIO, X509Deleter>;
 using KeyPtr = std::unique_ptr<EVP_PKEY, X509Deleter>;
 using X509Ptr = std::unique_ptr<X509, X509Deleter>;
+using X509NamePtr = std::unique_ptr<X509_NAME, X509Deleter>;
 using X509RequestPtr = std::unique_ptr<X509_REQ, X509Deleter>;
 using X509StorePtr = std::unique_ptr<X509_STORE, X509Deleter>;
 using X509StoreContextPtr = std::unique_ptr<X509_STORE_CTX, X509Deleter>;
@@ -58,6 +60,10 @@ X509Ptr read_certificate_pem(std::string_view pem);
 [[nodiscard]] Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem);
 std::string pem_of(X509* certificate);
 
+// Returns a distinguished name that has only this common name, or nullptr on failure.
+X509NamePtr make_subject(std::string_view common_name);
+// Returns false on failure.
+bool set_subject(X509* certificate, std::string_view common_name);
 // The common name of a subject, when it is one UTF-8 text; "" otherwise.
 std::string common_name_of(const X509_NAME* name);
 // Hex with small letters and without leading zeros.
@@ -69,5 +75,7 @@ std::string public_key_digest(EVP_PKEY* key);
 std::string in_lower_case(std::string_view text);
 // Milliseconds since the Unix epoch.
 std::int64_t ms_of(const ASN1_TIME* time);
+// Returns true if `time` is now or earlier by the system clock, or is malformed.
+bool is_in_the_past(const ASN1_TIME* time);
 
 }  // namespace meridian

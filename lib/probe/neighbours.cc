@@ -26,8 +26,9 @@ Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
   const bool is_bound = fd >= 0 && ::bind(fd, address.raw(), address.raw_size()) == 0 &&
                         ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
   if (is_bound) return SocketAddress::from(reinterpret_cast<const sockaddr*>(&bound), size);
-  return io_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", errno,
-                    ErrorCode::kIo, ErrorSource::kOperator);
+  const int error = errno;
+  return bind_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", address.port(),
+                      error);
 }
 
 }  // namespace

@@ -27,8 +27,8 @@ class Certificates {
     std::ofstream(path(name + ".ext")) << "subjectAltName=" << alternatives << "\n";
     openssl("req " + std::string(kNewKey) + " -keyout " + name + ".key -out " + name +
             ".csr -subj '/CN=" + name + "'");
-    openssl("x509 -req -in " + name + ".csr -CA ca.pem -CAkey ca.key -CAcreateserial -days " +
-            std::to_string(days) + " -out " + name + ".pem -extfile " + name + ".ext");
+    openssl("x509 -req -in " + name + ".csr -CA ca.pem -CAkey ca.key -CAcreateserial " + validity(days) +
+            " -out " + name + ".pem -extfile " + name + ".ext");
   }
   void copy(const std::string& from, const std::string& to) const {
     std::filesystem::copy_file(path(from), path(to), std::filesystem::copy_options::overwrite_existing);
@@ -42,6 +42,14 @@ class Certificates {
 
  private:
   static constexpr const char* kNewKey = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
+
+  // Newer versions of openssl reject a negative -days. They have -not_after, which older ones lack.
+  static std::string validity(int days) {
+    if (days < 0 && std::system("openssl x509 -help 2>&1 | grep -q -e -not_after") == 0)
+      return "-not_before 20200101000000Z -not_after 20200102000000Z";
+    return "-days " + std::to_string(days);
+  }
+
   std::filesystem::path folder_;
 };
 

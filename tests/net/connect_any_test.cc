@@ -121,6 +121,15 @@ TEST_F(ConnectAnyTest, TheErrorIsTheLastServersAndNotOurMissingNetworks) {
   EXPECT_EQ(connect_to({"2001:db8::1"}), "2001:db8::1 refuses");
 }
 
+TEST_F(ConnectAnyTest, ReportsTlsFailureWhenOtherAddressesRefuseOrTimeOut) {
+  servers_.servers["10.0.0.1"] = {.refusal = ErrorCode::kTls};
+  servers_.servers["10.0.0.2"] = {.after_ms = -1};
+  servers_.servers["::1"] = {.refusal = ErrorCode::kRefused};
+  EXPECT_EQ(connect_to({"10.0.0.1", "::1"}), "10.0.0.1 refuses");
+  EXPECT_EQ(connect_to({"::1", "10.0.0.1"}), "10.0.0.1 refuses");
+  EXPECT_EQ(connect_to({"10.0.0.1", "10.0.0.2"}), "10.0.0.1 refuses");
+}
+
 TEST_F(ConnectAnyTest, TheTimeoutIsForAllTogether) {
   servers_.servers["10.0.0.1"] = servers_.servers["10.0.0.2"] = {.after_ms = -1};
   const std::int64_t began_ms = clock_.mono_ms();

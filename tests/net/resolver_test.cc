@@ -60,6 +60,15 @@ TEST_F(ResolverTest, TtlIsHeldWithinBounds) {
   EXPECT_FALSE(ask("long.test")->known());
 }
 
+// c-ares 1.31 and later would answer the second query from a cache of their own.
+TEST_F(ResolverTest, QueriesTheServerAgainAfterMaxTtl) {
+  server_.set("long.test", DnsServer::kA, {{"192.0.2.1"}, 1'000'000});
+  EXPECT_EQ(resolve("long.test"), "192.0.2.1:80");
+  server_.set("long.test", DnsServer::kA, {{"192.0.2.9"}, 1'000'000});
+  pass_ms(options_.max_ttl_ms + 1);
+  EXPECT_EQ(resolve("long.test"), "192.0.2.9:80");
+}
+
 TEST_F(ResolverTest, ANameThatDoesNotExistIsAFailureForASecond) {
   EXPECT_EQ(resolve("none.test"), "cannot resolve none.test: no such name");
   server_.set("none.test", DnsServer::kA, {{"192.0.2.1"}});

@@ -2,6 +2,19 @@
 
 import pathlib
 import subprocess
+import time
+
+# Python 3.13 verifies strictly: a CA needs keyUsage, and a certificate with an empty subject needs a critical subjectAltName.
+CA_KEY_USAGE = ("-addext", "keyUsage=critical,keyCertSign,cRLSign,digitalSignature")
+
+
+def validity(days: int) -> list[str]:
+    """Returns the options of `openssl x509`. Newer versions reject a negative -days; they have -not_after, which older ones lack."""
+    if days >= 0 or "-not_after" not in subprocess.run(["openssl", "x509", "-help"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                                       text=True).stdout:
+        return ["-days", str(days)]
+    start, end = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + offset * 86400)) for offset in (days - 1, days))
+    return ["-not_before", start, "-not_after", end]
 
 
 class Authority:
@@ -10,16 +23,17 @@ class Authority:
         folder.mkdir(parents=True, exist_ok=True)
         self.pem = folder / f"{name}.pem"
         signer = ["-CA", parent.pem, "-CAkey", parent.folder / f"{parent.name}.key"] if parent else []
-        self._run("req", "-x509", *self._new(name), *signer, "-days", "2", "-subj", f"/CN={name}", "-out", self.pem)
+        self._run("req", "-x509", *self._new(name), *signer, *CA_KEY_USAGE, "-days", "2", "-subj", f"/CN={name}", "-out", self.pem)
 
     def issue(self, name: str, subject: str = "/", addresses: str = "IP:127.0.0.1", days: int = 1, rsa: bool = False) -> tuple[pathlib.Path, pathlib.Path]:
         """Returns (certificate, key), by default without a common name. Negative `days` make an expired certificate."""
         key, request, certificate = (self.folder / f"{name}.{kind}" for kind in ("key", "csr", "pem"))
         extensions = self.folder / f"{name}.ext"
-        extensions.write_text(f"subjectAltName={addresses}\nextendedKeyUsage=serverAuth,clientAuth\n")
+        critical = "critical," if subject == "/" else ""
+        extensions.write_text(f"subjectAltName={critical}{addresses}\nextendedKeyUsage=serverAuth,clientAuth\n")
         self._run("req", *self._new(name, rsa), "-subj", subject, "-out", request)
         self._run("x509", "-req", "-in", request, "-CA", self.pem, "-CAkey", self.folder / f"{self.name}.key",
-                  "-days", days, "-extfile", extensions, "-out", certificate)
+                  *validity(days), "-extfile", extensions, "-out", certificate)
         assert key.exists()
         return certificate, key
 

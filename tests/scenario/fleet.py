@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from certificates import CA_KEY_USAGE
 from conftest import PATIENCE_S, WORKER
 from control import free_ports
 from edge_client import Client
@@ -145,7 +146,7 @@ class Certificates:
         self.folder = folder
         for authority in ("ca", "other-ca"):
             self._openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                          "-subj", f"/CN={authority}", "-keyout", f"{authority}.key", "-out", f"{authority}.pem")
+                          *CA_KEY_USAGE, "-subj", f"/CN={authority}", "-keyout", f"{authority}.key", "-out", f"{authority}.pem")
         self.make("stranger", "other-ca")
 
     def _openssl(self, *arguments):

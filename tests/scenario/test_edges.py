@@ -69,7 +69,7 @@ def test_an_edge_joins_once(cluster):
     status, answer = edge.join()
     assert status == 201 and answer["edge"] == "fra-1" and answer["region"] == "eu"
     text = openssl("x509", "-in", edge.pem, "-noout", "-text").decode()
-    assert "CN = fra-1" in text and "DNS:fra-1.edge.meridian.invalid" in text and "TLS Web Client Authentication" in text
+    assert "CN=fra-1" in text.replace(" = ", "=") and "DNS:fra-1.edge.meridian.invalid" in text and "TLS Web Client Authentication" in text
     assert at.edge("fra-1")["serials"] == [edge.serial()]
     # An answer that was lost: the same key may ask again. Another one may not.
     assert edge.join()[0] == 201

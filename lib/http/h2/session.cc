@@ -1,5 +1,7 @@
 #include "lib/http/h2/session.h"
 
+#include <dlfcn.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -24,6 +26,21 @@ std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
 
 void append_u32(std::string& to, std::uint32_t number) {
   for (const unsigned shift : {24U, 16U, 8U, 0U}) to.push_back(static_cast<char>(number >> shift));
+}
+
+// The version of the loaded library counts, not that of the headers.
+bool is_nghttp2_1_67_or_1_68() {
+  const int version = nghttp2_version(0)->version_num;
+  return version >= 0x014300 && version < 0x014500;
+}
+
+// These two versions count each DATA frame of a cancelled stream as a "glitch", and close the connection
+// after 1,000. A few cancelled transfers have that many in flight. Older headers do not declare the function.
+void lift_glitch_limit(nghttp2_option* options) {
+  using Setter = void (*)(nghttp2_option*, std::uint64_t burst, std::uint64_t rate);
+  static const auto set_limit =
+      reinterpret_cast<Setter>(::dlsym(RTLD_DEFAULT, "nghttp2_option_set_glitch_rate_limit"));
+  if (set_limit != nullptr) set_limit(options, UINT32_MAX, UINT32_MAX);
 }
 
 }  // namespace
@@ -114,7 +131,95 @@ struct Session::Callbacks {
   }
 };
 
-Session::Session(Side side, SessionListener& listener, std::size_t field_bytes) : listener_(listener) {
+// The callbacks of Validation::kOwn. The listener sees the same events as with the library's checks.
+struct Session::ValidatingCallbacks : Callbacks {
+  using Kind = MessageValidator::Kind;
+
+  // Returns nullptr if the stream has no message or its message was rejected.
+  static MessageValidator* find(void* self, std::int32_t id) {
+    const auto found = of(self).incoming_.find(id);
+    return found == of(self).incoming_.end() || found->second.is_rejected ? nullptr
+                                                                          : &found->second.validator;
+  }
+  static void reject(void* self, std::int32_t id) {
+    of(self).incoming_.at(id).is_rejected = true;
+    nghttp2_submit_rst_stream(of(self).session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_PROTOCOL_ERROR);
+  }
+  static bool is_request(const nghttp2_frame& frame) {
+    return frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST;
+  }
+
+  static int on_begin(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
+    if (is_request(*frame))
+      of(self).incoming_.emplace(frame->hd.stream_id, IncomingMessage{MessageValidator(Kind::kRequest)});
+    return begin_fields(session, frame, self);
+  }
+  static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
+    if (is_request(*frame)) {
+      const nghttp2_nv* const fields = frame->headers.nva;
+      const bool is_head = std::any_of(fields, fields + frame->headers.nvlen, [](const nghttp2_nv& each) {
+        return text_of(each.name, each.namelen) == ":method" && text_of(each.value, each.valuelen) == "HEAD";
+      });
+      const MessageValidator validator(is_head ? Kind::kResponseToHead : Kind::kResponse);
+      of(self).incoming_.emplace(frame->hd.stream_id, IncomingMessage{validator});
+    }
+    return sent(session, frame, self);
+  }
+  static int on_field(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name,
+                      std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                      std::uint8_t flags, void* self) {
+    MessageValidator* const validator = find(self, frame->hd.stream_id);
+    if (validator == nullptr) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    const auto result = validator->on_field(text_of(name, name_size), text_of(value, value_size));
+    if (result == MessageValidator::FieldResult::kDrop) return 0;
+    if (result == MessageValidator::FieldResult::kValid)
+      return field(session, frame, name, name_size, value, value_size, flags, self);
+    reject(self, frame->hd.stream_id);
+    invalid(session, frame, NGHTTP2_ERR_HTTP_HEADER, self);
+    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  }
+  static int on_data(nghttp2_session* session, std::uint8_t flags, std::int32_t id, const std::uint8_t* bytes,
+                     std::size_t size, void* self) {
+    MessageValidator* const validator = find(self, id);
+    if (validator == nullptr) return 0;
+    if (validator->on_data(size)) return data(session, flags, id, bytes, size, self);
+    reject(self, id);
+    return 0;
+  }
+  static int on_received(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
+    const bool is_headers = frame->hd.type == NGHTTP2_HEADERS;
+    if (!is_headers && frame->hd.type != NGHTTP2_DATA) return received(session, frame, self);
+    MessageValidator* const validator = find(self, frame->hd.stream_id);
+    if (validator == nullptr) return 0;
+    const bool is_last = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+    if ((!is_headers || validator->on_fields_end(is_last)) && (!is_last || validator->on_stream_end()))
+      return received(session, frame, self);
+    reject(self, frame->hd.stream_id);
+    return is_headers ? invalid(session, frame, NGHTTP2_ERR_HTTP_MESSAGING, self) : 0;
+  }
+  // If the malformed frame had END_STREAM, nghttp2 closes the stream without an error before the reset.
+  static int on_closed(nghttp2_session* session, std::int32_t id, std::uint32_t error_code, void* self) {
+    const auto message = of(self).incoming_.extract(id);
+    if (!message.empty() && message.mapped().is_rejected) error_code = NGHTTP2_PROTOCOL_ERROR;
+    return closed(session, id, error_code, self);
+  }
+
+  static void install(nghttp2_session_callbacks* table) {
+    nghttp2_session_callbacks_set_on_begin_headers_callback(table, on_begin);
+    nghttp2_session_callbacks_set_on_frame_send_callback(table, on_sent);
+    nghttp2_session_callbacks_set_on_header_callback(table, on_field);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(table, on_data);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(table, on_received);
+    nghttp2_session_callbacks_set_on_stream_close_callback(table, on_closed);
+  }
+};
+
+Session::Validation Session::default_validation() {
+  return is_nghttp2_1_67_or_1_68() ? Validation::kOwn : Validation::kLibrary;
+}
+
+Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, Validation validation)
+    : listener_(listener) {
   constexpr std::size_t kSpareFrames = 8;
   nghttp2_option* options = nullptr;
   CHECK(nghttp2_option_new(&options) == 0);
@@ -129,8 +234,14 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes) 
     // The server counts resets itself, also its own.
     nghttp2_option_set_stream_reset_rate_limit(options, UINT32_MAX, UINT32_MAX);
   }
+  if (is_nghttp2_1_67_or_1_68()) lift_glitch_limit(options);
+  const Callbacks::Table table = Callbacks::make_table();
+  if (validation == Validation::kOwn) {
+    nghttp2_option_set_no_http_messaging(options, 1);
+    ValidatingCallbacks::install(table.get());
+  }
   const auto create = side == Side::kServer ? nghttp2_session_server_new2 : nghttp2_session_client_new2;
-  CHECK(create(&session_, Callbacks::make_table().get(), this, options) == 0);
+  CHECK(create(&session_, table.get(), this, options) == 0);
   nghttp2_option_del(options);
 }
 

@@ -6,7 +6,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
+#include "lib/http/h2/message_validator.h"
 #include "lib/net/stream.h"
 
 // HTTP/2 (RFC 9113) by nghttp2, for both ends of a connection.
@@ -55,8 +57,14 @@ class BodySource {
 class Session {
  public:
   enum class Side : bool { kClient, kServer };
+  // Selects the code that detects malformed messages: nghttp2 or MessageValidator.
+  enum class Validation : bool { kLibrary, kOwn };
+  // Returns kOwn with nghttp2 1.67 and 1.68, which close the whole connection for one malformed message.
+  static Validation default_validation();
+
   // `field_bytes`: the largest block of fields that the peer should be able to send.
-  Session(Side side, SessionListener& listener, std::size_t field_bytes);
+  Session(Side side, SessionListener& listener, std::size_t field_bytes,
+          Validation validation = default_validation());
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -82,9 +90,15 @@ class Session {
 
  private:
   struct Callbacks;
+  struct ValidatingCallbacks;
+  struct IncomingMessage {
+    MessageValidator validator;
+    bool is_rejected = false;
+  };
 
   SessionListener& listener_;
   nghttp2_session* session_ = nullptr;
+  std::unordered_map<std::int32_t, IncomingMessage> incoming_;  // by stream; empty with Validation::kLibrary
   std::string output_;
   std::size_t written_ = 0;
   std::size_t most_bytes_ = 0;

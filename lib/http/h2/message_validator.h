@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace meridian::http::h2 {
+
+// Checks the message that one stream receives against RFC 9113 section 8, with the same rules as nghttp2.
+// Session uses it in place of the library's checks where those would close the whole connection.
+class MessageValidator {
+ public:
+  enum class Kind : std::uint8_t { kRequest, kResponse, kResponseToHead };
+  enum class FieldResult : std::uint8_t { kValid, kDrop, kMalformed };
+
+  explicit MessageValidator(Kind kind) : kind_(kind) {}
+
+  FieldResult on_field(std::string_view name, std::string_view value);
+  // These three return false if the message is malformed.
+  bool on_fields_end(bool ends_stream);
+  bool on_data(std::size_t bytes);
+  bool on_stream_end() const;
+
+ private:
+  bool accept_pseudo_field(std::string_view name, std::string_view value);
+  bool accept_regular_field(std::string_view name, std::string_view value);
+  // Returns false if the field is repeated or empty.
+  bool mark_seen(unsigned field, std::string_view value);
+  bool has_seen(unsigned fields) const { return (seen_ & fields) == fields; }
+  bool is_valid_request() const;
+
+  Kind kind_;
+  unsigned seen_ = 0;      // bit set of the fields that may appear only once
+  bool has_head_ = false;  // the request's header or the final response's header is complete
+  bool is_connect_ = false;
+  bool is_options_ = false;
+  bool has_http_scheme_ = false;
+  bool has_absolute_path_ = false;
+  bool has_asterisk_path_ = false;
+  std::uint64_t status_ = 0;
+  std::optional<std::uint64_t> content_length_;
+  std::uint64_t body_bytes_ = 0;
+};
+
+}  // namespace meridian::http::h2
