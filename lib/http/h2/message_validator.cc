@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "lib/http/chars.h"
+#include "lib/http/message.h"
 
 namespace meridian::http::h2 {
 namespace {
