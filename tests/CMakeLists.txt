@@ -1,6 +1,7 @@
 # Each folder has the unit tests of one module. `ninja unit_tests` builds all of them.
 include(GoogleTest)
 add_custom_target(unit_tests)
+set(MERIDIAN_TEST_FOLDERS "" CACHE STRING "Build only the unit tests of the folders that match this regular expression")
 # gold links in half the time. Debian 13 has it only in an optional package.
 find_program(GOLD ld.gold)
 if(GOLD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT MERIDIAN_SANITIZE)
@@ -32,6 +33,12 @@ endfunction()
 # themselves do the work.
 function(meridian_tests name)
   cmake_parse_arguments(ARG "OPTIMIZED" "" "DIRS;SOURCES;LINK" ${ARGN})
+  if(MERIDIAN_TEST_FOLDERS)
+    list(FILTER ARG_DIRS INCLUDE REGEX "^(${MERIDIAN_TEST_FOLDERS})$")
+    if(NOT ARG_DIRS)
+      return()
+    endif()
+  endif()
   if(ARG_SOURCES)
     file(GLOB helpers CONFIGURE_DEPENDS ${ARG_SOURCES})
   endif()

@@ -1,0 +1,69 @@
+"""deploy/packages chooses the package list by the system's os-release file."""
+
+import os
+import subprocess
+
+import pytest
+from conftest import ROOT
+
+SYSTEMS = {
+    "debian-11": 'ID=debian\nVERSION_ID="11"\nVERSION_CODENAME=bullseye',
+    "debian-12": 'ID=debian\nVERSION_ID="12"\nVERSION_CODENAME=bookworm',
+    "debian-13": 'ID=debian\nVERSION_ID="13"\nVERSION_CODENAME=trixie',
+    "debian-testing": "ID=debian\nVERSION_CODENAME=forky",
+    "ubuntu-22.04": 'ID=ubuntu\nVERSION_ID="22.04"\nVERSION_CODENAME=jammy\nUBUNTU_CODENAME=jammy',
+    "ubuntu-24.04": 'ID=ubuntu\nVERSION_ID="24.04"\nVERSION_CODENAME=noble\nUBUNTU_CODENAME=noble',
+    "mint-22": 'ID=linuxmint\nVERSION_ID="22"\nVERSION_CODENAME=wilma\nUBUNTU_CODENAME=noble',
+    "fedora": 'ID=fedora\nVERSION_ID=42\nVERSION_CODENAME=""',
+    "unknown": "",
+}
+
+
+@pytest.fixture
+def packages(tmp_path):
+    """packages(system, *arguments) -> the finished script. It finds no package installed, and its apt-get only records arguments."""
+    stubs = {"dpkg-query": "exit 1", "dpkg": "", "id": "echo 1000",
+             "sudo": f'case "$*" in *apt-get*) echo "$@" >>{tmp_path}/apt-get.log ;; tee*) cat ;; esac'}
+    for name, body in stubs.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{body}\n")
+        (tmp_path / name).chmod(0o755)
+
+    def run(system, *arguments):
+        (tmp_path / "os-release").write_text(SYSTEMS[system] + "\n")
+        environment = {**os.environ, "MERIDIAN_OS_RELEASE": str(tmp_path / "os-release"), "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+        return subprocess.run([ROOT / "deploy/packages", *arguments], env=environment, capture_output=True, text=True)
+
+    return run
+
+
+@pytest.mark.parametrize("system, present, absent", [
+    ("debian-12", {"libclang-rt-14-dev", "trafficserver", "chromium-headless-shell"}, {"libclang-rt-dev", "kubectl"}),
+    ("debian-13", {"libclang-rt-dev", "kubectl", "chromium-headless-shell"}, {"libclang-rt-14-dev", "trafficserver"}),
+    ("debian-testing", {"libclang-rt-dev"}, {"libclang-rt-14-dev"}),
+    ("ubuntu-24.04", {"libclang-rt-dev"}, {"chromium", "chromium-headless-shell", "kubectl"}),
+    ("mint-22", {"libclang-rt-dev"}, {"chromium"}),
+])
+def test_each_system_gets_its_own_package_names(packages, system, present, absent):
+    listed = set(packages(system, "--list", "test", "check", "bench").stdout.split())
+    assert present <= listed and not absent & listed
+
+
+def test_building_the_programs_needs_no_test_framework(packages):
+    assert not {"libgtest-dev", "libgmock-dev", "libbenchmark-dev"} & set(packages("debian-13", "--list").stdout.split())
+    assert {"libgtest-dev", "libgmock-dev"} <= set(packages("debian-13", "--list", "test").stdout.split())
+    assert "libbenchmark-dev" in packages("debian-13", "--list", "bench").stdout.split()
+
+
+@pytest.mark.parametrize("system", ["debian-12", "debian-13", "ubuntu-24.04"])
+def test_a_known_system_installs_with_apt(packages, tmp_path, system):
+    ran = packages(system, "build")
+    assert ran.returncode == 0, ran.stderr
+    assert "libnghttp2-dev" in (tmp_path / "apt-get.log").read_text()
+    assert ("This is Ubuntu" in ran.stdout) == system.startswith("ubuntu")
+
+
+@pytest.mark.parametrize("system", ["debian-11", "ubuntu-22.04", "fedora", "unknown"])
+def test_another_system_gets_the_requirements_and_installs_nothing(packages, tmp_path, system):
+    ran = packages(system)
+    assert ran.returncode == 1 and not (tmp_path / "apt-get.log").exists()
+    assert all(word in ran.stderr for word in ("CMake 3.25", "OpenSSL 3.0", "libnghttp2-dev", "memcached", "--no-install"))
