@@ -1,3 +1,5 @@
+#include <optional>
+
 #include "config/control_tables.h"
 #include "config/dns_tables.h"
 #include "config/drill_budget.h"
@@ -24,10 +26,41 @@ std::string cell(std::string_view text) {
   return out;
 }
 
-// Writes one section for each mapping, the outer ones first.
+// Returns the lines of the first table in `text`.
+std::vector<std::string_view> table_lines(std::string_view text) {
+  std::vector<std::string_view> lines;
+  for (text.remove_prefix(text.find("\n|") + 1); text.starts_with('|');) {
+    lines.push_back(text.substr(0, text.find('\n') + 1));
+    text.remove_prefix(lines.back().size());
+  }
+  return lines;
+}
+
+// Returns a sentence that replaces the `table` and the nested `sections` of a mapping, or nullopt unless the
+// section `name` of `edge_page` has them all. tests/released/offers.py parses the sentence.
+std::optional<std::string> link_to_edge_keys(std::string_view edge_page, const std::string& name,
+                                             std::string_view table, std::string_view sections) {
+  const std::size_t heading = edge_page.find("\n## `" + name + "`\n");
+  if (heading == edge_page.npos || edge_page.find(sections) == edge_page.npos) return std::nullopt;
+  std::vector<std::string_view> edge_only = table_lines(edge_page.substr(heading));
+  for (std::string_view line : table_lines(table)) {
+    if (std::erase(edge_only, line) == 0) return std::nullopt;
+  }
+  std::string text = "The keys are those of [`" + name + "` in an edge's file](configuration.md#" +
+                     name.substr(0, name.find('[')) + ").";
+  std::string_view separator = " A fleet refuses ";
+  for (std::string_view line : edge_only) {
+    text.append(separator).append(line.substr(2, line.find(" |") - 2));
+    separator = ", ";
+  }
+  return text + (edge_only.empty() ? "\n" : ".\n");
+}
+
+// Writes one section for each mapping, the outer ones first. A mapping whose keys are already on `edge_page`
+// gets a link in place of its tables.
 class PageVisitor {
  public:
-  explicit PageVisitor(std::string path, std::string& page) : path_(std::move(path)), page_(page) {}
+  PageVisitor(std::string path, std::string_view edge_page) : path_(std::move(path)), edge_page_(edge_page) {}
 
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value& value, Kind kind, const Allowed& allowed,
@@ -54,35 +87,47 @@ class PageVisitor {
   }
 
   template <class Struct>
-  static void write(const std::string& path, std::string_view doc, std::string& page) {
+  static void write(const std::string& path, std::string_view doc, std::string& page,
+                    std::string_view edge_page = {}) {
     page += "\n## " + (path.empty() ? std::string("The file") : "`" + path + "`") + "\n\n";
-    page.append(linked(doc)).append("\n\n| key | value | default | meaning |\n| --- | --- | --- | --- |\n");
-    Struct defaults;
-    PageVisitor visitor(path, page);
-    visit(visitor, defaults);
-    page += visitor.sections_;
+    page.append(linked(doc)).append("\n");
+    const PageVisitor full = of<Struct>(path, {});
+    const std::string name = path.substr(path.rfind('.') + 1);
+    if (const auto link = link_to_edge_keys(edge_page, name, full.table_, full.sections_)) {
+      page += "\n" + *link;
+      return;
+    }
+    page += full.table_ + of<Struct>(path, edge_page).sections_;
   }
 
  private:
+  template <class Struct>
+  static PageVisitor of(const std::string& path, std::string_view edge_page) {
+    Struct defaults;
+    PageVisitor visitor(path, edge_page);
+    visit(visitor, defaults);
+    return visitor;
+  }
   void row(std::string_view key, std::string_view allowed, std::string_view value, std::string_view doc) {
     const bool is_key = key.find(' ') == std::string_view::npos;
-    page_.append(is_key ? "| `" : "| ")
+    table_.append(is_key ? "| `" : "| ")
         .append(key)
         .append(is_key ? "` | " : " | ")
         .append(cell(allowed))
         .append(" | ");
-    page_.append(value).append(" | ").append(linked(cell(doc))).append(" |\n");
+    table_.append(value).append(" | ").append(linked(cell(doc))).append(" |\n");
   }
   template <class Struct>
   void nested(std::string_view key, std::string_view what, std::string_view value, std::string_view doc,
               std::string_view suffix) {
     const std::string path = (path_.empty() ? "" : path_ + ".") + std::string(key) + std::string(suffix);
     row(key, what, value, std::string(doc) + " See `" + path + "` below.");
-    write<Struct>(path, doc, sections_);
+    write<Struct>(path, doc, sections_, edge_page_);
   }
 
   std::string path_;
-  std::string& page_;
+  std::string_view edge_page_;
+  std::string table_ = "\n| key | value | default | meaning |\n| --- | --- | --- | --- |\n";
   std::string sections_;  // of nested mappings, written after this one's table
 };
 
@@ -116,13 +161,13 @@ std::string fleet_page() {
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
       "-->\n\n"
       "One YAML or JSON document configures all edges. `meridian config apply` sends it to the control plane "
-      "([operate/rollouts.md](../operate/rollouts.md)). Unknown and repeated keys are refused, and so are keys that belong in the "
-      "configuration file of each edge ([reference/configuration.md](configuration.md)). Paths must be absolute; each "
-      "edge reads the files on its own disk.\n\n"
+      "([operate/rollouts.md](../operate/rollouts.md)). Unknown and repeated keys are refused, and so are "
+      "keys that belong in the configuration file of each edge ([configuration.md](configuration.md)), such "
+      "as `listen` and `acme.data`. Paths must be absolute; each edge reads the files on its own disk.\n\n"
       "- Sizes: `4096`, `16KiB`, `256MiB`, `8GiB`.\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"
       "- Yes and no: `true` or `false`, `on` or `off`, `yes` or `no`.\n";
-  PageVisitor::write<FleetConfig>("", "The keys at the top level.", page);
+  PageVisitor::write<FleetConfig>("", "The keys at the top level.", page, configuration_page());
   return page;
 }
 
@@ -130,7 +175,8 @@ std::string drill_page() {
   std::string page =
       "# Budget of a drill\n\n<!-- Made by meridian-docs from config/params/*.def. Edit those, then run "
       "meridian-docs --write. -->\n\nThe file limits the impact on users while `meridian drill` runs "
-      "([operate/drills.md](../operate/drills.md)). Limits count from the moment of the fault. A figure without a limit is not "
+      "([operate/drills.md](../operate/drills.md)). Limits count from the moment of the fault. A figure "
+      "without a limit is not "
       "judged.\n";
   PageVisitor::write<DrillBudget>("", "The limits at the top level are for all clients.", page);
   return page;
@@ -160,7 +206,8 @@ std::string world_page() {
       "# A world for meridian-lab\n\n"
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
       "-->\n\n"
-      "`meridian-lab --world FILE` reads a YAML file ([operate/lab.md](../operate/lab.md)). With `--check` it reports every "
+      "`meridian-lab --world FILE` reads a YAML file ([operate/lab.md](../operate/lab.md)). With `--check` "
+      "it reports every "
       "mistake in the file and exits. Unknown and repeated keys are refused. "
       "[world.yaml](../../config/examples/world.yaml) is the world that the lab starts without a file.\n\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"

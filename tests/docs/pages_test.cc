@@ -43,6 +43,14 @@ TEST(Pages, EveryParameterAndMetricIsThere) {
   EXPECT_NE(reasons_page().find("| `private` |"), std::string::npos);
 }
 
+TEST(Pages, FleetPageLinksToKeysThatItSharesWithEdges) {
+  const std::string fleet = fleet_page();
+  EXPECT_NE(fleet.find("(configuration.md#sites).\n"), std::string::npos);
+  EXPECT_EQ(fleet.find("## `sites[].cache`"), std::string::npos);
+  EXPECT_NE(fleet.find("(configuration.md#peers). A fleet refuses `self`, `members`,"), std::string::npos);
+  EXPECT_NE(fleet.find("| `stand_in` |"), std::string::npos);
+}
+
 TEST(Wrapped, BreaksBetweenWords) {
   EXPECT_EQ(wrapped("aa bb cc", "# ", 7), "# aa bb\n# cc\n");
   EXPECT_EQ(wrapped("averylongword b", "# ", 5), "# averylongword\n# b\n");

@@ -7,7 +7,7 @@ and packs them into as few documents as the release's own programs take.
 import re
 from collections.abc import Callable
 
-from offers import PAGES, Read, table_rows
+from offers import PAGES, Read, key_rows
 
 Values = dict[str, str]  # what stands at a key, as YAML in flow style
 
@@ -101,8 +101,7 @@ def samples(path: str, form: str) -> list[str]:
 def _keys(read: Read, program: str) -> dict[str, tuple[str, bool]]:
     """path: (what it may be, whether it has to be there) of every key that is no mapping."""
     keys = {}
-    for heading, (key, form, default, *_) in table_rows(read(f"docs/reference/{PAGES[program]}.md")):
-        folder = heading.strip("`") + "." if heading.startswith("`") else ""
+    for folder, (key, form, default, *_) in key_rows(read, PAGES[program]):
         if "mapping" not in form:
             keys[folder + key.strip("`")] = (form, default == "required")
     return keys

@@ -82,13 +82,26 @@ def table_rows(page: str) -> Iterator[tuple[str, list[str]]]:
             yield heading, [cell.strip() for cell in re.split(r"(?<!\\)\|", line)[1:-1]]
 
 
+def key_rows(read: Read, page: str) -> Iterator[tuple[str, list[str]]]:
+    """(path of the mapping with a final dot, cells) of each key of a reference page, including the keys that it links to."""
+    for section in re.split(r"^(?=## )", read(f"docs/reference/{page}.md"), flags=re.M):
+        heading = re.match(r"## `(.*)`", section)
+        folder = heading[1] + "." if heading else ""
+        yield from ((folder, cells) for _, cells in table_rows(section))
+        if link := re.search(r"^The keys are those of \[`(.*?)`.*?\]\((\w+)\.md#\w+\)(.*)", section, re.M):
+            shared, refused = link[1] + ".", re.findall(r"`(\w+)`", link[3])
+            for path, cells in key_rows(read, link[2]):
+                below = path.removeprefix(shared)
+                if path.startswith(shared) and re.split(r"\W", below + cells[0].strip("`"))[0] not in refused:
+                    yield folder + below, cells
+
+
 def configuration(read: Read) -> Facts:
     """Each key with its default. Forms of values are tried on the programs (documents.py)."""
     facts: Facts = {}
     for program, page in {**PAGES, **TOOL_PAGES}.items():
         enough: dict[str, set[str]] = {}
-        for heading, (key, _, default, *_) in table_rows(read(f"docs/reference/{page}.md")):
-            folder = heading.strip("`") + "." if heading.startswith("`") else ""
+        for folder, (key, _, default, *_) in key_rows(read, page):
             said = facts.setdefault(f"{program} {folder}{key.strip('`')}", {"key"})
             needed = enough.setdefault(f"{program} {folder}", set())
             if default == "required":
