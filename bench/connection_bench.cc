@@ -45,7 +45,7 @@ class WireStream final : public Stream {
  public:
   explicit WireStream(Wire& wire) : wire_(wire) {}
   void set_handler(StreamHandler* handler) override { wire_.handler = handler; }
-  void want(bool, bool) override {}
+  void set_interest(bool, bool) override {}
   IoResult read(char* to, std::size_t size) override {
     const std::size_t taken = std::min(size, wire_.ready.size());
     std::memcpy(to, wire_.ready.data(), taken);
@@ -73,7 +73,7 @@ class WireStream final : public Stream {
 // Answers each request at once, from a block and a body that are there.
 class Answerer final : public ConnectionHost, public ExchangeHandler {
  public:
-  explicit Answerer(std::size_t body_bytes) : body_(Slice::copy_of(std::string(body_bytes, 'x'))) {}
+  explicit Answerer(std::size_t body_bytes) : body_(SharedBytes::copy_of(std::string(body_bytes, 'x'))) {}
   void on_request(Exchange& exchange) override {
     exchange.set_handler(this);
     const std::string_view blocks[] = {
@@ -92,7 +92,7 @@ class Answerer final : public ConnectionHost, public ExchangeHandler {
   std::uint64_t answered() const { return answered_; }
 
  private:
-  Slice body_;
+  SharedBytes body_;
   std::uint64_t answered_ = 0;
 };
 

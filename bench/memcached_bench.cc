@@ -67,7 +67,7 @@ std::string key_of(int i) { return "http://www.example.test/objects/" + std::to_
 
 Ref<Object> object_of(int i, std::size_t body_bytes) {
   const std::string body(body_bytes, 'b');
-  const Slice slice = Slice::copy_of(body);
+  const SharedBytes slice = SharedBytes::copy_of(body);
   ObjectMeta meta;
   meta.lifetime_s = 3600;
   meta.response_time_s = system_clock().wall_ms() / 1000;
@@ -194,7 +194,7 @@ class Bench {
 };
 
 double policy_ns() {
-  memcached::HotObjects hot(64 * 1024, 2);
+  memcached::HotObjectTracker hot(64 * 1024, 2);
   constexpr int kHits = 5'000'000;
   std::uint64_t hash = 1, written = 0;
   const double start = bench::cpu_ns();

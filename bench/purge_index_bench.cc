@@ -30,15 +30,15 @@ wire::Purge of_tag(std::size_t i) {
 
 Ref<Object> object_of(std::size_t i, std::size_t body_bytes) {
   static const std::string body(4096, 'b');
-  EdgeFields own;
+  EdgeOnlyFields own;
   TagList tags(8);
   tags.add(TagField::kSurrogateKey, "product-" + std::to_string(1'000'000'000 + i) + " all");
   own.tags = tags.view().bytes();
   ObjectMeta meta;
   meta.site = 1;
-  const Slice slice = Slice::of_static(std::string_view(body).substr(0, body_bytes));
-  return Object::from_fill(key_of(i), meta, pack_head("Content-Type: text/html\r\n", own, "edge", meta),
-                           {&slice, 1});
+  const SharedBytes slice = SharedBytes::from_static(std::string_view(body).substr(0, body_bytes));
+  return Object::from_fill(key_of(i), meta,
+                           encode_stored_head("Content-Type: text/html\r\n", own, "edge", meta), {&slice, 1});
 }
 
 // The time of one apply(), with so many objects in memory: each purge by itself, as they come.
@@ -55,7 +55,7 @@ double apply_us(std::size_t objects, std::size_t purges) {
     const double start = bench::cpu_ns();
     for (std::size_t i = 0; i < purges; ++i) {
       index.apply(i + 1, given[i], 1000);
-      index.note_applied(i + 1);
+      index.set_applied_seq(i + 1);
     }
     rounds.push_back((bench::cpu_ns() - start) / 1000 / static_cast<double>(purges));
   }
@@ -106,20 +106,20 @@ Lookup lookup_ns(std::size_t outstanding, std::size_t lookups) {
       for (std::size_t i = 0; i < lookups; ++i) {
         const Query& query = queries[i % queries.size()];
         const Ref<const Object> found = ram.find(query.hash, query.key);
-        alive += found && judged(*found, query).alive() ? 1 : 0;
+        alive += found && judged(*found, query).is_unpurged() ? 1 : 0;
       }
       rounds.push_back((bench::cpu_ns() - start) / static_cast<double>(lookups));
     }
     return bench::median(rounds);
   };
   Lookup to;
-  to.find_ns = measure([](const Object&, const Query&) { return Judged(); });
+  to.find_ns = measure([](const Object&, const Query&) { return PurgeCheckResult(); });
   to.first_ns = measure([&](const Object& object, const Query& query) {
-                  return judge(index, object.meta(), object.head(), query.key, query.hash);
+                  return check_purges(index, object.meta(), object.head(), query.key, query.hash);
                 }) -
                 to.find_ns;
   to.again_ns = measure([&](const Object& object, const Query& query) {
-                  return judge(index, object, query.key, query.hash);
+                  return check_purges(index, object, query.key, query.hash);
                 }) -
                 to.find_ns;
   if (alive < 21 * lookups) std::abort();

@@ -22,11 +22,11 @@ struct Row {
 };
 
 Row measure(unsigned edges, std::uint64_t lookups) {
-  std::vector<RingMember> members;
+  std::vector<RendezvousMember> members;
   for (unsigned i = 0; i < edges; ++i) members.push_back({.name = "edge-" + std::to_string(i)});
-  const Ring ring(members);
+  const RendezvousHash ring(members);
   std::vector<std::uint64_t> counts(edges, 0);
-  std::array<Ring::Index, 3> room;
+  std::array<RendezvousHash::Index, 3> room;
   Row row;
   row.edges = edges;
   double start = bench::cpu_ns();
@@ -34,7 +34,8 @@ Row measure(unsigned edges, std::uint64_t lookups) {
   row.owner_ns = (bench::cpu_ns() - start) / static_cast<double>(lookups);
   start = bench::cpu_ns();
   std::uint64_t sum = 0;
-  for (std::uint64_t i = 0; i < lookups; ++i) sum += ring.order(i * 0x9E3779B97F4A7C15ULL, room)[0];
+  for (std::uint64_t i = 0; i < lookups; ++i)
+    sum += ring.preference_order(i * 0x9E3779B97F4A7C15ULL, room)[0];
   row.order_ns = (bench::cpu_ns() - start) / static_cast<double>(lookups);
   if (sum == 0 && edges > 1) std::abort();
   const double fair = static_cast<double>(lookups) / edges;

@@ -35,7 +35,7 @@ std::string key_of(std::uint64_t i) {
 
 Ref<Object> object_of(std::uint64_t i, std::string_view body) {
   static const std::string head(200, 'h');
-  const Slice slice = Slice::of_static(body);
+  const SharedBytes slice = SharedBytes::from_static(body);
   return Object::make_large(key_of(i), {}, head, {&slice, 1});
 }
 
@@ -72,12 +72,13 @@ void measure_index(const Options& options, Figures& figures) {
     ::malloc_trim(0);
     const std::size_t before = bench::resident_bytes();
     // As a tier of 100 GiB makes it.
-    ssd::Index index(14, 7);
+    ssd::RecordIndex index(14, 7);
     const auto hash_of = [&](std::uint64_t i) {
       return hash_of_key({reinterpret_cast<const char*>(&i), 8}) ^ seed;
     };
     for (std::uint64_t i = 0; i < count; ++i) {
-      index.put(hash_of(i), ssd::Place(ssd::kPage + i * 1024, 1024, ssd::Place::Kind::kObject));
+      index.put(hash_of(i),
+                ssd::RecordLocation(ssd::kPage + i * 1024, 1024, ssd::RecordLocation::Kind::kObject));
     }
     const auto each = [&](std::size_t bytes) {
       return static_cast<double>(bytes) / static_cast<double>(count);
@@ -220,17 +221,17 @@ class OwnReads {
  private:
   void ask() {
     if (left_ == 0) {
-      if (reader_.under_way() == 0) loop_.stop();
+      if (reader_.reads_in_flight() == 0) loop_.stop();
       return;
     }
     --left_;
     const std::string& key = keys_[random_() % keys_.size()];
     reader_
         .find(hash_of_key(key), key,
-              [this](SsdFound found) {
+              [this](SsdLookupResult found) {
                 if (!found.object) std::fprintf(stderr, "an object is missing\n"), std::exit(1);
                 for (std::size_t i = 0; i < found.object->piece_count(); ++i) {
-                  const Slice piece = found.object->piece(i);
+                  const SharedBytes piece = found.object->piece(i);
                   sink_.send(piece.data, piece.size);
                 }
                 ask();

@@ -26,7 +26,7 @@ Ref<Object> object_of(const std::string& key, std::size_t head_bytes = kHeadByte
                       std::size_t body_bytes = kBodyBytes) {
   static const std::string head(kHeadBytes, 'h');
   static const std::string body(kBodyBytes, 'b');
-  const Slice slice = Slice::of_static(std::string_view(body).substr(0, body_bytes));
+  const SharedBytes slice = SharedBytes::from_static(std::string_view(body).substr(0, body_bytes));
   return Object::from_fill(key, {}, head.substr(0, head_bytes), {&slice, 1});
 }
 

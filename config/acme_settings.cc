@@ -26,16 +26,18 @@ acme::Settings acme_settings(const AcmeConfig& config, const std::vector<SiteCon
   settings.retry_ms = config.retry_ms;
   settings.timeout_ms = config.timeout_ms;
   if (const auto& demand = config.on_demand)
-    settings.on_demand = acme::OnDemand{demand->ask, demand->budget, demand->hosts, demand->remember_ms};
-  for (const HostPattern& host : config.pass_challenges) settings.passed.insert(certified_name(host));
+    settings.on_demand =
+        acme::OnDemandSettings{demand->ask, demand->budget, demand->hosts, demand->remember_ms};
+  for (const HostPattern& host : config.pass_challenges)
+    settings.forwarded_hosts.insert(certified_name(host));
   for (const HostPattern& host : config.except) settings.excepted.insert(certified_name(host));
   const auto add = [&settings](const std::string& name) {
-    if (wire::can_be_certified(name) && !settings.excepted.contains(name)) settings.names.insert(name);
+    if (wire::is_publicly_certifiable(name) && !settings.excepted.contains(name)) settings.names.insert(name);
   };
   for (const SiteConfig& site : sites) {
     for (const HostPattern& host : site.hosts) {
       add(certified_name(host));
-      const std::string tail = region_host_tail(site, host);
+      const std::string tail = region_host_suffix(site, host);
       if (tail.empty() || !settings.names.contains(host.name)) continue;
       for (const std::string& region : regions) add(region + tail);
     }

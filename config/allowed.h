@@ -5,24 +5,26 @@
 namespace meridian::config {
 
 // The values that a parameter accepts, beyond its kind. The tables make them with the functions below.
-struct Allowed {
+struct ValueConstraints {
   bool required = false;     // the key must be there
   bool may_be_empty = true;  // for kinds of text
   bool bounded = false;
-  double least = 0;
-  double most = 0;
+  double min_value = 0;
+  double max_value = 0;
 };
 
-constexpr Allowed any() { return {}; }
-constexpr Allowed required() { return {.required = true, .may_be_empty = false}; }
-constexpr Allowed not_empty() { return {.may_be_empty = false}; }
+constexpr ValueConstraints any() { return {}; }
+constexpr ValueConstraints required() { return {.required = true, .may_be_empty = false}; }
+constexpr ValueConstraints not_empty() { return {.may_be_empty = false}; }
 template <class A, class B>
-constexpr Allowed between(A least, B most) {
-  return {.bounded = true, .least = static_cast<double>(least), .most = static_cast<double>(most)};
+constexpr ValueConstraints between(A min_value, B max_value) {
+  return {.bounded = true,
+          .min_value = static_cast<double>(min_value),
+          .max_value = static_cast<double>(max_value)};
 }
 template <class A, class B>
-constexpr Allowed required_between(A least, B most) {
-  Allowed allowed = between(least, most);
+constexpr ValueConstraints required_between(A min_value, B max_value) {
+  ValueConstraints allowed = between(min_value, max_value);
   allowed.required = true;
   return allowed;
 }

@@ -4,13 +4,13 @@
 
 namespace meridian::config {
 
-std::string device_of(const AnnounceConfig& config, Preference preference) {
+std::string device_for_preference(const AnnounceConfig& config, RoutePreference preference) {
   switch (preference) {
-    case Preference::kNone:
+    case RoutePreference::kNone:
       return config.device + "-off";
-    case Preference::kLow:
+    case RoutePreference::kLow:
       return config.device + "-low";
-    case Preference::kNormal:
+    case RoutePreference::kNormal:
       break;
   }
   return config.device;
@@ -19,11 +19,12 @@ std::string device_of(const AnnounceConfig& config, Preference preference) {
 Cidr announced_network(const AnnounceConfig& config, const SocketAddress& address) {
   const Cidr* narrowest = nullptr;
   for (const Cidr& network : config.networks) {
-    if (network.contains(address) && (narrowest == nullptr || network.bits() > narrowest->bits()))
+    if (network.contains(address) &&
+        (narrowest == nullptr || network.prefix_length() > narrowest->prefix_length()))
       narrowest = &network;
   }
   const unsigned all_bits = address.family() == AF_INET6 ? 128 : 32;
-  return Cidr::around(address, narrowest == nullptr ? all_bits : narrowest->bits());
+  return Cidr::containing(address, narrowest == nullptr ? all_bits : narrowest->prefix_length());
 }
 
 std::vector<Cidr> announced_networks(const AnnounceConfig& config) {
@@ -31,7 +32,8 @@ std::vector<Cidr> announced_networks(const AnnounceConfig& config) {
   const auto add = [&](const Cidr& network) {
     if (std::find(all.begin(), all.end(), network) == all.end()) all.push_back(network);
   };
-  for (const Cidr& network : config.networks) add(Cidr::around(network.first(), network.bits()));
+  for (const Cidr& network : config.networks)
+    add(Cidr::containing(network.base_address(), network.prefix_length()));
   for (const SocketAddress& address : config.addresses) add(announced_network(config, address));
   return all;
 }

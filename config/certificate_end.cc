@@ -19,7 +19,7 @@ std::string date_of(std::int64_t ms) {
 
 }  // namespace
 
-std::string trouble_of(const Validity& validity, std::int64_t now_ms) {
+std::string certificate_validity_warning(const ValidityPeriod& validity, std::int64_t now_ms) {
   const std::int64_t life_ms = validity.not_after_ms - validity.not_before_ms;
   const std::int64_t left_ms = validity.not_after_ms - now_ms;
   if (left_ms <= 0) return "expired on " + date_of(validity.not_after_ms);

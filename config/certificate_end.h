@@ -10,6 +10,6 @@ namespace meridian::config {
 // A warning for operators about a certificate's validity period: it "expired on ...", "is not
 // valid before ...", or "expires on ...", that is, within 14 days or a fifth of its life, whichever is
 // shorter. Empty: no warning.
-std::string trouble_of(const Validity& validity, std::int64_t now_ms);
+std::string certificate_validity_warning(const ValidityPeriod& validity, std::int64_t now_ms);
 
 }  // namespace meridian::config

@@ -17,41 +17,42 @@
 
 namespace meridian::config {
 
-void check_folder(const std::string& folder, const std::string& path, Problems& problems) {
+void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems) {
   struct stat info {};
   if (stat(folder.c_str(), &info) != 0) {
-    problems.add(path, "cannot read " + in_quotes(folder) + ": " + std::strerror(errno));
+    problems.add_error(path, "cannot read " + in_quotes(folder) + ": " + std::strerror(errno));
   } else if (!S_ISDIR(info.st_mode)) {
-    problems.add(path, in_quotes(folder) + " is not a folder");
+    problems.add_error(path, in_quotes(folder) + " is not a folder");
   }
 }
 
-void check_readable(const std::string& file, const std::string& path, Problems& problems) {
+void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems) {
   struct stat info {};
   if (stat(file.c_str(), &info) != 0 || access(file.c_str(), R_OK) != 0) {
-    problems.add(path, "cannot read " + in_quotes(file) + ": " + std::strerror(errno));
+    problems.add_error(path, "cannot read " + in_quotes(file) + ": " + std::strerror(errno));
   } else if (!S_ISREG(info.st_mode)) {
-    problems.add(path, in_quotes(file) + " is not a file");
+    problems.add_error(path, in_quotes(file) + " is not a file");
   }
 }
 
 namespace {
 
 // Port 0 lets the kernel choose, so two of those never collide.
-void check_listeners(const EdgeConfig& config, Problems& problems) {
-  Seen addresses(problems);
+void check_listeners(const EdgeConfig& config, Diagnostics& problems) {
+  DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const ListenConfig& listen = config.listen[i];
-    const std::string path = at("listen", i);
+    const std::string path = indexed_path("listen", i);
     if (listen.address.valid() && listen.address.port() != 0) {
       addresses.add(listen.address.to_string(), path + ".address", "address");
     }
     if (listen.tls) check_listener_tls(config, *listen.tls, path + ".tls", problems);
     if (listen.tls && listen.h2c)
-      problems.add(path + ".h2c", "is for listeners without TLS; remove it, as tls.http2 offers HTTP/2 here");
+      problems.add_error(path + ".h2c",
+                         "is for listeners without TLS; remove it, as tls.http2 offers HTTP/2 here");
   }
   if (!config.ticket_secret_file.empty())
-    check_readable(config.ticket_secret_file, "ticket_secret", problems);
+    check_file_readable(config.ticket_secret_file, "ticket_secret", problems);
   const AdminConfig& admin = config.admin;
   if (admin.address.valid() && admin.address.port() != 0) {
     addresses.add(admin.address.to_string(), "admin.address", "address");
@@ -59,20 +60,21 @@ void check_listeners(const EdgeConfig& config, Problems& problems) {
   if (!admin.public_address.empty()) {
     std::string_view host, port;
     if (!http::split_authority(admin.public_address, host, port) || host.empty() || port.empty())
-      problems.wrong("admin.public", in_quotes(admin.public_address), "host:port");
-    if (!admin.address.valid()) problems.add("admin.public", "has no effect without admin.address");
+      problems.add_invalid_value("admin.public", in_quotes(admin.public_address), "host:port");
+    if (!admin.address.valid()) problems.add_error("admin.public", "has no effect without admin.address");
   }
   if (admin.has_tls && !admin.address.valid())
-    problems.add("admin.tls", "has no effect without admin.address");
+    problems.add_error("admin.tls", "has no effect without admin.address");
   if (admin.has_tls && !joins_cluster(config))
-    problems.add("admin.tls", "requires control.join_token, because the certificate comes from the cluster");
+    problems.add_error("admin.tls",
+                       "requires control.join_token, because the certificate comes from the cluster");
   if (admin.token_file.empty()) return;
-  if (!admin.address.valid()) problems.add("admin.token_file", "has no effect without admin.address");
-  check_readable(admin.token_file, "admin.token_file", problems);
-  if (problems.has("admin.token_file")) return;
+  if (!admin.address.valid()) problems.add_error("admin.token_file", "has no effect without admin.address");
+  check_file_readable(admin.token_file, "admin.token_file", problems);
+  if (problems.has_error_at("admin.token_file")) return;
   const Result<std::string> token = read_first_line(admin.token_file);
-  if (!token) return problems.add("admin.token_file", token.error().context);
-  if (token->empty()) problems.add("admin.token_file", "the file has no token in its first line");
+  if (!token) return problems.add_error("admin.token_file", token.error().context);
+  if (token->empty()) problems.add_error("admin.token_file", "the file has no token in its first line");
 }
 
 // The authority of an origin's url.
@@ -82,49 +84,52 @@ std::string_view authority_of(std::string_view url) {
 }
 
 void check_origins(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
-                   Problems& problems) {
-  Seen urls(problems);
+                   Diagnostics& problems) {
+  DuplicateChecker urls(problems);
   bool all_backup = !site.origins.empty();
   for (std::size_t i = 0; i < site.origins.size(); ++i) {
     const OriginConfig& origin = site.origins[i];
-    const std::string origin_path = at(path + ".origins", i);
+    const std::string origin_path = indexed_path(path + ".origins", i);
     all_backup = all_backup && origin.backup;
     if (origin.url.empty()) continue;
     urls.add(origin.url, origin_path + ".url", "origin");
     for (const ListenConfig& listen : config.listen) {
       if (listen.address.valid() && authority_of(origin.url) == listen.address.to_string()) {
-        problems.add(origin_path + ".url",
-                     "is the address of this edge itself, so every request would return to it; use the "
-                     "origin's address");
+        problems.add_error(origin_path + ".url",
+                           "is the address of this edge itself, so every request would return to it; use the "
+                           "origin's address");
       }
     }
   }
   if (all_backup)
-    problems.add(path + ".origins", "all origins are backups; allowed: at least one that is not");
+    problems.add_error(path + ".origins", "all origins are backups; allowed: at least one that is not");
 }
 
-void check_upstream_tls(const UpstreamTlsConfig& tls, const std::string& path, Files files,
-                        Problems& problems) {
+void check_upstream_tls(const UpstreamTlsConfig& tls, const std::string& path, FileLocation files,
+                        Diagnostics& problems) {
   if (tls.certificate_file.empty() != tls.key_file.empty()) {
-    problems.add(path, "certificate and key must be set together");
+    problems.add_error(path, "certificate and key must be set together");
   }
-  if (files == Files::kElsewhere) return;
-  if (!tls.ca_file.empty()) check_readable(tls.ca_file, path + ".ca", problems);
-  if (!tls.certificate_file.empty()) check_readable(tls.certificate_file, path + ".certificate", problems);
-  if (!tls.key_file.empty()) check_readable(tls.key_file, path + ".key", problems);
+  if (files == FileLocation::kElsewhere) return;
+  if (!tls.ca_file.empty()) check_file_readable(tls.ca_file, path + ".ca", problems);
+  if (!tls.certificate_file.empty())
+    check_file_readable(tls.certificate_file, path + ".certificate", problems);
+  if (!tls.key_file.empty()) check_file_readable(tls.key_file, path + ".key", problems);
 }
 
-void check_health_check(const HealthCheckConfig& check, const std::string& path, Problems& problems) {
+void check_health_check(const HealthCheckConfig& check, const std::string& path, Diagnostics& problems) {
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7f && c != '#'; };
   if (!check.path.starts_with('/') || !std::all_of(check.path.begin(), check.path.end(), is_plain))
-    problems.wrong(path + ".path", in_quotes(check.path), "a path that begins with /, without spaces or #");
+    problems.add_invalid_value(path + ".path", in_quotes(check.path),
+                               "a path that begins with /, without spaces or #");
   const auto is_of_host = [&](char c) { return is_plain(c) && c != '/' && c != '?' && c != '@'; };
   if (!std::all_of(check.host.begin(), check.host.end(), is_of_host))
-    problems.wrong(path + ".host", in_quotes(check.host), "a host name, perhaps with a port");
+    problems.add_invalid_value(path + ".host", in_quotes(check.host), "a host name, perhaps with a port");
   if (!check.service.empty() && !check.grpc)
-    problems.add(path + ".service", "has no effect without health_check.grpc");
+    problems.add_error(path + ".service", "has no effect without health_check.grpc");
   if (check.status != 0 && check.status < 200)
-    problems.wrong(path + ".status", std::to_string(check.status), "0, or a status from 200 to 599");
+    problems.add_invalid_value(path + ".status", std::to_string(check.status),
+                               "0, or a status from 200 to 599");
 }
 
 // What speaks HTTP behind an upgrade is not seen by the edge any more.
@@ -136,60 +141,62 @@ bool may_carry_requests(std::string_view protocol) {
 
 }  // namespace
 
-void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
-                std::size_t stars, Problems& problems) {
+void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
+                std::size_t stars, Diagnostics& problems) {
   check_origins(config, site, path, problems);
   check_site_tls(config, site, path, files, problems);
   check_upstream_tls(site.upstream.tls, path + ".upstream.tls", files, problems);
   for (std::size_t j = 0; j < site.methods.size(); ++j) {
     if (site.methods[j] == "CONNECT" || site.methods[j] == "TRACE") {
-      problems.add(at(path + ".methods", j), "found " + site.methods[j] + ", which the edge always refuses");
+      problems.add_error(indexed_path(path + ".methods", j),
+                         "found " + site.methods[j] + ", which the edge always refuses");
     }
   }
   for (std::size_t j = 0; j < site.upgrades.size(); ++j) {
     if (!may_carry_requests(site.upgrades[j])) continue;
-    problems.add(
-        at(path + ".upgrades", j),
+    problems.add_error(
+        indexed_path(path + ".upgrades", j),
         "found " + site.upgrades[j] + ", which would carry requests past the site's rules; remove it");
   }
   if (site.health_check) check_health_check(*site.health_check, path + ".health_check", problems);
   if (site.health_check && site.health_check->grpc && !site.grpc && !site.upstream.http2)
-    problems.add(path + ".health_check.grpc", "needs HTTP/2; set `grpc` or `upstream.http2` for the site");
+    problems.add_error(path + ".health_check.grpc",
+                       "needs HTTP/2; set `grpc` or `upstream.http2` for the site");
   check_region_redirect(site, path, problems);
   if (site.purge) check_purge_access(*site.purge, path + ".purge", problems);
   // For the sites of a document, see check_access_files().
   if (site.require)
-    check_require(*site.require, path + ".require", config.has_foreign_sites ? Files::kElsewhere : files,
-                  problems);
+    check_access_requirement(*site.require, path + ".require",
+                             config.has_fleet_sites ? FileLocation::kElsewhere : files, problems);
   const std::uint64_t for_all = config.limits.body_bytes;
   if (for_all != 0 && site.body_limit_bytes > for_all) {
-    problems.add(path + ".body_limit",
-                 "must not exceed limits.body, the limit for all sites; allowed: at most " +
-                     std::to_string(for_all) + " bytes");
+    problems.add_error(path + ".body_limit",
+                       "must not exceed limits.body, the limit for all sites; allowed: at most " +
+                           std::to_string(for_all) + " bytes");
   }
-  if (!site.error_pages.directory.empty() && files == Files::kHere) {
-    check_folder(site.error_pages.directory, path + ".error_pages.directory", problems);
+  if (!site.error_pages.directory.empty() && files == FileLocation::kHere) {
+    check_folder_exists(site.error_pages.directory, path + ".error_pages.directory", problems);
   }
-  check_site_answers(site, path, stars, problems);
+  check_headers_and_redirect(site, path, stars, problems);
 }
 
-void check_sites(EdgeConfig& config, Files files, Problems& problems) {
-  Seen hosts(problems), names(problems);
+void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems) {
+  DuplicateChecker hosts(problems), names(problems);
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     SiteConfig& site = config.sites[i];
-    const std::string path = at("sites", i);
+    const std::string path = indexed_path("sites", i);
     for (std::size_t j = 0; j < site.hosts.size(); ++j) {
-      hosts.add(show(site.hosts[j]), at(path + ".hosts", j), "host");
+      hosts.add(show(site.hosts[j]), indexed_path(path + ".hosts", j), "host");
     }
     if (site.name.empty() && !site.hosts.empty()) site.name = show(site.hosts.front());
     if (!site.name.empty()) names.add(site.name, path + ".name", "name");
     // Metrics and answers in JSON are UTF-8 as a whole: one such name would spoil all of them.
     if (!wire::is_utf8(site.name)) {
-      problems.wrong(path + ".name", in_quotes(wire::fitting(site.name, site.name.size())),
-                     "text in UTF-8; save the file in this encoding");
+      problems.add_invalid_value(path + ".name", in_quotes(wire::truncate_utf8(site.name, site.name.size())),
+                                 "text in UTF-8; save the file in this encoding");
     }
     check_site(config, site, path, files, 0, problems);
-    check_limits(site, path, problems);
+    check_rate_limits(site, path, problems);
     // What is wrong with the site would be reported again for each rule.
     if (problems.empty()) check_rules(config, site, path, files, problems);
   }
@@ -197,24 +204,27 @@ void check_sites(EdgeConfig& config, Files files, Problems& problems) {
 
 namespace {
 
-void check_ssd(const SsdConfig& ssd, Problems& problems) {
-  if (!ssd.path.empty()) check_folder(ssd.path, "cache.ssd.path", problems);
-  if (!ssd.key_file.empty()) check_readable(ssd.key_file, "cache.ssd.key_file", problems);
+void check_ssd(const SsdConfig& ssd, Diagnostics& problems) {
+  if (!ssd.path.empty()) check_folder_exists(ssd.path, "cache.ssd.path", problems);
+  if (!ssd.key_file.empty()) check_file_readable(ssd.key_file, "cache.ssd.key_file", problems);
   // The disk is read and written in whole pages.
-  if (ssd.chunk_bytes % (4 * kKiB) != 0) problems.add("cache.ssd.chunk", "must be a multiple of 4KiB");
+  if (ssd.chunk_bytes % (4 * kKiB) != 0) problems.add_error("cache.ssd.chunk", "must be a multiple of 4KiB");
 }
 
-void check_access_log(const AccessLogConfig& log, Problems& problems) {
+void check_access_log(const AccessLogConfig& log, Diagnostics& problems) {
   if (log.sample > 1 && log.format != LogFormat::kJson)
-    problems.add("access_log.sample", "needs `format: json`, as other lines have no place for their weight");
+    problems.add_error("access_log.sample",
+                       "needs `format: json`, as other lines have no place for their weight");
   const std::size_t slash = log.path.rfind('/');
   if (slash == std::string::npos || slash == 0) return;
-  check_folder(log.path.substr(0, slash), "access_log.path", problems);
+  check_folder_exists(log.path.substr(0, slash), "access_log.path", problems);
 }
 
 }  // namespace
 
-bool follows_control(const EdgeConfig& config) { return config.control && !config.control->servers.empty(); }
+bool has_control_plane(const EdgeConfig& config) {
+  return config.control && !config.control->servers.empty();
+}
 
 namespace {
 
@@ -232,25 +242,25 @@ std::size_t count_edges(const EdgeConfig& config) {
 
 }  // namespace
 
-void complete_and_check(EdgeConfig& config, Problems& problems) {
-  if (!config.has_foreign_sites) config.edges = count_edges(config);
-  if (config.sites.empty() && !follows_control(config) && !problems.has("sites"))
-    problems.wrong("sites", "nothing", "a list of 1 to 10000 mappings");
+void apply_defaults_and_validate(EdgeConfig& config, Diagnostics& problems) {
+  if (!config.has_fleet_sites) config.edges = count_edges(config);
+  if (config.sites.empty() && !has_control_plane(config) && !problems.has_error_at("sites"))
+    problems.add_invalid_value("sites", "nothing", "a list of 1 to 10000 mappings");
   check_listeners(config, problems);
-  check_sites(config, Files::kHere, problems);
+  check_sites(config, FileLocation::kHere, problems);
   check_access_log(config.access_log, problems);
   if (config.tracing && !config.tracing->ca_file.empty())
-    check_readable(config.tracing->ca_file, "tracing.ca", problems);
-  if (!config.has_foreign_sites) check_places(config.places, problems);
+    check_file_readable(config.tracing->ca_file, "tracing.ca", problems);
+  if (!config.has_fleet_sites) check_places(config.places, problems);
   check_geo(config, problems);
   check_memcached(config, problems);
   check_regions(config, problems);
   check_announce(config, problems);
-  if (config.acme && !config.has_foreign_sites) check_own_acme(config, problems);
+  if (config.acme && !config.has_fleet_sites) check_own_acme(config, problems);
   if (config.cache.ssd) check_ssd(*config.cache.ssd, problems);
   check_control(config, problems);
   if (config.resolver.min_ttl_ms > config.resolver.max_ttl_ms) {
-    problems.add("resolver.min_ttl", "must not be longer than resolver.max_ttl");
+    problems.add_error("resolver.min_ttl", "must not be longer than resolver.max_ttl");
   }
 }
 

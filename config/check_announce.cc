@@ -8,7 +8,7 @@ namespace {
 
 // BIRD's configuration and the kernel take other characters for patterns.
 bool is_device_name(std::string_view name) {
-  return name.size() <= kMostDeviceBytes && std::all_of(name.begin(), name.end(), [](char c) {
+  return name.size() <= kMaxDeviceBytes && std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
                   c == '_';
          });
@@ -24,21 +24,21 @@ bool may_be_announced(const SocketAddress& address) {
                       [&](const Cidr& network) { return network.contains(address); });
 }
 
-void check_bgp(const AnnounceConfig& announce, Problems& problems) {
+void check_bgp(const AnnounceConfig& announce, Diagnostics& problems) {
   const BgpConfig& bgp = *announce.bgp;
   if (!bgp.router_id.empty()) {
     const auto id = SocketAddress::from_ip(bgp.router_id, 0);
     if (!id || id->family() != AF_INET)
-      problems.wrong("announce.bgp.router_id", in_quotes(bgp.router_id), "an IPv4 address");
+      problems.add_invalid_value("announce.bgp.router_id", in_quotes(bgp.router_id), "an IPv4 address");
   }
-  Seen addresses(problems);
+  DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < bgp.routers.size(); ++i) {
     const BgpRouterConfig& router = bgp.routers[i];
-    const std::string path = at("announce.bgp.routers", i);
+    const std::string path = indexed_path("announce.bgp.routers", i);
     for (std::size_t j = 0; j < router.addresses.size(); ++j)
-      addresses.add(router.addresses[j].ip(), at(path + ".addresses", j), "address");
+      addresses.add(router.addresses[j].ip(), indexed_path(path + ".addresses", j), "address");
     if (!router.password_file.empty())
-      check_readable(router.password_file, path + ".password_file", problems);
+      check_file_readable(router.password_file, path + ".password_file", problems);
   }
   for (const auto& [family, name] : {std::pair(AF_INET, "IPv4"), std::pair(AF_INET6, "IPv6")}) {
     const auto is_it = [of = family](const SocketAddress& address) { return address.family() == of; };
@@ -46,31 +46,32 @@ void check_bgp(const AnnounceConfig& announce, Problems& problems) {
       return std::any_of(router.addresses.begin(), router.addresses.end(), is_it);
     });
     if (!has_router && std::any_of(announce.addresses.begin(), announce.addresses.end(), is_it))
-      problems.add("announce.bgp.routers", std::string("no router has an ") + name +
-                                               " address, so no router would get the " + name +
-                                               " addresses in announce.addresses");
+      problems.add_error("announce.bgp.routers", std::string("no router has an ") + name +
+                                                     " address, so no router would get the " + name +
+                                                     " addresses in announce.addresses");
   }
 }
 
 }  // namespace
 
-void check_announce(const EdgeConfig& config, Problems& problems) {
+void check_announce(const EdgeConfig& config, Diagnostics& problems) {
   if (!config.announce) return;
   const AnnounceConfig& announce = *config.announce;
   if (!is_device_name(announce.device))
-    problems.wrong("announce.device", in_quotes(announce.device),
-                   "at most " + std::to_string(kMostDeviceBytes) + " letters, digits, - and _");
-  Seen addresses(problems);
+    problems.add_invalid_value("announce.device", in_quotes(announce.device),
+                               "at most " + std::to_string(kMaxDeviceBytes) + " letters, digits, - and _");
+  DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < announce.addresses.size(); ++i) {
-    const std::string path = at("announce.addresses", i), ip = announce.addresses[i].ip();
+    const std::string path = indexed_path("announce.addresses", i), ip = announce.addresses[i].ip();
     addresses.add(ip, path, "address");
     if (!may_be_announced(announce.addresses[i]))
-      problems.wrong(path, in_quotes(ip), "an address that clients can reach by a router");
+      problems.add_invalid_value(path, in_quotes(ip), "an address that clients can reach by a router");
   }
   for (std::size_t i = 0; i < announce.networks.size(); ++i) {
-    if (announce.networks[i].bits() == 0)
-      problems.wrong(at("announce.networks", i), in_quotes(announce.networks[i].to_string()),
-                     "a network of your own; this is the whole Internet");
+    if (announce.networks[i].prefix_length() == 0)
+      problems.add_invalid_value(indexed_path("announce.networks", i),
+                                 in_quotes(announce.networks[i].to_string()),
+                                 "a network of your own; this is the whole Internet");
   }
   if (announce.bgp) check_bgp(announce, problems);
 }

@@ -27,7 +27,7 @@ bool has_all_hosts_of(const HostPattern& wide, const HostPattern& narrow) {
 }
 
 bool has_all_addresses_of(const Cidr& wide, const Cidr& narrow) {
-  return wide.bits() <= narrow.bits() && wide.contains(narrow.first());
+  return wide.prefix_length() <= narrow.prefix_length() && wide.contains(narrow.base_address());
 }
 
 // Whether `unless` excepts every entry of a list of `when`.
@@ -101,48 +101,51 @@ bool competes_for_authorization(const SiteConfig& site, const RuleConfig& rule, 
 
 }  // namespace
 
-void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                     Problems& problems) {
+void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                          Diagnostics& problems) {
   const RuleConditionConfig& when = rule.when;
   for (std::size_t i = 0; i < when.hosts.size(); ++i) {
     if (!is_host_of_site(site, when.hosts[i]))
-      problems.add(at(path + ".when.host", i), "can never match, because the site does not have this host");
+      problems.add_error(indexed_path(path + ".when.host", i),
+                         "can never match, because the site does not have this host");
   }
   for (std::size_t i = 0; i < when.methods.size(); ++i) {
     if (!can_come(when.methods[i])) {
-      problems.add(at(path + ".when.method", i),
-                   "can never match; allowed: a method in capital letters, other than CONNECT and TRACE");
+      problems.add_error(
+          indexed_path(path + ".when.method", i),
+          "can never match; allowed: a method in capital letters, other than CONNECT and TRACE");
     }
   }
   const auto is_on_continent = [&](const geo::Country& country) {
-    return country.unknown() || std::find(when.continents.begin(), when.continents.end(),
-                                          country.continent()) != when.continents.end();
+    return country.is_unknown() || std::find(when.continents.begin(), when.continents.end(),
+                                             country.continent()) != when.continents.end();
   };
   if (!when.countries.empty() && !when.continents.empty() &&
       std::none_of(when.countries.begin(), when.countries.end(), is_on_continent))
-    problems.add(path + ".when.continent", "can never match, because none of the countries lies there");
+    problems.add_error(path + ".when.continent", "can never match, because none of the countries lies there");
   if (const std::string_view key = contradicting_key(site, when, rule.unless); !key.empty())
-    problems.add(path + ".unless." + std::string(key), "excepts every request, so the rule can never match");
+    problems.add_error(path + ".unless." + std::string(key),
+                       "excepts every request, so the rule can never match");
 }
 
-void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                      Problems& problems) {
+void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                           Diagnostics& problems) {
   if (!sets_later_key(*rule.settings)) return;
   if (const std::optional<RequireConfig>& require = rule.settings->values.require) {
     if (!rule.when.methods.empty()) {
-      problems.add(
+      problems.add_error(
           path + ".when.method",
           "would let all other methods past `require`, and many apps answer those alike; name the open "
           "methods in `unless.method`");
     }
     if (competes_for_authorization(site, rule, *require)) {
-      problems.add(
+      problems.add_error(
           path + ".require",
           "adds to a wider `require`, and `login` and `jwt` both need the header Authorization; name these "
           "paths in `except` of the wider one, or set `jwt.cookie`");
     }
   }
-  check_can_match(site, rule, path, problems);
+  check_rule_can_match(site, rule, path, problems);
 }
 
 }  // namespace meridian::config

@@ -15,32 +15,33 @@ std::optional<std::string> parse_server(const std::string& text) {
   return url->find('/', url->find("://") + 3) == std::string::npos ? url : std::nullopt;
 }
 
-void check_link(ControlLinkConfig& control, Problems& problems) {
-  Seen servers(problems);
+void check_link(ControlLinkConfig& control, Diagnostics& problems) {
+  DuplicateChecker servers(problems);
   bool any_tls = false;
   bool all_tls = true;
   for (std::size_t i = 0; i < control.servers.size(); ++i) {
-    const std::string path = at("control.servers", i);
+    const std::string path = indexed_path("control.servers", i);
     if (const auto server = parse_server(control.servers[i])) {
       control.servers[i] = *server;
     } else {
-      problems.wrong(path, in_quotes(control.servers[i]), "http://host:port or https://host:port");
+      problems.add_invalid_value(path, in_quotes(control.servers[i]),
+                                 "http://host:port or https://host:port");
     }
     const bool is_tls = control.servers[i].starts_with("https://");
     any_tls = any_tls || is_tls;
     all_tls = all_tls && is_tls;
     servers.add(control.servers[i], path, "server");
   }
-  if (!control.data_folder.empty()) check_folder(control.data_folder, "control.data", problems);
-  if (!control.ca_file.empty()) check_readable(control.ca_file, "control.ca", problems);
-  if (!control.token_file.empty()) check_readable(control.token_file, "control.token", problems);
+  if (!control.data_folder.empty()) check_folder_exists(control.data_folder, "control.data", problems);
+  if (!control.ca_file.empty()) check_file_readable(control.ca_file, "control.ca", problems);
+  if (!control.token_file.empty()) check_file_readable(control.token_file, "control.token", problems);
   if (!control.ca_file.empty() && !any_tls)
-    problems.add("control.ca", "has no effect without an https server");
+    problems.add_error("control.ca", "has no effect without an https server");
   if (!control.token_file.empty() && control.servers.empty())
-    problems.add("control.token", "has no effect without control.servers");
+    problems.add_error("control.token", "has no effect without control.servers");
   // Its file may be gone once it has been used.
   if (!control.join_token_file.empty() && (control.servers.empty() || !all_tls))
-    problems.add("control.join_token", "requires control.servers, and all of them must be https");
+    problems.add_error("control.join_token", "requires control.servers, and all of them must be https");
 }
 
 bool is_digest(std::string_view text) {
@@ -50,49 +51,52 @@ bool is_digest(std::string_view text) {
 }  // namespace
 
 bool joins_cluster(const EdgeConfig& config) {
-  if (!follows_control(config)) return false;
+  if (!has_control_plane(config)) return false;
   const ControlLinkConfig& control = *config.control;
   std::error_code error;
   return !control.join_token_file.empty() ||
          std::filesystem::exists(std::filesystem::path(control.data_folder) / kIdentityFile, error);
 }
 
-bool shows_cluster_certificate(const EdgeConfig& config) {
+bool presents_cluster_certificate(const EdgeConfig& config) {
   return joins_cluster(config) && !(config.peers && config.peers->tls);
 }
 
-void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Problems& problems) {
+void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Diagnostics& problems) {
   if (access.networks.empty() && access.tokens.empty())
-    problems.add(path, "allows no client to purge; set networks, tokens or both");
+    problems.add_error(path, "allows no client to purge; set networks, tokens or both");
   for (std::size_t i = 0; i < access.tokens.size(); ++i) {
     if (is_digest(access.tokens[i])) continue;
-    problems.add(at(path + ".tokens", i),
-                 "is not the SHA-256 digest of a token; allowed: 64 hex digits in lower case");
+    problems.add_error(indexed_path(path + ".tokens", i),
+                       "is not the SHA-256 digest of a token; allowed: 64 hex digits in lower case");
   }
 }
 
-void check_control(EdgeConfig& config, Problems& problems) {
+void check_control(EdgeConfig& config, Diagnostics& problems) {
   if (config.control) check_link(*config.control, problems);
   if (config.control && !config.control->servers.empty()) return;
   const bool asks_others = config.peers && (config.peers->members.size() > 1 || !config.regions.empty());
   if (config.control && asks_others)
-    problems.add("control",
-                 "requires `servers` when there are other edges (peers), because these edges must get the "
-                 "numbers of purges from one control plane");
+    problems.add_error(
+        "control",
+        "requires `servers` when there are other edges (peers), because these edges must get the "
+        "numbers of purges from one control plane");
   // Or a restart would bring back what was purged.
   const bool is_kept = config.cache.ssd || config.cache.memcached;
   for (std::size_t i = 0; i < config.sites.size() && !config.control; ++i) {
-    const std::string path = at("sites", i) + ".purge";
+    const std::string path = indexed_path("sites", i) + ".purge";
     if (!config.sites[i].purge) continue;
     if (is_kept)
-      problems.add(path,
-                   "requires `control` with a folder `data` when cache.ssd or cache.memcached is set; the "
-                   "edge stores purges there, so that a restart does not bring back purged objects");
+      problems.add_error(
+          path,
+          "requires `control` with a folder `data` when cache.ssd or cache.memcached is set; the "
+          "edge stores purges there, so that a restart does not bring back purged objects");
     // Or another edge would give back what was purged here.
     if (asks_others)
-      problems.add(path,
-                   "requires `control` with `servers` when there are other edges (peers), so that the purge "
-                   "reaches them too");
+      problems.add_error(
+          path,
+          "requires `control` with `servers` when there are other edges (peers), so that the purge "
+          "reaches them too");
   }
 }
 

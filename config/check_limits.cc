@@ -12,24 +12,25 @@ bool counts_alike(const LimitConfig& a, const LimitConfig& b) {
 
 }  // namespace
 
-void check_limits(const SiteConfig& site, const std::string& path, Problems& problems) {
+void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   std::map<std::string, std::pair<const LimitConfig*, std::string>> named;
   const auto check_list = [&](const std::vector<LimitConfig>& limits, const std::string& list) {
-    Seen names(problems);
+    DuplicateChecker names(problems);
     for (std::size_t i = 0; i < limits.size(); ++i) {
       const LimitConfig& limit = limits[i];
       if (limit.name.empty()) continue;
-      const std::string place = at(list, i);
+      const std::string place = indexed_path(list, i);
       names.add(limit.name, place + ".name", "name");
       const auto& [first, first_place] = named.try_emplace(limit.name, &limit, place).first->second;
       if (counts_alike(*first, limit)) continue;
-      problems.add(place, "shares its counts with " + first_place + " by the name " + in_quotes(limit.name) +
-                              "; give both the same rate, by, count, across and burst, or different names");
+      problems.add_error(place,
+                         "shares its counts with " + first_place + " by the name " + in_quotes(limit.name) +
+                             "; give both the same rate, by, count, across and burst, or different names");
     }
   };
   check_list(site.limit, path + ".limit");
   for (std::size_t i = 0; i < site.rules.size(); ++i)
-    check_list(site.rules[i].settings->values.limit, at(path + ".rules", i) + ".limit");
+    check_list(site.rules[i].settings->values.limit, indexed_path(path + ".rules", i) + ".limit");
 }
 
 }  // namespace meridian::config

@@ -27,7 +27,7 @@ std::string observer_name(const ObserveConfig& config) {
   return config.name.empty() ? machine_name() : config.name;
 }
 
-std::vector<SocketAddress> neighbours_of(const ObserveConfig& config) {
+std::vector<SocketAddress> neighbour_addresses(const ObserveConfig& config) {
   std::vector<SocketAddress> addresses;
   for (const std::string& neighbour : config.neighbours) {
     if (const auto address = SocketAddress::parse(neighbour)) addresses.push_back(*address);
@@ -35,26 +35,28 @@ std::vector<SocketAddress> neighbours_of(const ObserveConfig& config) {
   return addresses;
 }
 
-void check_observe(const ObserveConfig& config, bool has_secret, Problems& problems) {
-  if (!wire::is_edge_name(config.region)) problems.wrong("observe.region", in_quotes(config.region), kName);
+void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems) {
+  if (!wire::is_edge_name(config.region))
+    problems.add_invalid_value("observe.region", in_quotes(config.region), kName);
   const std::string name = observer_name(config);
-  if (!wire::is_edge_name(name)) problems.wrong("observe.name", in_quotes(name), kName);
-  if (!config.secret_file.empty()) check_readable(config.secret_file, "observe.secret", problems);
+  if (!wire::is_edge_name(name)) problems.add_invalid_value("observe.name", in_quotes(name), kName);
+  if (!config.secret_file.empty()) check_file_readable(config.secret_file, "observe.secret", problems);
   if (config.neighbours.empty()) return;
   if (!config.listen.valid())
-    problems.wrong("observe.listen", "nothing",
-                   "the address at which this node receives its neighbours' messages");
+    problems.add_invalid_value("observe.listen", "nothing",
+                               "the address at which this node receives its neighbours' messages");
   if (!has_secret && config.secret_file.empty())
-    problems.wrong("observe.secret", "nothing", "the secret that the node shares with its neighbours");
+    problems.add_invalid_value("observe.secret", "nothing",
+                               "the secret that the node shares with its neighbours");
   for (std::size_t i = 0; i < config.neighbours.size(); ++i) {
     const auto address = SocketAddress::parse(config.neighbours[i]);
     const bool is_complete = address && address->port() != 0 && !address->is_any();
     if (!is_complete) {
-      problems.wrong(at("observe.neighbours", i), in_quotes(config.neighbours[i]),
-                     "an address and port such as 192.0.2.53:7401");
+      problems.add_invalid_value(indexed_path("observe.neighbours", i), in_quotes(config.neighbours[i]),
+                                 "an address and port such as 192.0.2.53:7401");
     } else if (config.listen.valid() && address->family() != config.listen.family()) {
-      problems.add(at("observe.neighbours", i),
-                   "must be an IPv4 address if `observe.listen` is one, and an IPv6 address otherwise");
+      problems.add_error(indexed_path("observe.neighbours", i),
+                         "must be an IPv4 address if `observe.listen` is one, and an IPv6 address otherwise");
     }
   }
 }

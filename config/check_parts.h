@@ -13,86 +13,87 @@
 // The parts of the checks in config/check.h.
 namespace meridian::config {
 
-inline std::string at(std::string_view list, std::size_t index) {
+inline std::string indexed_path(std::string_view list, std::size_t index) {
   return std::string(list) + "[" + std::to_string(index) + "]";
 }
 
 // Reports a value that is used twice, and where it was used first.
-class Seen {
+class DuplicateChecker {
  public:
-  explicit Seen(Problems& problems) : problems_(problems) {}
+  explicit DuplicateChecker(Diagnostics& problems) : problems_(problems) {}
   void add(const std::string& value, const std::string& path, std::string_view what) {
     const auto [first, fresh] = paths_.emplace(value, path);
     if (!fresh)
-      problems_.add(path,
-                    std::string(what) + " " + in_quotes(value) + " is already used by " + first->second);
+      problems_.add_error(
+          path, std::string(what) + " " + in_quotes(value) + " is already used by " + first->second);
   }
 
  private:
-  Problems& problems_;
+  Diagnostics& problems_;
   std::map<std::string, std::string> paths_;
 };
 
 bool is_loopback(const SocketAddress& address);
 
 // Reports a problem unless `folder` is an existing folder.
-void check_folder(const std::string& folder, const std::string& path, Problems& problems);
+void check_folder_exists(const std::string& folder, const std::string& path, Diagnostics& problems);
 
 // Reports a problem unless `file` is a file that can be read.
-void check_readable(const std::string& file, const std::string& path, Problems& problems);
+void check_file_readable(const std::string& file, const std::string& path, Diagnostics& problems);
 
 void check_listener_tls(const EdgeConfig& config, const ListenTlsConfig& tls, const std::string& path,
-                        Problems& problems);
+                        Diagnostics& problems);
 
 // Whether the files that a site names must exist on this machine.
-enum class Files : std::uint8_t { kHere, kElsewhere };
-void check_sites(EdgeConfig& config, Files files, Problems& problems);
+enum class FileLocation : std::uint8_t { kHere, kElsewhere };
+void check_sites(EdgeConfig& config, FileLocation files, Diagnostics& problems);
 // The checks for a site and for each of its rules. `stars`: how many "*" the rule's paths have.
-void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
-                std::size_t stars, Problems& problems);
+void check_site(const EdgeConfig& config, const SiteConfig& site, const std::string& path, FileLocation files,
+                std::size_t stars, Diagnostics& problems);
 // `https` and `client_certificate`.
-void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
-                    Problems& problems);
+void check_site_tls(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
+                    FileLocation files, Diagnostics& problems);
 void check_rule_tls(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                    Problems& problems);
-void check_region_redirect(const SiteConfig& site, const std::string& path, Problems& problems);
+                    Diagnostics& problems);
+void check_region_redirect(const SiteConfig& site, const std::string& path, Diagnostics& problems);
 // Headers and redirects.
-void check_site_answers(const SiteConfig& site, const std::string& path, std::size_t stars,
-                        Problems& problems);
+void check_headers_and_redirect(const SiteConfig& site, const std::string& path, std::size_t stars,
+                                Diagnostics& problems);
 // Checks the site as each of its rules makes it.
-void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
-                 Problems& problems);
+void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
+                 FileLocation files, Diagnostics& problems);
 // Reports conditions that no request of the site fulfils.
-void check_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                     Problems& problems);
+void check_rule_can_match(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                          Diagnostics& problems);
 // Reports the mistakes in a rule's conditions for which the configuration is refused.
-void check_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                      Problems& problems);
-void check_require(const RequireConfig& require, const std::string& path, Files files, Problems& problems);
-struct NamedFile {
+void check_rule_conditions(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
+                           Diagnostics& problems);
+void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
+                              Diagnostics& problems);
+struct RequirementFile {
   std::string_view key;  // below `require`
   std::string file;
 };
-std::vector<NamedFile> files_of(const RequireConfig& require);
+std::vector<RequirementFile> requirement_files(const RequireConfig& require);
 // Checks that each shield is a region in `known`, or `own_region`.
 void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
-                   std::string_view own_region, Problems& problems);
+                   std::string_view own_region, Diagnostics& problems);
 // Checks `control`, and brings its server urls into their normal form. Also checks that purges are
 // stored if stored responses outlive the process.
-void check_control(EdgeConfig& config, Problems& problems);
+void check_control(EdgeConfig& config, Diagnostics& problems);
 // Checks the rate limits of the site and of its rules.
-void check_limits(const SiteConfig& site, const std::string& path, Problems& problems);
-void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Problems& problems);
+void check_rate_limits(const SiteConfig& site, const std::string& path, Diagnostics& problems);
+void check_purge_access(const PurgeAccessConfig& access, const std::string& path, Diagnostics& problems);
 
-void check_places(const std::vector<PlaceConfig>& places, Problems& problems);
+void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems);
 // Checks `geo`, and that a source of client locations exists if the sites of this file need one.
-void check_geo(const EdgeConfig& config, Problems& problems);
-void check_memcached(const EdgeConfig& config, Problems& problems);
-void check_announce(const EdgeConfig& config, Problems& problems);
+void check_geo(const EdgeConfig& config, Diagnostics& problems);
+void check_memcached(const EdgeConfig& config, Diagnostics& problems);
+void check_announce(const EdgeConfig& config, Diagnostics& problems);
 // `acme` of an edge's own file, and of a fleet's document.
-void check_own_acme(const EdgeConfig& config, Problems& problems);
-void check_fleet_acme(const AcmeConfig& acme, Problems& problems);
+void check_own_acme(const EdgeConfig& config, Diagnostics& problems);
+void check_fleet_acme(const AcmeConfig& acme, Diagnostics& problems);
 // Checks `region`, `peers` and `regions`, and the shields of the sites.
-void check_regions(const EdgeConfig& config, Problems& problems);
+void check_regions(const EdgeConfig& config, Diagnostics& problems);
 
 }  // namespace meridian::config

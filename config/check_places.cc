@@ -3,34 +3,34 @@
 
 namespace meridian::config {
 
-void check_places(const std::vector<PlaceConfig>& places, Problems& problems) {
-  Seen networks(problems);
+void check_places(const std::vector<PlaceConfig>& places, Diagnostics& problems) {
+  DuplicateChecker networks(problems);
   for (std::size_t i = 0; i < places.size(); ++i) {
     const PlaceConfig& place = places[i];
-    const std::string path = at("places", i);
+    const std::string path = indexed_path("places", i);
     for (std::size_t j = 0; j < place.networks.size(); ++j) {
       const Cidr& network = place.networks[j];
-      networks.add(Cidr::around(network.first(), network.bits()).to_string(), at(path + ".networks", j),
-                   "network");
+      networks.add(Cidr::containing(network.base_address(), network.prefix_length()).to_string(),
+                   indexed_path(path + ".networks", j), "network");
     }
-    if (place.location && place.country.unknown())
-      problems.add(path + ".location", "needs `country`: say where these clients are");
-    if (!place.networks.empty() && place.country.unknown() && place.region.empty())
-      problems.add(path, "gives its networks no place; set `country`, `region` or both");
+    if (place.location && place.country.is_unknown())
+      problems.add_error(path + ".location", "needs `country`: say where these clients are");
+    if (!place.networks.empty() && place.country.is_unknown() && place.region.empty())
+      problems.add_error(path, "gives its networks no place; set `country`, `region` or both");
   }
 }
 
-void check_geo(const EdgeConfig& config, Problems& problems) {
-  Seen files(problems);
+void check_geo(const EdgeConfig& config, Diagnostics& problems) {
+  DuplicateChecker files(problems);
   for (std::size_t i = 0; i < config.geo.databases.size(); ++i)
-    files.add(config.geo.databases[i], at("geo.databases", i), "file");
+    files.add(config.geo.databases[i], indexed_path("geo.databases", i), "file");
   // What a fleet asks for is no mistake of this file; the edge says it when it starts.
-  if (config.has_foreign_sites || !config.geo.databases.empty() || !config.places.empty()) return;
+  if (config.has_fleet_sites || !config.geo.databases.empty() || !config.places.empty()) return;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
-    if (asks_for_place(config.sites[i]))
-      problems.add(at("sites", i),
-                   "needs the location of clients, and no source provides it; set `geo.databases` (see "
-                   "`meridian geo fetch`) or `places`");
+    if (needs_client_location(config.sites[i]))
+      problems.add_error(indexed_path("sites", i),
+                         "needs the location of clients, and no source provides it; set `geo.databases` (see "
+                         "`meridian geo fetch`) or `places`");
   }
 }
 

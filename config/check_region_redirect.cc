@@ -25,50 +25,50 @@ bool is_well_formed(std::string_view host) {
 // Each tail belongs to one host, and each name that it makes with a region must be one that a client can ask
 // for.
 void check_tail(const FleetConfig& config, const std::string& tail, const std::string& path,
-                std::map<std::string, std::string>& tails, Problems& problems) {
+                std::map<std::string, std::string>& tails, Diagnostics& problems) {
   const auto [first, is_new] = tails.emplace(tail, path);
-  if (!is_new) return problems.add(path, "makes the same names as " + first->second);
+  if (!is_new) return problems.add_error(path, "makes the same names as " + first->second);
   for (const FleetRegionConfig& region : config.regions) {
     const std::string name = region.name + tail;
-    const std::optional<HostPattern> host = parse_member(Hosts{}, name);
+    const std::optional<HostPattern> host = parse_list_item(Hosts{}, name);
     if (host && host->kind == HostPattern::Kind::kExact && host->name == name) continue;
-    problems.add(path, "makes " + in_quotes(name) + " for the region " + region.name +
-                           ", which is not a host name in lower case");
+    problems.add_error(path, "makes " + in_quotes(name) + " for the region " + region.name +
+                                 ", which is not a host name in lower case");
     return;
   }
 }
 
 }  // namespace
 
-void check_region_redirect(const SiteConfig& site, const std::string& path, Problems& problems) {
+void check_region_redirect(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   const std::string& host = site.region_redirect.host;
   const std::string host_path = path + ".region_redirect.host";
   if (host.empty()) {
     if (site.region_redirect.enabled)
-      problems.add(path + ".region_redirect", "needs `host`, the name of the site in a single region");
+      problems.add_error(path + ".region_redirect", "needs `host`, the name of the site in a single region");
   } else if (!is_well_formed(host)) {
-    problems.wrong(host_path, in_quotes(host), kForm);
+    problems.add_invalid_value(host_path, in_quotes(host), kForm);
   } else if (!host.ends_with("{host}") && site.hosts.size() != 1) {
-    problems.add(host_path, "needs {host} at its end, as the site has several hosts");
+    problems.add_error(host_path, "needs {host} at its end, as the site has several hosts");
   }
 }
 
-void check_region_redirects(const FleetConfig& config, Problems& problems) {
+void check_region_redirects(const FleetConfig& config, Diagnostics& problems) {
   std::map<std::string, std::string> tails;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    const std::string path = at("sites", i) + ".region_redirect";
-    if (site.region_redirect.host.empty() || problems.has(path + ".host")) continue;
+    const std::string path = indexed_path("sites", i) + ".region_redirect";
+    if (site.region_redirect.host.empty() || problems.has_error_at(path + ".host")) continue;
     if (redirects_to_regions(site) && !config.steering)
-      problems.add(path, "needs `steering`, which says which region serves whom");
+      problems.add_error(path, "needs `steering`, which says which region serves whom");
     bool has_any = false;
     for (const HostPattern& host : site.hosts) {
-      const std::string tail = region_host_tail(site, host);
+      const std::string tail = region_host_suffix(site, host);
       has_any = has_any || !tail.empty();
       if (!tail.empty()) check_tail(config, tail, path + ".host", tails, problems);
     }
     if (!has_any && redirects_to_regions(site))
-      problems.add(path + ".host", "needs a host of the site without `*`");
+      problems.add_error(path + ".host", "needs a host of the site without `*`");
   }
   if (tails.empty()) return;
   std::vector<std::string> regions;
@@ -79,9 +79,9 @@ void check_region_redirects(const FleetConfig& config, Problems& problems) {
       const HostPattern& host = config.sites[i].hosts[j];
       if (host.kind != HostPattern::Kind::kExact) continue;
       if (const auto meaning = names.find(host.name))
-        problems.add(at(at("sites", i) + ".hosts", j), "is the name of " + std::string(meaning->host) +
-                                                           " in the region " + std::string(meaning->region) +
-                                                           " by `region_redirect.host`; remove it");
+        problems.add_error(indexed_path(indexed_path("sites", i) + ".hosts", j),
+                           "is the name of " + std::string(meaning->host) + " in the region " +
+                               std::string(meaning->region) + " by `region_redirect.host`; remove it");
     }
   }
 }

@@ -8,18 +8,18 @@ namespace meridian::config {
 namespace {
 
 // Names and addresses of edges, each once.
-void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, Seen& names,
-                 Problems& problems) {
-  Seen addresses(problems);
+void check_edges(const std::vector<PeerConfig>& edges, const std::string& path, DuplicateChecker& names,
+                 Diagnostics& problems) {
+  DuplicateChecker addresses(problems);
   for (std::size_t i = 0; i < edges.size(); ++i) {
-    const std::string edge_path = at(path, i);
+    const std::string edge_path = indexed_path(path, i);
     if (!edges[i].name.empty()) names.add(edges[i].name, edge_path + ".name", "name");
     const SocketAddress& address = edges[i].address;
     if (!address.valid()) continue;
     if (address.port() == 0 || address.is_any()) {
-      problems.add(edge_path + ".address",
-                   "found " + in_quotes(address.to_string()) +
-                       ", to which other edges cannot connect; allowed: a full address and port");
+      problems.add_error(edge_path + ".address",
+                         "found " + in_quotes(address.to_string()) +
+                             ", to which other edges cannot connect; allowed: a full address and port");
     }
     addresses.add(address.to_string(), edge_path + ".address", "address");
   }
@@ -31,68 +31,70 @@ const PeerConfig* edge_named(const std::vector<PeerConfig>& edges, std::string_v
   return found == edges.end() ? nullptr : &*found;
 }
 
-void check_peers(const EdgeConfig& config, Problems& problems) {
+void check_peers(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
-  Seen names(problems);
+  DuplicateChecker names(problems);
   check_edges(peers.members, "peers.members", names, problems);
   if (!peers.self.empty() && !peers.members.empty() && edge_named(peers.members, peers.self) == nullptr) {
-    problems.add("peers.self",
-                 "found " + in_quotes(peers.self) + "; allowed: the name of an edge in peers.members");
+    problems.add_error("peers.self",
+                       "found " + in_quotes(peers.self) + "; allowed: the name of an edge in peers.members");
   }
   if (!peers.tls) {
-    if (peers.listen.valid() && !shows_cluster_certificate(config))
-      problems.add("peers.listen", "has no effect without peers.tls or a certificate from a control plane");
+    if (peers.listen.valid() && !presents_cluster_certificate(config))
+      problems.add_error("peers.listen",
+                         "has no effect without peers.tls or a certificate from a control plane");
     return;
   }
-  check_readable(peers.tls->certificate_file, "peers.tls.certificate", problems);
-  check_readable(peers.tls->key_file, "peers.tls.key", problems);
-  check_readable(peers.tls->ca_file, "peers.tls.ca", problems);
+  check_file_readable(peers.tls->certificate_file, "peers.tls.certificate", problems);
+  check_file_readable(peers.tls->key_file, "peers.tls.key", problems);
+  check_file_readable(peers.tls->ca_file, "peers.tls.ca", problems);
 }
 
 // Edges with certificates come in by a listener of their own, which cannot be one of those for clients.
-void check_edge_listener(const EdgeConfig& config, Problems& problems) {
+void check_edge_listener(const EdgeConfig& config, Diagnostics& problems) {
   const PeersConfig& peers = *config.peers;
-  if (!peers.tls && !shows_cluster_certificate(config)) return;
+  if (!peers.tls && !presents_cluster_certificate(config)) return;
   const PeerConfig* self = edge_named(peers.members, peers.self);
   const bool is_own = !peers.listen.valid();
   if (is_own && self == nullptr) return;
   const SocketAddress& address = is_own ? self->address : peers.listen;
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     if (!(config.listen[i].address == address) || address.port() == 0) continue;
-    problems.add(is_own ? "peers.self" : "peers.listen",
-                 "other edges connect by TLS to " + in_quotes(address.to_string()) + ", which is " +
-                     at("listen", i) + "; allowed: an address that no other listener uses");
+    problems.add_error(is_own ? "peers.self" : "peers.listen",
+                       "other edges connect by TLS to " + in_quotes(address.to_string()) + ", which is " +
+                           indexed_path("listen", i) + "; allowed: an address that no other listener uses");
   }
 }
 
 // The own region may be listed too; then it must be the one that peers describes, or two edges would name two
 // owners for one key.
 void check_own_region(const EdgeConfig& config, const RegionConfig& own, const std::string& path,
-                      Problems& problems) {
+                      Diagnostics& problems) {
   if (!config.peers) return;
   for (std::size_t i = 0; i < own.edges.size(); ++i) {
     const PeerConfig* same = edge_named(config.peers->members, own.edges[i].name);
     if (same != nullptr && same->weight == own.edges[i].weight) continue;
-    problems.add(
-        at(path + ".edges", i),
+    problems.add_error(
+        indexed_path(path + ".edges", i),
         "belongs to this edge's own region, but peers.members has no edge with this name and weight");
   }
 }
 
 }  // namespace
 
-void check_regions(const EdgeConfig& config, Problems& problems) {
-  Seen names(problems), edges(problems);
+void check_regions(const EdgeConfig& config, Diagnostics& problems) {
+  DuplicateChecker names(problems), edges(problems);
   if (config.peers) {
-    if (config.peers->members.empty() && !follows_control(config) && !problems.has("peers.members"))
-      problems.wrong("peers.members", "nothing", "a list of 1 to 1000 mappings");
+    if (config.peers->members.empty() && !has_control_plane(config) &&
+        !problems.has_error_at("peers.members"))
+      problems.add_invalid_value("peers.members", "nothing", "a list of 1 to 1000 mappings");
     check_peers(config, problems);
     check_edge_listener(config, problems);
   }
   std::vector<std::string_view> known;
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const RegionConfig& region = config.regions[i];
-    const std::string path = at("regions", i);
+    const std::string path = indexed_path("regions", i);
     if (!region.name.empty()) names.add(region.name, path + ".name", "name");
     known.push_back(region.name);
     check_edges(region.edges, path + ".edges", edges, problems);
@@ -103,32 +105,33 @@ void check_regions(const EdgeConfig& config, Problems& problems) {
   if (!config.region.empty()) return;
   const auto check = [&](const std::string& shield, const std::string& path) {
     if (!shield.empty() && std::find(known.begin(), known.end(), shield) != known.end())
-      problems.add(path + ".shield",
-                   "requires `region`, because the edge must know whether it belongs to the shield itself");
+      problems.add_error(
+          path + ".shield",
+          "requires `region`, because the edge must know whether it belongs to the shield itself");
   };
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    check(site.shield, at("sites", i));
+    check(site.shield, indexed_path("sites", i));
     for (std::size_t j = 0; j < site.rules.size(); ++j)
-      check(site.rules[j].settings->values.shield, at(at("sites", i) + ".rules", j));
+      check(site.rules[j].settings->values.shield, indexed_path(indexed_path("sites", i) + ".rules", j));
   }
 }
 
 void check_shields(const std::vector<SiteConfig>& sites, std::span<const std::string_view> known,
-                   std::string_view own_region, Problems& problems) {
+                   std::string_view own_region, Diagnostics& problems) {
   const auto check = [&](const std::string& shield, const std::string& path) {
     if (shield.empty() || shield == own_region) return;
     if (std::find(known.begin(), known.end(), shield) != known.end()) return;
-    const std::string_view near = nearest(shield, known);
-    problems.add(path + ".shield", "found " + in_quotes(shield) +
-                                       "; allowed: the name of a region in `regions`" +
-                                       (near.empty() ? "" : " (did you mean " + in_quotes(near) + "?)"));
+    const std::string_view near = closest_known_key(shield, known);
+    problems.add_error(path + ".shield",
+                       "found " + in_quotes(shield) + "; allowed: the name of a region in `regions`" +
+                           (near.empty() ? "" : " (did you mean " + in_quotes(near) + "?)"));
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = at("sites", i);
+    const std::string path = indexed_path("sites", i);
     check(sites[i].shield, path);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check(sites[i].rules[j].settings->values.shield, at(path + ".rules", j));
+      check(sites[i].rules[j].settings->values.shield, indexed_path(path + ".rules", j));
   }
 }
 
@@ -146,7 +149,7 @@ bool gets_keys(const WeightedServer& server, const std::vector<WeightedServer>& 
 
 }  // namespace
 
-std::string warning_about_weights(const EdgeConfig& config) {
+std::string memcached_weight_warning(const EdgeConfig& config) {
   if (!config.cache.memcached) return {};
   const std::vector<WeightedServer>& servers = config.cache.memcached->servers;
   std::string idle;
@@ -158,18 +161,18 @@ std::string warning_about_weights(const EdgeConfig& config) {
          ", because the weight is less than a fortieth of the average";
 }
 
-void check_memcached(const EdgeConfig& config, Problems& problems) {
+void check_memcached(const EdgeConfig& config, Diagnostics& problems) {
   if (!config.cache.memcached) return;
   const MemcachedConfig& memcached = *config.cache.memcached;
-  Seen servers(problems);
+  DuplicateChecker servers(problems);
   for (std::size_t i = 0; i < memcached.servers.size(); ++i) {
-    servers.add(show(memcached.servers[i]), at("cache.memcached.servers", i), "server");
+    servers.add(show(memcached.servers[i]), indexed_path("cache.memcached.servers", i), "server");
   }
   if (memcached.max_object_bytes > memcached.write_queue_bytes / 2) {
-    problems.add("cache.memcached.max_object", "must not exceed half of cache.memcached.write_queue");
+    problems.add_error("cache.memcached.max_object", "must not exceed half of cache.memcached.write_queue");
   }
   if (memcached.timeout_ms < memcached.get_budget_ms) {
-    problems.add("cache.memcached.timeout", "must not be shorter than cache.memcached.get_budget");
+    problems.add_error("cache.memcached.timeout", "must not be shorter than cache.memcached.get_budget");
   }
 }
 

@@ -9,9 +9,9 @@ namespace meridian::config {
 namespace {
 
 // A header that means something to HTTP must not be overwritten with a claim, nor taken from all requests.
-void check_identity_header(const std::string& name, const std::string& path, Problems& problems) {
+void check_identity_header(const std::string& name, const std::string& path, Diagnostics& problems) {
   if (http::field_id(name) != http::FieldId::kOther)
-    problems.wrong(path, in_quotes(name), "a header of your own, such as X-User");
+    problems.add_invalid_value(path, in_quotes(name), "a header of your own, such as X-User");
 }
 
 bool is_url_of_keys(std::string_view url) {
@@ -19,49 +19,53 @@ bool is_url_of_keys(std::string_view url) {
   return parse(Url{}, url.substr(0, query)) && std::all_of(url.begin(), url.end(), http::is_target_char);
 }
 
-void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Problems& problems) {
+void check_jwt(const RequireJwtConfig& jwt, const std::string& path, Diagnostics& problems) {
   if (jwt.keys_file.empty() == jwt.keys_url.empty())
-    problems.add(path, "needs the keys of the issuer; set either `keys` or `keys_url`");
+    problems.add_error(path, "needs the keys of the issuer; set either `keys` or `keys_url`");
   if (!jwt.keys_url.empty() && !is_url_of_keys(jwt.keys_url))
-    problems.wrong(path + ".keys_url", in_quotes(jwt.keys_url), "a URL that begins with https:// or http://");
+    problems.add_invalid_value(path + ".keys_url", in_quotes(jwt.keys_url),
+                               "a URL that begins with https:// or http://");
   if (!jwt.ca_file.empty() && !jwt.keys_url.starts_with("https://"))
-    problems.add(path + ".ca", "has no effect without a `keys_url` that begins with https://");
+    problems.add_error(path + ".ca", "has no effect without a `keys_url` that begins with https://");
   for (const HeaderValue& header : jwt.headers) {
     check_identity_header(header.name, path + ".headers", problems);
-    if (header.value.empty()) problems.add(path + ".headers", "names no claim for " + in_quotes(header.name));
+    if (header.value.empty())
+      problems.add_error(path + ".headers", "names no claim for " + in_quotes(header.name));
   }
 }
 
 }  // namespace
 
-std::vector<NamedFile> files_of(const RequireConfig& require) {
-  std::vector<NamedFile> files;
+std::vector<RequirementFile> requirement_files(const RequireConfig& require) {
+  std::vector<RequirementFile> files;
   if (require.signature) files.push_back({"signature.keys", require.signature->keys_file});
   if (require.login) files.push_back({"login.users", require.login->users_file});
   if (require.jwt) files.push_back({"jwt.keys", require.jwt->keys_file});
   if (require.jwt) files.push_back({"jwt.ca", require.jwt->ca_file});
-  std::erase_if(files, [](const NamedFile& each) { return each.file.empty(); });
+  std::erase_if(files, [](const RequirementFile& each) { return each.file.empty(); });
   return files;
 }
 
-void check_require(const RequireConfig& require, const std::string& path, Files files, Problems& problems) {
+void check_access_requirement(const RequireConfig& require, const std::string& path, FileLocation files,
+                              Diagnostics& problems) {
   if (require.networks.empty() && require.countries.empty() && !require.signature && !require.jwt &&
       !require.login && problems.empty())
-    problems.add(path, "requires nothing; set `network`, `country`, `signature`, `jwt` or `login`");
+    problems.add_error(path, "requires nothing; set `network`, `country`, `signature`, `jwt` or `login`");
   if (std::find(require.except.begin(), require.except.end(), "*") != require.except.end() ||
       std::find(require.except.begin(), require.except.end(), "/*") != require.except.end())
-    problems.add(path + ".except", "excepts every path, so that nothing is required");
+    problems.add_error(path + ".except", "excepts every path, so that nothing is required");
   if (require.jwt) check_jwt(*require.jwt, path + ".jwt", problems);
   if (require.login && !require.login->user_header.empty())
     check_identity_header(require.login->user_header, path + ".login.user_header", problems);
   if (require.login && require.login->realm.find_first_of("\"\\") != std::string::npos)
-    problems.wrong(path + ".login.realm", in_quotes(require.login->realm), "text without \" and \\");
+    problems.add_invalid_value(path + ".login.realm", in_quotes(require.login->realm),
+                               "text without \" and \\");
   if (require.login && require.jwt && require.jwt->cookie.empty() && require.jwt->query.empty())
-    problems.add(path,
-                 "`login` and `jwt` both need the header Authorization; set `jwt.cookie`, or remove one");
-  if (files == Files::kElsewhere) return;
-  for (const NamedFile& each : files_of(require))
-    check_readable(each.file, path + "." + std::string(each.key), problems);
+    problems.add_error(
+        path, "`login` and `jwt` both need the header Authorization; set `jwt.cookie`, or remove one");
+  if (files == FileLocation::kElsewhere) return;
+  for (const RequirementFile& each : requirement_files(require))
+    check_file_readable(each.file, path + "." + std::string(each.key), problems);
 }
 
 }  // namespace meridian::config

@@ -26,21 +26,21 @@ bool is_one_of(std::string_view name, const std::array<std::string_view, N>& nam
 }
 
 void check_headers(const HeaderValues::Value& headers, bool of_request, const std::string& path,
-                   Problems& problems) {
+                   Diagnostics& problems) {
   std::unordered_set<std::string> seen;
   for (const HeaderValue& header : headers) {
     const std::string& name = header.name;
     std::string lower = name;
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     if (!seen.insert(std::move(lower)).second)
-      problems.add(path, "has the header " + in_quotes(name) + " twice");
+      problems.add_error(path, "has the header " + in_quotes(name) + " twice");
     if (of_request && http::equals_ignoring_case(name, "Host")) {
-      problems.add(path, "cannot change Host; use `host_header`");
+      problems.add_error(path, "cannot change Host; use `host_header`");
     } else if (of_request && (http::equals_ignoring_case(name, "Forwarded") ||
                               http::equals_ignoring_case(name.substr(0, 12), "X-Forwarded-"))) {
-      problems.add(path, "cannot change " + in_quotes(name) + "; use `forwarding`");
+      problems.add_error(path, "cannot change " + in_quotes(name) + "; use `forwarding`");
     } else if (is_one_of(name, kOfConnections) || (of_request && is_one_of(name, kOfRequests))) {
-      problems.add(path, "cannot change " + in_quotes(name) + ", which the edge itself sets");
+      problems.add_error(path, "cannot change " + in_quotes(name) + ", which the edge itself sets");
     }
   }
 }
@@ -53,7 +53,7 @@ std::string_view variable_at(std::string_view text, std::size_t at) {
 
 // `stars`: how many "*" every path of the rule has.
 void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std::string& path,
-                    Problems& problems) {
+                    Diagnostics& problems) {
   const std::string_view to = redirect.to;
   if (to.empty()) return;
   const std::size_t scheme = to.find("://");
@@ -61,8 +61,8 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
   const bool is_url = scheme != std::string_view::npos &&
                       (scheme_name == "http" || scheme_name == "https" || scheme_name == "{scheme}");
   if (!is_url && !to.starts_with('/') && !to.starts_with("{path}")) {
-    return problems.wrong(path, in_quotes(to),
-                          "a path that begins with /, or a URL that begins with http:// or https://");
+    return problems.add_invalid_value(
+        path, in_quotes(to), "a path that begins with /, or a URL that begins with http:// or https://");
   }
   // Only the host of the request may name the host: a client chooses the rest.
   const std::size_t path_begin =
@@ -71,12 +71,13 @@ void check_redirect(const RedirectConfig& redirect, std::size_t stars, const std
     const std::string_view name = variable_at(to, at);
     const bool is_number = name.size() == 1 && name[0] >= '1' && name[0] <= '9';
     if (is_number && static_cast<std::size_t>(name[0] - '0') > stars) {
-      problems.add(
+      problems.add_error(
           path, "found {" + std::string(name) + "}, but `path` has only " + std::to_string(stars) + " \"*\"");
     } else if (!is_number && name != "scheme" && name != "host" && name != "path" && name != "query") {
-      problems.wrong(path, in_quotes(to.substr(at)), "{scheme}, {host}, {path}, {query}, {1} to {9}");
+      problems.add_invalid_value(path, in_quotes(to.substr(at)),
+                                 "{scheme}, {host}, {path}, {query}, {1} to {9}");
     } else if (at != 0 && at < path_begin && name != "host") {
-      problems.add(path, "found {" + std::string(name) + "} in the host; allowed there: {host}");
+      problems.add_error(path, "found {" + std::string(name) + "} in the host; allowed there: {host}");
     }
   }
 }
@@ -89,37 +90,40 @@ std::size_t stars_of(const RuleConfig& rule) {
 }
 
 // Purges name URLs, and know nothing else of the requests for them.
-void check_key_settings(const RuleConfig& rule, const std::string& path, Problems& problems) {
+void check_key_settings(const RuleConfig& rule, const std::string& path, Diagnostics& problems) {
   if (rule.settings->has("serve_from")) {
-    problems.add(path + ".serve_from",
-                 "cannot be set by a rule, because clients are sent to a region before they ask for a path");
+    problems.add_error(
+        path + ".serve_from",
+        "cannot be set by a rule, because clients are sent to a region before they ask for a path");
   }
   if (rule.settings->has("own_metrics"))
-    problems.add(path + ".own_metrics", "cannot be set by a rule, but only for the whole site");
+    problems.add_error(path + ".own_metrics", "cannot be set by a rule, but only for the whole site");
   if (rule.settings->has("region_redirect.host"))
-    problems.add(path + ".region_redirect.host", "cannot be set by a rule, because it is a host of the site");
+    problems.add_error(path + ".region_redirect.host",
+                       "cannot be set by a rule, because it is a host of the site");
   if (!has_conditions(rule.when) && !has_conditions(rule.unless)) return;
   for (const std::string_view key : {"cache.query", "cache.query_drop"}) {
     if (rule.settings->has(key))
-      problems.add(path + "." + std::string(key), "cannot be set by a rule with `when` or `unless`");
+      problems.add_error(path + "." + std::string(key), "cannot be set by a rule with `when` or `unless`");
   }
 }
 
 }  // namespace
 
-void check_site_answers(const SiteConfig& site, const std::string& path, std::size_t stars,
-                        Problems& problems) {
+void check_headers_and_redirect(const SiteConfig& site, const std::string& path, std::size_t stars,
+                                Diagnostics& problems) {
   check_headers(site.request_headers, true, path + ".request_headers", problems);
   check_headers(site.response_headers, false, path + ".response_headers", problems);
   if (site.redirect) check_redirect(*site.redirect, stars, path + ".redirect.to", problems);
   if (!site.deltas.empty() && !coding::is_dictionary_pattern(site.deltas)) {
-    problems.wrong(path + ".deltas", in_quotes(site.deltas),
-                   "a path such as /assets/app-*.js, of letters, digits, single \"*\" and /-._~%@,=");
+    problems.add_invalid_value(
+        path + ".deltas", in_quotes(site.deltas),
+        "a path such as /assets/app-*.js, of letters, digits, single \"*\" and /-._~%@,=");
   }
 }
 
-void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path, Files files,
-                 Problems& problems) {
+void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::string& path,
+                 FileLocation files, Diagnostics& problems) {
   SiteConfig without = site;
   without.rules.clear();
   without.require.reset();
@@ -128,21 +132,22 @@ void check_rules(const EdgeConfig& config, const SiteConfig& site, const std::st
                                    [](const RuleConfig& rule) { return rule.settings->values.compress; });
   const auto check_deltas = [&](const SiteConfig& values, const std::string& where) {
     if (!values.deltas.empty() && !compresses)
-      problems.add(where + ".deltas", "needs compression; set `compress: true` for the site or in a rule");
+      problems.add_error(where + ".deltas",
+                         "needs compression; set `compress: true` for the site or in a rule");
   };
   check_deltas(site, path);
   for (std::size_t i = 0; i < site.rules.size(); ++i) {
     const RuleConfig& rule = site.rules[i];
-    const std::string rule_path = at(path + ".rules", i);
+    const std::string rule_path = indexed_path(path + ".rules", i);
     if (rule.settings->keys.empty()) {
-      problems.add(rule_path, "sets no key of the site, so that it has no effect");
+      problems.add_error(rule_path, "sets no key of the site, so that it has no effect");
       continue;
     }
     check_rule_tls(site, rule, rule_path, problems);
     check_key_settings(rule, rule_path, problems);
-    check_conditions(site, rule, rule_path, problems);
+    check_rule_conditions(site, rule, rule_path, problems);
     check_deltas(rule.settings->values, rule_path);
-    SiteConfig made = with_rules(without, {&rule});
+    SiteConfig made = site_with_rules(without, {&rule});
     check_site(config, made, rule_path, files, stars_of(rule), problems);
   }
 }

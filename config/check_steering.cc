@@ -18,17 +18,19 @@ bool allows(const ServeFromConfig& from, const FleetRegionConfig& region) {
 }
 
 void check_serve_from(const FleetConfig& config, const ServeFromConfig& from, const std::string& path,
-                      Problems& problems) {
+                      Diagnostics& problems) {
   bool names_are_right = true;
   for (std::size_t i = 0; i < from.regions.size(); ++i) {
     const auto is_it = [&](const FleetRegionConfig& region) { return region.name == from.regions[i]; };
     if (std::any_of(config.regions.begin(), config.regions.end(), is_it)) continue;
-    problems.wrong(at(path + ".regions", i), in_quotes(from.regions[i]), "the name of a region in `regions`");
+    problems.add_invalid_value(indexed_path(path + ".regions", i), in_quotes(from.regions[i]),
+                               "the name of a region in `regions`");
     names_are_right = false;
   }
   for (std::size_t i = 0; i < from.countries.size(); ++i) {
-    if (!from.countries[i].unknown()) continue;
-    problems.wrong(at(path + ".countries", i), in_quotes(kUnknown), "the country of a region");
+    if (!from.countries[i].is_unknown()) continue;
+    problems.add_invalid_value(indexed_path(path + ".countries", i), in_quotes(kUnknown),
+                               "the country of a region");
     names_are_right = false;
   }
   if (!names_are_right) return;
@@ -38,52 +40,53 @@ void check_serve_from(const FleetConfig& config, const ServeFromConfig& from, co
     resting += allows(from, region) && region.weight == 0 ? 1 : 0;
   }
   if (allowed == 0) {
-    problems.add(path,
-                 "leaves the site without a region; allowed: `regions` and `countries` that at least one "
-                 "region fits, with its `country`");
+    problems.add_error(
+        path,
+        "leaves the site without a region; allowed: `regions` and `countries` that at least one "
+        "region fits, with its `country`");
   } else if (allowed == resting) {
-    problems.add(path, "leaves the site without a region, because those that fit have the weight 0");
+    problems.add_error(path, "leaves the site without a region, because those that fit have the weight 0");
   } else if (from.next && allowed == 1) {
-    problems.add(path + ".next", "needs a second region that may serve the site");
+    problems.add_error(path + ".next", "needs a second region that may serve the site");
   }
 }
 
-void check_sites(const FleetConfig& config, Problems& problems) {
-  std::set<std::string> fences;
+void check_sites(const FleetConfig& config, Diagnostics& problems) {
+  std::set<std::string> constraints;
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     if (!config.sites[i].serve_from) continue;
     const ServeFromConfig& from = *config.sites[i].serve_from;
-    const std::string path = at("sites", i) + ".serve_from";
+    const std::string path = indexed_path("sites", i) + ".serve_from";
     check_serve_from(config, from, path, problems);
-    fences.insert(detail::text_of(Texts{}, from.regions) + detail::text_of(Countries{}, from.countries));
-    if (fences.size() == kMostFences + 1) {
-      problems.add(path, "exceeds the number of different region limits that sites may have: " +
-                             std::to_string(kMostFences));
+    constraints.insert(detail::text_of(Texts{}, from.regions) + detail::text_of(Countries{}, from.countries));
+    if (constraints.size() == kMaxRegionConstraints + 1) {
+      problems.add_error(path, "exceeds the number of different region limits that sites may have: " +
+                                   std::to_string(kMaxRegionConstraints));
     }
   }
 }
 
-void check_first_for(const FleetRegionConfig& region, const std::string& path, Problems& problems) {
+void check_first_for(const FleetRegionConfig& region, const std::string& path, Diagnostics& problems) {
   for (std::size_t i = 0; i < region.first_for.size(); ++i) {
     const std::string& name = region.first_for[i];
-    if (!geo::Country::parse(name).unknown() || geo::area_named(name)) continue;
-    problems.wrong(at(path + ".first_for", i), in_quotes(name),
-                   "a country such as DE, or an area as `meridian map show --areas` lists them");
+    if (!geo::Country::parse(name).is_unknown() || geo::find_area(name)) continue;
+    problems.add_invalid_value(indexed_path(path + ".first_for", i), in_quotes(name),
+                               "a country such as DE, or an area as `meridian map show --areas` lists them");
   }
 }
 
 void check_host_names(const FleetConfig& config, const FleetRegionConfig& region, const std::string& path,
-                      Problems& problems) {
+                      Diagnostics& problems) {
   const bool has_zone = config.steering && !config.steering->zone.empty();
   if (!has_zone && region.stand_in.empty()) return;
   for (std::size_t i = 0; i < region.listed_addresses.size(); ++i) {
     const std::string& text = region.listed_addresses[i];
     if (SocketAddress::from_ip(text, 0)) continue;
-    problems.wrong(at(path + ".addresses", i), "the host name " + in_quotes(text),
-                   has_zone
-                       ? "an IP address, because meridian-dns answers for `steering.zone` with addresses; "
-                         "host names work without `zone`, with `meridian dns export`"
-                       : "an IP address, because `stand_in` announces it by BGP");
+    problems.add_invalid_value(
+        indexed_path(path + ".addresses", i), "the host name " + in_quotes(text),
+        has_zone ? "an IP address, because meridian-dns answers for `steering.zone` with addresses; "
+                   "host names work without `zone`, with `meridian dns export`"
+                 : "an IP address, because `stand_in` announces it by BGP");
   }
 }
 
@@ -93,41 +96,41 @@ bool has_family(const FleetRegionConfig& region, int family) {
 }
 
 // Resolvers tell all of their clients that a name has no address of a kind, if they once heard so.
-void check_families(const FleetConfig& config, Problems& problems) {
+void check_families(const FleetConfig& config, Diagnostics& problems) {
   for (const auto& [family, name] : {std::pair(AF_INET, "IPv4"), std::pair(AF_INET6, "IPv6")}) {
     const auto has_one = [of = family](const FleetRegionConfig& region) { return has_family(region, of); };
     if (std::none_of(config.regions.begin(), config.regions.end(), has_one)) continue;
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
       if (has_one(config.regions[i]) || config.regions[i].addresses.empty()) continue;
-      problems.add(at("regions", i) + ".addresses",
-                   std::string("lacks an ") + name + " address, which other regions have; allowed: " + name +
-                       " addresses for all regions or for none");
+      problems.add_error(indexed_path("regions", i) + ".addresses",
+                         std::string("lacks an ") + name + " address, which other regions have; allowed: " +
+                             name + " addresses for all regions or for none");
     }
   }
 }
 
 }  // namespace
 
-void check_steering(const FleetConfig& config, Problems& problems) {
+void check_steering(const FleetConfig& config, Diagnostics& problems) {
   check_sites(config, problems);
   check_families(config, problems);
   check_region_redirects(config, problems);
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const FleetRegionConfig& region = config.regions[i];
-    const std::string path = at("regions", i);
+    const std::string path = indexed_path("regions", i);
     check_first_for(region, path, problems);
     check_host_names(config, region, path, problems);
     if (!config.steering) continue;
-    if (region.country.unknown() && !region.location)
-      problems.add(path,
-                   "needs `country` or `location`, so that `steering` can send the nearest clients there");
+    if (region.country.is_unknown() && !region.location)
+      problems.add_error(
+          path, "needs `country` or `location`, so that `steering` can send the nearest clients there");
     if (region.listed_addresses.empty())
-      problems.add(path, "needs `addresses`, so that `steering` can send clients there");
+      problems.add_error(path, "needs `addresses`, so that `steering` can send clients there");
   }
   if (!config.steering) return;
   const auto rests = [](const FleetRegionConfig& region) { return region.weight == 0; };
   if (std::all_of(config.regions.begin(), config.regions.end(), rests))
-    problems.add("steering", "needs a region in `regions` with a weight above 0");
+    problems.add_error("steering", "needs a region in `regions` with a weight above 0");
 }
 
 }  // namespace meridian::config

@@ -22,14 +22,15 @@ bool is_address_type(dns::Type type) { return type == dns::Type::kA || type == d
 // cannot read a name differently. Used once.
 class ZoneLayoutBuilder {
  public:
-  ZoneLayoutBuilder(const FleetConfig& config, Problems& problems)
+  ZoneLayoutBuilder(const FleetConfig& config, Diagnostics& problems)
       : config_(config), steering_(*config.steering), problems_(problems) {}
 
   ZoneLayout build() {
     if (!add_zones()) return {};
     read_owners(steering_.records, zone_name(steering_), "steering.records");
     for (std::size_t i = 0; i < steering_.zones.size(); ++i)
-      read_owners(steering_.zones[i].records, layout_.further_zones[i], at("steering.zones", i) + ".records");
+      read_owners(steering_.zones[i].records, layout_.additional_zones[i],
+                  indexed_path("steering.zones", i) + ".records");
     add_name_servers();
     for (std::size_t i = 0; i < config_.sites.size(); ++i) add_site_name(i);
     for (const OwnedRecord& record : records_) claim_for_record(record);
@@ -58,11 +59,12 @@ class ZoneLayoutBuilder {
   bool add_zone(const std::string& text, const std::string& path) {
     const Result<dns::Name> zone = dns::Name::parse(text);
     if (!zone || zone->is_root()) {
-      problems_.wrong(path, in_quotes(text), "a domain name such as cdn.example.test");
+      problems_.add_invalid_value(path, in_quotes(text), "a domain name such as cdn.example.test");
       return false;
     }
     const auto [first, is_new] = zones_.emplace(zone->wire(), path);
-    if (!is_new) problems_.add(path, "zone " + in_quotes(text) + " is already used by " + first->second);
+    if (!is_new)
+      problems_.add_error(path, "zone " + in_quotes(text) + " is already used by " + first->second);
     uses_of(*zone).record = path;
     return is_new;
   }
@@ -70,14 +72,14 @@ class ZoneLayoutBuilder {
   bool add_zones() {
     bool are_valid = add_zone(steering_.zone, "steering.zone");
     for (std::size_t i = 0; i < steering_.zones.size(); ++i) {
-      if (add_zone(steering_.zones[i].name, at("steering.zones", i) + ".name"))
-        layout_.further_zones.push_back(*dns::Name::parse(steering_.zones[i].name));
+      if (add_zone(steering_.zones[i].name, indexed_path("steering.zones", i) + ".name"))
+        layout_.additional_zones.push_back(*dns::Name::parse(steering_.zones[i].name));
       else
         are_valid = false;
     }
     if (are_valid && !parse_zone_contact(steering_))
-      problems_.wrong("steering.contact", in_quotes(steering_.contact),
-                      "a mail address without a dot before the @");
+      problems_.add_invalid_value("steering.contact", in_quotes(steering_.contact),
+                                  "a mail address without a dot before the @");
     return are_valid;
   }
 
@@ -102,20 +104,22 @@ class ZoneLayoutBuilder {
                    const std::string& list) {
     for (std::size_t i = 0; i < records.size(); ++i) {
       const std::string& text = records[i].name;
-      const std::string path = at(list, i), name_path = path + ".name";
-      const dns::Type type = type_of(records[i].type);
+      const std::string path = indexed_path(list, i), name_path = path + ".name";
+      const dns::Type type = to_dns_type(records[i].type);
       const Result<dns::Name> owner = dns::Name::parse_owner(text, zone);
       if (!owner) {
-        problems_.wrong(name_path, in_quotes(text), "@, or a name such as _acme-challenge.shop or *.shop");
+        problems_.add_invalid_value(name_path, in_quotes(text),
+                                    "@, or a name such as _acme-challenge.shop or *.shop");
       } else if (!owner->is_within(zone)) {
-        problems_.add(name_path, in_quotes(text) + " lies outside of the zone " + zone.text());
+        problems_.add_error(name_path, in_quotes(text) + " lies outside of the zone " + zone.text());
       } else if (const std::string_view inner = zone_of(owner->wire()); inner != zone.wire()) {
-        problems_.add(name_path, in_quotes(text) + " lies in the zone of " + zones_.find(inner)->second +
-                                     ": move the record there, or remove it if it delegates that zone");
+        problems_.add_error(name_path, in_quotes(text) + " lies in the zone of " +
+                                           zones_.find(inner)->second +
+                                           ": move the record there, or remove it if it delegates that zone");
       } else if (type == dns::Type::kNs && *owner == zone) {
-        problems_.add(path, "the NS records of the zone itself come from `steering.name_servers`");
+        problems_.add_error(path, "the NS records of the zone itself come from `steering.name_servers`");
       } else if (type == dns::Type::kNs && owner->is_wildcard()) {
-        problems_.add(name_path, "a wildcard cannot be delegated");
+        problems_.add_error(name_path, "a wildcard cannot be delegated");
       } else {
         if (type == dns::Type::kNs) delegations_.emplace(owner->wire(), path);
         warn_of_repeated_zone(text, zone, name_path);
@@ -133,20 +137,21 @@ class ZoneLayoutBuilder {
 
   void add_name_servers() {
     if (steering_.name_servers.empty())
-      problems_.add("steering.name_servers", "must name the nodes of meridian-dns, as `zone` is set");
+      problems_.add_error("steering.name_servers", "must name the nodes of meridian-dns, as `zone` is set");
     for (std::size_t i = 0; i < steering_.name_servers.size(); ++i) {
       const NameServerConfig& server = steering_.name_servers[i];
-      const std::string path = at("steering.name_servers", i);
+      const std::string path = indexed_path("steering.name_servers", i);
       const Result<dns::Name> name = dns::Name::parse(server.name);
       if (!name) {
-        problems_.wrong(path + ".name", in_quotes(server.name), "a domain name such as ns1.cdn.example.test");
+        problems_.add_invalid_value(path + ".name", in_quotes(server.name),
+                                    "a domain name such as ns1.cdn.example.test");
         continue;
       }
       const bool is_served = !zone_of(name->wire()).empty();
       if (is_served == server.addresses.empty()) {
-        problems_.add(path + ".addresses", is_served
-                                               ? "must be set, as the name lies within the zone"
-                                               : "must not be set, as the name lies outside of the zone");
+        problems_.add_error(path + ".addresses",
+                            is_served ? "must be set, as the name lies within the zone"
+                                      : "must not be set, as the name lies outside of the zone");
       }
       if (is_served) claim_addresses(*name, path);
     }
@@ -156,11 +161,11 @@ class ZoneLayoutBuilder {
   void claim_addresses(const dns::Name& name, const std::string& path) {
     const std::string name_path = path + ".name";
     std::string& addresses = uses_of(name).addresses;
-    if (problems_.has(name_path)) return;
+    if (problems_.has_error_at(name_path)) return;
     if (const std::string delegation = delegation_of(name.wire()); !delegation.empty())
-      problems_.add(name_path, name.text() + " is delegated to other name servers by " + delegation);
+      problems_.add_error(name_path, name.text() + " is delegated to other name servers by " + delegation);
     else if (!addresses.empty())
-      problems_.add(name_path, "the addresses of this name come from " + addresses);
+      problems_.add_error(name_path, "the addresses of this name come from " + addresses);
     else
       addresses = path;
   }
@@ -173,24 +178,24 @@ class ZoneLayoutBuilder {
 
   void add_site_name(std::size_t index) {
     const SiteConfig& site = config_.sites[index];
-    const std::string path = at("sites", index);
-    const Result<dns::Name> name = name_in_zone(steering_, site.name);
+    const std::string path = indexed_path("sites", index);
+    const Result<dns::Name> name = parse_name_in_zone(steering_, site.name);
     if (!name || site.name.ends_with('.')) {
-      return problems_.add(
+      return problems_.add_error(
           path + ".name",
           in_quotes(site.name) + " cannot be a name in `steering.zone`: set `name` to one, such as shop");
     }
     steer(*name, index, "", path);
     if (site.region_redirect.host.empty()) return;
     if (name->is_wildcard())
-      return problems_.add(path + ".region_redirect", "needs a site whose `name` is not a wildcard");
+      return problems_.add_error(path + ".region_redirect", "needs a site whose `name` is not a wildcard");
     for (const FleetRegionConfig& region : config_.regions) {
       if (const Result<dns::Name> in_region = dns::Name::parse(region.name, *name))
         steer(*in_region, index, region.name, path + ".region_redirect");
       else
-        problems_.add(path + ".region_redirect", "needs the name " +
-                                                     in_quotes(region.name + "." + site.name) +
-                                                     " in `steering.zone`, which is too long");
+        problems_.add_error(path + ".region_redirect", "needs the name " +
+                                                           in_quotes(region.name + "." + site.name) +
+                                                           " in `steering.zone`, which is too long");
     }
   }
 
@@ -200,9 +205,9 @@ class ZoneLayoutBuilder {
     const bool is_at_cut =
         record.type == dns::Type::kNs && delegation_of(dns::parent_of(record.owner.wire())).empty();
     if (!delegation.empty() && !is_at_cut && !is_address_type(record.type)) {
-      return problems_.add(path, record.owner.text() + " is delegated to other name servers by " +
-                                     delegation +
-                                     "; allowed there: A and AAAA records of name servers (glue)");
+      return problems_.add_error(path, record.owner.text() + " is delegated to other name servers by " +
+                                           delegation +
+                                           "; allowed there: A and AAAA records of name servers (glue)");
     }
     Uses& uses = uses_of(record.owner);
     const bool is_alias = record.type == dns::Type::kCname;
@@ -210,10 +215,10 @@ class ZoneLayoutBuilder {
                                : is_alias && uses.addresses.empty() ? uses.record
                                                                     : uses.addresses;
     if ((is_alias || !uses.alias.empty()) && !other.empty())
-      problems_.add(path,
-                    "an alias (CNAME) must be the only record of its name, which " + other + " has too");
+      problems_.add_error(
+          path, "an alias (CNAME) must be the only record of its name, which " + other + " has too");
     else if (is_address_type(record.type) && !uses.addresses.empty())
-      problems_.add(path, "the addresses of this name come from " + uses.addresses);
+      problems_.add_error(path, "the addresses of this name come from " + uses.addresses);
     (is_alias ? uses.alias : uses.record) = path;
     if (is_address_type(record.type)) uses.address_record = path;
     if (record.type != dns::Type::kNs) return;
@@ -226,10 +231,10 @@ class ZoneLayoutBuilder {
     for (std::size_t i = 0; i < site.hosts.size(); ++i) {
       const HostPattern& host = site.hosts[i];
       if (host.kind == HostPattern::Kind::kAny) continue;
-      const std::string path = at(at("sites", index) + ".hosts", i);
+      const std::string path = indexed_path(indexed_path("sites", index) + ".hosts", i);
       hosts_.insert(host.name);
       add_host(host.kind == HostPattern::Kind::kWildcard ? "*." + host.name : host.name, index, "", path);
-      const std::string tail = region_host_tail(site, host);
+      const std::string tail = region_host_suffix(site, host);
       if (tail.empty()) continue;
       for (const FleetRegionConfig& region : config_.regions)
         add_host(region.name + tail, index, region.name, path);
@@ -271,7 +276,7 @@ class ZoneLayoutBuilder {
     const bool lacks_dot = is_absolute_without_dot(record, target);
     const dns::Name origin = lacks_dot ? dns::Name() : record.zone;
     Result<std::string> data = dns::parse_record_data(record.type, value, origin);
-    if (!data) return problems_.add(path, "found " + in_quotes(value) + "; " + data.error().context);
+    if (!data) return problems_.add_error(path, "found " + in_quotes(value) + "; " + data.error().context);
     layout_.records.push_back({record.owner, record.type, record.config->ttl_s, *std::move(data)});
     if (lacks_dot) {
       problems_.warn(
@@ -303,12 +308,12 @@ class ZoneLayoutBuilder {
     const bool is_delegation = record.type == dns::Type::kNs;
     const bool needs_host = is_delegation || record.type == dns::Type::kMx || record.type == dns::Type::kSrv;
     if (needs_host && SocketAddress::from_ip(text, 0)) {
-      problems_.wrong(path, in_quotes(text), "a host name, not an address");
+      problems_.add_invalid_value(path, in_quotes(text), "a host name, not an address");
     } else if (is_delegation && target.is_root()) {
-      problems_.wrong(path, in_quotes(text), "the name of a name server");
+      problems_.add_invalid_value(path, in_quotes(text), "the name of a name server");
     } else if (is_delegation && target.is_within(record.owner) &&
                (uses == nullptr || uses->address_record.empty())) {
-      problems_.add(
+      problems_.add_error(
           path, target.text() + " lies in the delegated zone, so it needs an A or AAAA record here (glue)");
     } else if (needs_host && uses != nullptr && !uses->alias.empty()) {
       problems_.warn(
@@ -323,7 +328,7 @@ class ZoneLayoutBuilder {
 
   const FleetConfig& config_;
   const SteeringConfig& steering_;
-  Problems& problems_;
+  Diagnostics& problems_;
   ByDnsName<std::string> zones_;        // their places
   ByDnsName<std::string> delegations_;  // the places of their first NS records
   ByDnsName<Uses> uses_;
@@ -335,16 +340,16 @@ class ZoneLayoutBuilder {
 
 }  // namespace
 
-void check_zone(const FleetConfig& config, Problems& problems) {
+void check_zone(const FleetConfig& config, Diagnostics& problems) {
   if (!config.steering) return;
   if (!config.steering->zone.empty())
     ZoneLayoutBuilder(config, problems).build();
   else if (!config.steering->zones.empty())
-    problems.add("steering.zones", "needs `steering.zone`, the zone that holds the names of the sites");
+    problems.add_error("steering.zones", "needs `steering.zone`, the zone that holds the names of the sites");
 }
 
 ZoneLayout zone_layout(const FleetConfig& config) {
-  Problems unread("");
+  Diagnostics unread("");
   return ZoneLayoutBuilder(config, unread).build();
 }
 

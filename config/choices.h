@@ -9,16 +9,18 @@
 // Parameters that take one of a few words: the enumeration and, beside it, the words in the same order.
 namespace meridian::config {
 
-enum class Balance : std::uint8_t { kLeastOfTwo, kConsistentHash };
-constexpr auto names_of(Balance) {
+enum class LoadBalancingPolicy : std::uint8_t { kLeastOfTwo, kConsistentHash };
+constexpr auto names_of(LoadBalancingPolicy) {
   return std::array<std::string_view, 2>{"least-of-two", "consistent-hash"};
 }
 
 enum class RetryOn : std::uint8_t { kConnection, kAny };
 constexpr auto names_of(RetryOn) { return std::array<std::string_view, 2>{"connection", "any"}; }
 
-enum class HintClients : std::uint8_t { kNone, kBrowsers, kAll };
-constexpr auto names_of(HintClients) { return std::array<std::string_view, 3>{"none", "browsers", "all"}; }
+enum class EarlyHintsAudience : std::uint8_t { kNone, kBrowsers, kAll };
+constexpr auto names_of(EarlyHintsAudience) {
+  return std::array<std::string_view, 3>{"none", "browsers", "all"};
+}
 
 enum class HostHeader : std::uint8_t { kClient, kOrigin };
 constexpr auto names_of(HostHeader) { return std::array<std::string_view, 2>{"client", "origin"}; }
@@ -43,11 +45,11 @@ constexpr auto names_of(DenyStatus) {
   return std::array<std::string_view, 5>{"off", "403", "404", "410", "451"};
 }
 
-enum class LimitCount : std::uint8_t { kRequests, kMisses };
-constexpr auto names_of(LimitCount) { return std::array<std::string_view, 2>{"requests", "misses"}; }
+enum class RateLimitCountMode : std::uint8_t { kRequests, kMisses };
+constexpr auto names_of(RateLimitCountMode) { return std::array<std::string_view, 2>{"requests", "misses"}; }
 
-enum class LimitReach : std::uint8_t { kEdge, kRegion };
-constexpr auto names_of(LimitReach) { return std::array<std::string_view, 2>{"edge", "region"}; }
+enum class RateLimitScope : std::uint8_t { kEdge, kRegion };
+constexpr auto names_of(RateLimitScope) { return std::array<std::string_view, 2>{"edge", "region"}; }
 
 enum class CacheStatusMode : std::uint8_t { kOff, kOn, kKey };
 constexpr auto names_of(CacheStatusMode) { return std::array<std::string_view, 3>{"off", "on", "key"}; }
@@ -60,8 +62,8 @@ constexpr auto names_of(RecordType) {
 enum class LogFormat : std::uint8_t { kJson, kCombined };
 constexpr auto names_of(LogFormat) { return std::array<std::string_view, 2>{"json", "combined"}; }
 
-enum class LogAddresses : std::uint8_t { kWhole, kShortened, kNone };
-constexpr auto names_of(LogAddresses) {
+enum class LogAddressMode : std::uint8_t { kWhole, kShortened, kNone };
+constexpr auto names_of(LogAddressMode) {
   return std::array<std::string_view, 3>{"whole", "shortened", "none"};
 }
 
@@ -77,15 +79,15 @@ enum class TlsVersion : std::uint8_t { k12, k13 };
 constexpr auto names_of(TlsVersion) { return std::array<std::string_view, 2>{"1.2", "1.3"}; }
 
 // meridian-origin: how a fault breaks off a response, and where; and which symbolic links are followed.
-enum class FaultCut : std::uint8_t { kNone, kTruncate, kReset, kHang };
-constexpr auto names_of(FaultCut) {
+enum class FaultAbortMode : std::uint8_t { kNone, kTruncate, kReset, kHang };
+constexpr auto names_of(FaultAbortMode) {
   return std::array<std::string_view, 4>{"none", "truncate", "reset", "hang"};
 }
 
 enum class FaultPoint : std::uint8_t { kHead, kBody };
 constexpr auto names_of(FaultPoint) { return std::array<std::string_view, 2>{"head", "body"}; }
 
-enum class Symlinks : std::uint8_t { kNever, kInside, kAll };
-constexpr auto names_of(Symlinks) { return std::array<std::string_view, 3>{"never", "inside", "all"}; }
+enum class SymlinkPolicy : std::uint8_t { kNever, kInside, kAll };
+constexpr auto names_of(SymlinkPolicy) { return std::array<std::string_view, 3>{"never", "inside", "all"}; }
 
 }  // namespace meridian::config

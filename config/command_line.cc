@@ -8,7 +8,7 @@
 
 namespace meridian::config {
 
-CommandLineEnd refused_command_line(std::string_view program, std::string_view message) {
+CommandLineExit usage_error(std::string_view program, std::string_view message) {
   return {std::string(program) + ": " + std::string(message) + "\n", 2};
 }
 
@@ -31,27 +31,27 @@ std::string wrong_command(const CLI::App& app) {
 
 }  // namespace
 
-std::optional<CommandLineEnd> read_command_line(CLI::App& app, int argc, const char* const* argv) {
+std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& wanted) {
     std::ostringstream text;
     app.exit(wanted, text, text);
-    return CommandLineEnd{text.str(), 0};
+    return CommandLineExit{text.str(), 0};
   } catch (const CLI::ParseError& error) {
     if (const std::string wrong = wrong_command(app); !wrong.empty())
-      return refused_command_line(app.get_name(), "'" + wrong + "' is not a command; see --help");
-    return refused_command_line(app.get_name(), std::string(error.what()) + "; see --help");
+      return usage_error(app.get_name(), "'" + wrong + "' is not a command; see --help");
+    return usage_error(app.get_name(), std::string(error.what()) + "; see --help");
   }
   return std::nullopt;
 }
 
-std::string OptionText::long_name() const {
+std::string OptionDescription::long_name() const {
   const std::size_t dashes = names.find("--");
   return dashes == std::string::npos ? names : names.substr(dashes, names.find(',', dashes) - dashes);
 }
 
-bool OptionText::names_a_file() const {
+bool OptionDescription::expects_file_path() const {
   for (const std::string_view word : {"file", "folder", "PEM"}) {
     if (choices.empty() && !value.empty() && about.find(word) != std::string::npos) return true;
   }
@@ -74,8 +74,8 @@ std::vector<std::string> choices_in(std::string_view type) {
   return choices;
 }
 
-OptionText describe_option(const CLI::Option& option) {
-  OptionText text;
+OptionDescription describe_option(const CLI::Option& option) {
+  OptionDescription text;
   text.is_argument = option.get_positional();
   text.names = option.get_name(text.is_argument, true);
   text.about = option.get_description();
@@ -90,8 +90,8 @@ OptionText describe_option(const CLI::Option& option) {
 
 }  // namespace
 
-CommandText describe(const CLI::App& app) {
-  CommandText text;
+CommandDescription describe(const CLI::App& app) {
+  CommandDescription text;
   text.name = app.get_name();
   const std::string about = app.get_description();
   const std::size_t end = std::min(about.find('\n'), about.size());
@@ -105,7 +105,7 @@ CommandText describe(const CLI::App& app) {
   return text;
 }
 
-std::string take_address(std::string_view option, const std::string& text, SocketAddress& to) {
+std::string parse_address_option(std::string_view option, const std::string& text, SocketAddress& to) {
   if (text.empty()) return {};
   const auto address = parse(Address{}, text);
   if (!address)

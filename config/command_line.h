@@ -23,7 +23,7 @@ struct CommandLine {
 };
 
 // The result when the program has nothing more to do, after --help for example.
-struct CommandLineEnd {
+struct CommandLineExit {
   std::string print;
   int exit_status = 0;
 
@@ -33,14 +33,14 @@ struct CommandLineEnd {
   }
 };
 // The result for a wrong command line: the message, and exit status 2.
-CommandLineEnd refused_command_line(std::string_view program, std::string_view message);
+CommandLineExit usage_error(std::string_view program, std::string_view message);
 
 // Parses the arguments into the variables behind the options of `app`. Returns a result when the program
 // should exit: for help, for the version, or for a mistake.
-std::optional<CommandLineEnd> read_command_line(CLI::App& app, int argc, const char* const* argv);
+std::optional<CommandLineExit> read_command_line(CLI::App& app, int argc, const char* const* argv);
 
 // The options and commands of a program as text, for manual pages and shell completion.
-struct OptionText {
+struct OptionDescription {
   std::string names;  // "--tag", "-h,--help"; of an argument without a dash its name
   std::string value;  // the value's placeholder: "FILE", "URL", "TEXT"; "" for a flag
   std::string about;
@@ -51,18 +51,18 @@ struct OptionText {
 
   // "--tag" of "-t,--tag".
   std::string long_name() const;
-  bool names_a_file() const;
+  bool expects_file_path() const;
 };
-struct CommandText {
+struct CommandDescription {
   std::string name;
   std::string about;  // one sentence
   std::string body;   // for a program: usage and further notes
-  std::vector<OptionText> options;
-  std::vector<CommandText> commands;
+  std::vector<OptionDescription> options;
+  std::vector<CommandDescription> commands;
 };
-CommandText describe(const CLI::App& app);
+CommandDescription describe(const CLI::App& app);
 
 // Parses the value of an option into `to`, if the option was given. Returns an error message, or "".
-std::string take_address(std::string_view option, const std::string& text, SocketAddress& to);
+std::string parse_address_option(std::string_view option, const std::string& text, SocketAddress& to);
 
 }  // namespace meridian::config

@@ -33,8 +33,8 @@ struct ControlConfig {
 #include "config/table_end.def"
 
 // Reads a file; errors as load_edge() gives them.
-[[nodiscard]] Result<ControlConfig> load_control(const std::string& path);
-[[nodiscard]] Result<ControlConfig> load_control_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<ControlConfig> load_control_config(const std::string& path);
+[[nodiscard]] Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name);
 // Checks the configuration after flags have changed it: nothing is missing, and all values fit together. The
 // error has one line for each mistake.
 [[nodiscard]] Result<void> check_control(const ControlConfig& config);

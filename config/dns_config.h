@@ -32,18 +32,18 @@ struct DnsConfig {
 #include "config/table_end.def"
 
 // Reads a file; errors as load_edge() gives them.
-[[nodiscard]] Result<DnsConfig> load_dns(const std::string& path);
-[[nodiscard]] Result<DnsConfig> load_dns_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<DnsConfig> load_dns_config(const std::string& path);
+[[nodiscard]] Result<DnsConfig> parse_dns_config(std::string_view text, const std::string& name);
 
 // A fleet's document that has a zone.
-struct ZoneDocument {
+struct FleetZoneConfig {
   FleetConfig fleet;
   ZoneLayout layout;
   std::vector<std::string> warnings;
   std::uint32_t checksum = 0;  // of the text
   std::uint32_t serial = 0;    // of the SOA records; the name server sets it
 };
-[[nodiscard]] Result<ZoneDocument> load_zone_document(const std::string& path);
-[[nodiscard]] Result<ZoneDocument> load_zone_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<FleetZoneConfig> load_fleet_zone_config(const std::string& path);
+[[nodiscard]] Result<FleetZoneConfig> parse_fleet_zone_config(std::string_view text, const std::string& name);
 
 }  // namespace meridian::config

@@ -13,16 +13,16 @@
 namespace meridian::config {
 
 // Kinds of limits; empty: no limit.
-struct MostTime {  // 5s
+struct MaxDuration {  // 5s
   using Value = std::optional<std::int64_t>;
 };
-struct MostShare {  // 0.1%
+struct MaxPercentage {  // 0.1%
   using Value = std::optional<double>;
 };
-struct MostFactor {  // 1.5x
+struct MaxFactor {  // 1.5x
   using Value = std::optional<double>;
 };
-struct MostCount {  // 0
+struct MaxCount {  // 0
   using Value = std::optional<std::uint64_t>;
 };
 
@@ -37,14 +37,14 @@ struct DrillBudget : DrillLimits {
 
 #include "config/table_end.def"
 
-std::optional<MostTime::Value> parse(MostTime, std::string_view text);
-std::optional<MostShare::Value> parse(MostShare, std::string_view text);
-std::optional<MostFactor::Value> parse(MostFactor, std::string_view text);
-std::optional<MostCount::Value> parse(MostCount, std::string_view text);
-std::string_view expected(MostTime);
-std::string_view expected(MostShare);
-std::string_view expected(MostFactor);
-std::string_view expected(MostCount);
+std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text);
+std::optional<MaxPercentage::Value> parse(MaxPercentage, std::string_view text);
+std::optional<MaxFactor::Value> parse(MaxFactor, std::string_view text);
+std::optional<MaxCount::Value> parse(MaxCount, std::string_view text);
+std::string_view expected(MaxDuration);
+std::string_view expected(MaxPercentage);
+std::string_view expected(MaxFactor);
+std::string_view expected(MaxCount);
 
 // For the visitors of config/tables.h.
 #include "config/table_visits.def"

@@ -196,15 +196,15 @@ struct RuleConditionConfig {
 #include "config/params/rule_condition.def"
 };
 struct SiteSettings;  // config/site_settings.h
-std::shared_ptr<const SiteSettings> no_settings();
+std::shared_ptr<const SiteSettings> empty_site_settings();
 struct RuleConfig {
 #include "config/params/rule.def"
   // The keys of the site that the rule sets. Never nullptr.
-  std::shared_ptr<const SiteSettings> settings = no_settings();
+  std::shared_ptr<const SiteSettings> settings = empty_site_settings();
 };
 // Keys that all sites have, unless they set them themselves.
 struct SiteDefaultsConfig {
-  std::shared_ptr<const SiteSettings> settings = no_settings();
+  std::shared_ptr<const SiteSettings> settings = empty_site_settings();
 };
 struct SiteConfig {
 #include "config/params/site.def"
@@ -222,7 +222,7 @@ struct EdgeConfig {
 #include "config/params/edge.def"
   std::string source;  // the file's name, or "flags"
   // Whether origins come from a document of the fleet, and so are limited (config/origin_addresses.h).
-  bool has_foreign_sites = false;
+  bool has_fleet_sites = false;
   // How this edge observes other regions; from the document of the fleet alone.
   std::optional<HealthConfig> health;
   // See observed_addresses() in config/fleet_config.h; from the document too.
@@ -245,11 +245,11 @@ struct EdgeConfig {
 // Reads and checks a file. On failure the error's context has one line for each mistake found, each as
 // "file:line:column: key: what was found, what is allowed". Relative paths in it are taken from the file's
 // folder and come out resolved.
-[[nodiscard]] Result<EdgeConfig> load_edge(const std::string& path);
+[[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path);
 // The same for text in memory; `name` is what errors call it, and relative paths are taken from its folder.
-[[nodiscard]] Result<EdgeConfig> load_edge_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& name);
 // The one-line form: one listener, one origin, every host, the defaults.
-[[nodiscard]] Result<EdgeConfig> edge_from_flags(std::string_view listen, std::string_view origin);
+[[nodiscard]] Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin);
 
 // Converts the configured limits of a connection to the types of lib/http.
 http::ServerLimits server_limits(const LimitsConfig& limits);

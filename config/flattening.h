@@ -14,10 +14,10 @@
 // The values of a configuration as text, each below the path of its key.
 namespace meridian::config {
 
-using Keys = std::map<std::string, std::string>;
+using FlatConfig = std::map<std::string, std::string>;
 
 // The values of the keys that a rule sets, also where it sets them to their defaults.
-Keys values_of(const SiteSettings& settings);
+FlatConfig flatten_site_settings(const SiteSettings& settings);
 
 namespace detail {
 
@@ -31,7 +31,7 @@ inline std::string text_of(const StatusTtl& value) {
 
 inline std::string text_of(const SocketAddress& value) { return value.ip(); }
 inline std::string text_of(const geo::Country& value) {
-  return value.unknown() ? std::string(kUnknown) : value.text();
+  return value.is_unknown() ? std::string(kUnknown) : value.text();
 }
 inline std::string text_of(std::uint32_t system) {
   return system == 0 ? std::string(kUnknown) : "AS" + std::to_string(system);
@@ -67,18 +67,18 @@ inline std::string name_in_list(const Struct&) {
 }  // namespace detail
 
 // The visitor that writes every value as text below its key.
-class Flattening {
+class FlatteningVisitor {
  public:
-  Flattening(std::string path, Keys& to) : path_(std::move(path)), to_(to) {}
+  FlatteningVisitor(std::string path, FlatConfig& to) : path_(std::move(path)), to_(to) {}
 
   template <class Kind>
-  void param(std::string_view key, const typename Kind::Value& value, Kind kind, const Allowed&,
+  void param(std::string_view key, const typename Kind::Value& value, Kind kind, const ValueConstraints&,
              std::string_view) {
-    to_[below(key)] = detail::text_of(kind, value);
+    to_[child_path(key)] = detail::text_of(kind, value);
   }
   template <class Struct>
   void block(std::string_view key, Struct& block, std::string_view) {
-    Flattening inner(below(key), to_);
+    FlatteningVisitor inner(child_path(key), to_);
     visit(inner, block);
   }
   template <class Struct>
@@ -90,28 +90,28 @@ class Flattening {
     std::size_t i = 0;
     for (Struct& block : blocks) {
       const std::string name = detail::name_in_list(block);
-      Flattening inner(below(key) + "[" + (name.empty() ? std::to_string(i) : name) + "]", to_);
+      FlatteningVisitor inner(child_path(key) + "[" + (name.empty() ? std::to_string(i) : name) + "]", to_);
       visit(inner, block);
       ++i;
     }
   }
   void settings(const std::shared_ptr<const SiteSettings>& settings, std::string_view) {
-    for (const auto& [key, value] : values_of(*settings)) to_[below(key)] = value;
+    for (const auto& [key, value] : flatten_site_settings(*settings)) to_[child_path(key)] = value;
   }
 
  private:
-  std::string below(std::string_view key) const {
+  std::string child_path(std::string_view key) const {
     return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
   }
 
   std::string path_;
-  Keys& to_;
+  FlatConfig& to_;
 };
 
 template <class Struct>
-Keys keys_of(Struct block) {
-  Keys keys;
-  Flattening visitor("", keys);
+FlatConfig flatten_config(Struct block) {
+  FlatConfig keys;
+  FlatteningVisitor visitor("", keys);
   visit(visitor, block);
   return keys;
 }

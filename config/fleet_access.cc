@@ -30,8 +30,8 @@ std::vector<RuleConfig> requiring_rules(const SiteConfig& site) {
 }
 
 // A path whose keys only move to another file is protected already.
-Keys demands_of(const RuleConfig& rule) {
-  Keys keys = keys_of(rule);
+FlatConfig demands_of(const RuleConfig& rule) {
+  FlatConfig keys = flatten_config(rule);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"})
     keys.erase(std::string("require.") + file);
   return keys;
@@ -77,7 +77,7 @@ SharedHosts shared_hosts(const std::vector<SiteConfig>& own, const std::vector<S
 
 // Only for the sites of a document does an edge limit the addresses that it fetches keys from. Elsewhere
 // nobody gets in.
-void close_in_place_of_fetching(RuleConfig& rule) {
+void deny_instead_of_key_fetch(RuleConfig& rule) {
   auto settings = std::make_shared<SiteSettings>(*rule.settings);
   std::optional<RequireConfig>& require = settings->values.require;
   if (!require || !require->jwt || require->jwt->keys_url.empty()) return;
@@ -88,7 +88,7 @@ void close_in_place_of_fetching(RuleConfig& rule) {
 
 bool add_lacking(std::vector<RuleConfig> rules, const std::vector<HostPattern>& hosts, bool may_fetch,
                  SiteConfig& to) {
-  std::set<Keys> known;
+  std::set<FlatConfig> known;
   for (const RuleConfig& rule : requiring_rules(to)) known.insert(demands_of(rule));
   const bool is_for_all = std::all_of(to.hosts.begin(), to.hosts.end(), [&](const HostPattern& host) {
     return std::find(hosts.begin(), hosts.end(), host) != hosts.end();
@@ -97,7 +97,7 @@ bool add_lacking(std::vector<RuleConfig> rules, const std::vector<HostPattern>& 
   for (RuleConfig& rule : rules) {
     if (known.contains(demands_of(rule))) continue;
     if (!is_for_all && rule.when.hosts.empty()) rule.when.hosts = hosts;
-    if (!may_fetch) close_in_place_of_fetching(rule);
+    if (!may_fetch) deny_instead_of_key_fetch(rule);
     if (known.insert(demands_of(rule)).second) to.rules.push_back(std::move(rule));
   }
   return to.rules.size() > before;
@@ -105,13 +105,13 @@ bool add_lacking(std::vector<RuleConfig> rules, const std::vector<HostPattern>& 
 
 }  // namespace
 
-bool add_requirements(std::string_view document, EdgeConfig& to) {
-  const Result<FleetConfig> fleet = load_fleet_text(document, "document");
+bool add_access_requirements(std::string_view document, EdgeConfig& to) {
+  const Result<FleetConfig> fleet = parse_fleet_config(document, "document");
   if (!fleet) return false;
   bool has_added = false;
   for (const auto& [sites, hosts] : shared_hosts(to.sites, fleet->sites)) {
     std::vector<RuleConfig> rules = requiring_rules(fleet->sites[sites.second]);
-    if (!rules.empty() && add_lacking(std::move(rules), hosts, to.has_foreign_sites, to.sites[sites.first]))
+    if (!rules.empty() && add_lacking(std::move(rules), hosts, to.has_fleet_sites, to.sites[sites.first]))
       has_added = true;
   }
   return has_added;

@@ -16,6 +16,6 @@ namespace meridian::config {
 
 // Adds the requirements of a document, as further rules, to the sites that have the same hosts and lack these
 // requirements. Returns whether there was any. A document that cannot be read has none.
-bool add_requirements(std::string_view document, EdgeConfig& to);
+bool add_access_requirements(std::string_view document, EdgeConfig& to);
 
 }  // namespace meridian::config

@@ -48,7 +48,7 @@ struct FleetConfig {
 
 // Reads and checks a document; errors as load_edge() gives them, beginning with `name`. Conditions that only
 // an edge can check, such as whether a file exists, are not checked here.
-[[nodiscard]] Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name);
 
 // An edge of the fleet, as all others know it.
 struct FleetMember {
@@ -71,13 +71,13 @@ struct FleetMember {
                                                   const std::vector<FleetMember>& members);
 // The addresses that observers probe for each region, besides those of its edges: the ones that clients are
 // sent to. Regions with a stand-in are left out, because the stand-in may answer at their addresses.
-std::map<std::string, std::vector<SocketAddress>> observed_addresses(const FleetConfig& fleet);
+std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet);
 // The host names among the regions' addresses. Observers probe them like observed_addresses().
 std::map<std::string, std::vector<std::string>> region_host_names(const FleetConfig& fleet);
 // Removes the peers, for an edge that is not registered in the fleet yet. The edge keeps its name.
-void leave_peers(EdgeConfig& config);
+void remove_peer_config(EdgeConfig& config);
 // Does the same as effective_config() for a document that has already been read, without the checks.
-void overlay(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
-             const std::vector<FleetMember>& all);
+void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
+                        const std::vector<FleetMember>& all);
 
 }  // namespace meridian::config

@@ -10,7 +10,7 @@
 namespace meridian::config {
 namespace {
 
-std::vector<KeyChange> changes_of(const Keys& before, const Keys& after) {
+std::vector<KeyChange> changes_of(const FlatConfig& before, const FlatConfig& after) {
   std::vector<KeyChange> changes;
   for (const auto& [key, value] : after) {
     const auto old = before.find(key);
@@ -34,7 +34,8 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
   for (const Struct& each : after) {
     const auto found = old.find(each.name);
     const bool is_new = found == old.end();
-    std::vector<KeyChange> keys = changes_of(keys_of(is_new ? Struct() : *found->second), keys_of(each));
+    std::vector<KeyChange> keys =
+        changes_of(flatten_config(is_new ? Struct() : *found->second), flatten_config(each));
     if (is_new) std::erase_if(keys, [](const KeyChange& change) { return change.key == "name"; });
     if (is_new || !keys.empty())
       to.push_back({std::string(part), each.name, is_new ? ChangeKind::kAdded : ChangeKind::kChanged, keys});
@@ -48,7 +49,7 @@ void compare(std::string_view part, const std::vector<Struct>& before, const std
 template <class Struct>
 void compare_block(std::string_view part, const Struct& before, const Struct& after,
                    std::vector<FleetChange>& to) {
-  std::vector<KeyChange> keys = changes_of(keys_of(before), keys_of(after));
+  std::vector<KeyChange> keys = changes_of(flatten_config(before), flatten_config(after));
   if (!keys.empty()) to.push_back({std::string(part), "", ChangeKind::kChanged, std::move(keys)});
 }
 
@@ -58,15 +59,16 @@ void compare_switch(std::string_view part, const std::optional<Struct>& before,
                     const std::optional<Struct>& after, std::vector<FleetChange>& to) {
   if (before && after) return compare_block(part, *before, *after, to);
   if (after)
-    to.push_back({std::string(part), "", ChangeKind::kAdded, changes_of(keys_of(Struct()), keys_of(*after))});
+    to.push_back({std::string(part), "", ChangeKind::kAdded,
+                  changes_of(flatten_config(Struct()), flatten_config(*after))});
   if (before) to.push_back({std::string(part), "", ChangeKind::kRemoved, {}});
 }
 
 // Places have no names: they are told apart by their networks.
-Keys keys_of_places(const std::vector<PlaceConfig>& places) {
-  Keys keys;
+FlatConfig keys_of_places(const std::vector<PlaceConfig>& places) {
+  FlatConfig keys;
   for (const PlaceConfig& place : places) {
-    for (const auto& [key, value] : keys_of(place)) {
+    for (const auto& [key, value] : flatten_config(place)) {
       if (key != "networks" && !value.empty())
         keys[detail::text_of(Networks{}, place.networks) + "." + key] = value;
     }
@@ -81,7 +83,7 @@ std::string_view name_of(ChangeKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-std::vector<FleetChange> difference(const FleetConfig& before, const FleetConfig& after) {
+std::vector<FleetChange> diff_fleet_configs(const FleetConfig& before, const FleetConfig& after) {
   std::vector<FleetChange> changes;
   compare("site", before.sites, after.sites, changes);
   compare("region", before.regions, after.regions, changes);
@@ -95,12 +97,12 @@ std::vector<FleetChange> difference(const FleetConfig& before, const FleetConfig
   return changes;
 }
 
-bool touches_edges(const std::vector<FleetChange>& changes) {
+bool changes_affect_edges(const std::vector<FleetChange>& changes) {
   return std::any_of(changes.begin(), changes.end(),
                      [](const FleetChange& change) { return change.part != "rollout"; });
 }
 
-bool touches_region(const std::vector<FleetChange>& changes, const std::string& region) {
+bool changes_affect_region(const std::vector<FleetChange>& changes, const std::string& region) {
   return std::any_of(changes.begin(), changes.end(), [&](const FleetChange& change) {
     // That a region comes or goes matters to all, as they may ask it; how its edges use others only to
     // itself.

@@ -31,11 +31,11 @@ struct FleetChange {
 
 // The differences between two documents, by site and key. Sites and regions are matched by name, in any
 // order. Values are compared by meaning: `60s` equals `1m`, and a default equals the same value written out.
-std::vector<FleetChange> difference(const FleetConfig& before, const FleetConfig& after);
+std::vector<FleetChange> diff_fleet_configs(const FleetConfig& before, const FleetConfig& after);
 
 // Whether the changes concern edges. A change of `rollout` alone does not.
-bool touches_edges(const std::vector<FleetChange>& changes);
+bool changes_affect_edges(const std::vector<FleetChange>& changes);
 // Whether the changes concern the edges of this region.
-bool touches_region(const std::vector<FleetChange>& changes, const std::string& region);
+bool changes_affect_region(const std::vector<FleetChange>& changes, const std::string& region);
 
 }  // namespace meridian::config

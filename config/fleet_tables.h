@@ -48,17 +48,18 @@ void visit(Visitor& visitor, FleetConfig& to) {
 #include "config/table_end.def"
 
 // The keys at the top of a file.
-class TopKeys {
+class TopLevelKeyCollector {
  public:
   template <class Root>
-  static std::vector<std::string_view> of() {
-    TopKeys keys;
+  static std::vector<std::string_view> collect_keys() {
+    TopLevelKeyCollector keys;
     Root root;
     visit(keys, root);
     return keys.keys_;
   }
   template <class Kind>
-  void param(std::string_view key, const typename Kind::Value&, Kind, const Allowed&, std::string_view) {
+  void param(std::string_view key, const typename Kind::Value&, Kind, const ValueConstraints&,
+             std::string_view) {
     keys_.push_back(key);
   }
   template <class Struct>

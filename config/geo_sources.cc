@@ -2,17 +2,17 @@
 
 namespace meridian::config {
 
-geo::Keeper::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places) {
-  geo::Keeper::Sources sources;
+geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places) {
+  geo::DatabaseReloader::Sources sources;
   sources.files = files.databases;
-  sources.most_bytes = files.file_limit_bytes;
+  sources.max_bytes = files.file_limit_bytes;
   for (const PlaceConfig& each : places) {
     geo::Place place;
     place.country = each.country;
     place.continent = each.country.continent();
     place.at = each.location;
     place.region = each.region;
-    for (const Cidr& network : each.networks) sources.by_hand.push_back({network, place});
+    for (const Cidr& network : each.networks) sources.configured_networks.push_back({network, place});
   }
   return sources;
 }

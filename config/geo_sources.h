@@ -8,6 +8,6 @@
 namespace meridian::config {
 
 // The sources of client locations in this configuration. Valid while the configuration is.
-geo::Keeper::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places);
+geo::DatabaseReloader::Sources geo_sources(const GeoConfig& files, const std::vector<PlaceConfig>& places);
 
 }  // namespace meridian::config

@@ -51,7 +51,7 @@ struct LocatedRegion {
 
 const std::string& nearest_region_to(const geo::Coordinates& at, const std::vector<LocatedRegion>& regions) {
   const auto is_nearer = [&at](const LocatedRegion& a, const LocatedRegion& b) {
-    return geo::kilometres(at, a.at) < geo::kilometres(at, b.at);
+    return geo::distance_km(at, a.at) < geo::distance_km(at, b.at);
   };
   return std::min_element(regions.begin(), regions.end(), is_nearer)->name;
 }
@@ -67,7 +67,7 @@ std::set<std::string> nearest_regions_in(geo::Country country, const std::vector
 
 // Returns the place at which steering assumes the clients for which only the country is known.
 geo::Coordinates default_place_in(geo::Country country) {
-  return geo::areas()[geo::area_of(country, std::nullopt)].centre;
+  return geo::areas()[geo::nearest_area(country, std::nullopt)].centre;
 }
 
 std::string same_country_text(geo::Country country, const std::string& chosen,
@@ -108,9 +108,9 @@ GeoInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms) {
 
 std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& sites,
                                                 const std::vector<PlaceConfig>& places,
-                                                const geo::Coverage& files) {
+                                                const geo::DataCoverage& files) {
   const bool is_placed = std::any_of(places.begin(), places.end(),
-                                     [](const PlaceConfig& each) { return !each.country.unknown(); });
+                                     [](const PlaceConfig& each) { return !each.country.is_unknown(); });
   std::vector<std::string> warnings;
   if (!is_placed && !files.has_countries()) warn_about_field(sites, tests_country, "country", warnings);
   if (!is_placed && !files.has_continents()) warn_about_field(sites, tests_continent, "continent", warnings);
@@ -118,16 +118,16 @@ std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& s
   return warnings;
 }
 
-std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::Coverage* files) {
+std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::DataCoverage* files) {
   std::map<geo::Country, std::vector<LocatedRegion>> by_country;
   for (const FleetRegionConfig& region : fleet.regions) {
-    if (region.country.unknown() && !region.location) continue;
-    const geo::Country country = geo::areas()[geo::area_of(region.country, region.location)].country;
+    if (region.country.is_unknown() && !region.location) continue;
+    const geo::Country country = geo::areas()[geo::nearest_area(region.country, region.location)].country;
     by_country[country].push_back({region.name, region.location.value_or(default_place_in(country))});
   }
   std::vector<std::string> warnings;
   for (const auto& [country, regions] : by_country) {
-    if (files != nullptr && files->locates_within(country)) continue;
+    if (files != nullptr && files->has_coordinates_for(country)) continue;
     const std::string& chosen = nearest_region_to(default_place_in(country), regions);
     std::set<std::string> unused = nearest_regions_in(country, regions);
     unused.erase(chosen);
@@ -137,7 +137,7 @@ std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const g
 }
 
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
-                                               const geo::Coverage& files) {
+                                               const geo::DataCoverage& files) {
   if (files.has_countries()) {
     std::vector<std::string> warnings = same_country_warnings(fleet, &files);
     if (const std::string family(files.missing_family()); !family.empty() && fleet.regions.size() > 1)

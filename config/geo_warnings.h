@@ -13,7 +13,7 @@ namespace meridian::config {
 
 // The result of reading the files of `geo.databases` once.
 struct GeoInspection {
-  geo::Coverage coverage;            // of the usable files
+  geo::DataCoverage coverage;        // of the usable files
   std::vector<std::string> errors;   // one for each unusable file
   std::vector<std::string> old;      // one for each file with old data
   std::vector<std::string> skipped;  // one for each geofeed with invalid lines
@@ -25,15 +25,15 @@ GeoInspection inspect_geo_files(const GeoConfig& geo, std::int64_t now_ms);
 // Returns a warning for each of `country`, `continent` and `asn` that sites test and no source provides.
 std::vector<std::string> missing_field_warnings(const std::vector<SiteConfig>& sites,
                                                 const std::vector<PlaceConfig>& places,
-                                                const geo::Coverage& files);
+                                                const geo::DataCoverage& files);
 
 // Returns a warning for each country with several regions between which the data cannot choose. `files` is
 // nullptr if the caller does not know the databases; the warning then says when it applies.
-std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::Coverage* files);
+std::vector<std::string> same_country_warnings(const FleetConfig& fleet, const geo::DataCoverage* files);
 
 // Returns the warnings for a name server with these files: those of same_country_warnings(), or one if there
 // is no source of locations.
 std::vector<std::string> steering_geo_warnings(const FleetConfig& fleet, const GeoConfig& geo,
-                                               const geo::Coverage& files);
+                                               const geo::DataCoverage& files);
 
 }  // namespace meridian::config

@@ -6,7 +6,7 @@
 namespace meridian::config {
 
 // Converts the block `health` to the rules of lib/health.
-inline health::Rules health_rules(const HealthConfig& config) {
+inline health::HealthCheckRules health_rules(const HealthConfig& config) {
   return {config.interval_ms, config.timeout_ms, config.fall, config.rise, config.slow_ms};
 }
 

@@ -5,61 +5,65 @@
 namespace meridian::config {
 namespace {
 
-void check_etcd(const ControlEtcdConfig& etcd, Problems& problems) {
+void check_etcd(const ControlEtcdConfig& etcd, Diagnostics& problems) {
   for (std::size_t i = 0; i < etcd.endpoints.size(); ++i) {
     if (!parse(Url{}, etcd.endpoints[i])) {
-      problems.wrong("etcd.endpoints[" + std::to_string(i) + "]", in_quotes(etcd.endpoints[i]),
-                     expected(Url{}));
+      problems.add_invalid_value("etcd.endpoints[" + std::to_string(i) + "]", in_quotes(etcd.endpoints[i]),
+                                 expected(Url{}));
     }
   }
   if (etcd.certificate_file.empty() != etcd.key_file.empty())
-    problems.add("etcd.certificate", "must be set together with etcd.key");
+    problems.add_error("etcd.certificate", "must be set together with etcd.key");
   if (etcd.timeout_ms < etcd.attempt_timeout_ms)
-    problems.add("etcd.timeout", "must not be shorter than etcd.attempt_timeout");
+    problems.add_error("etcd.timeout", "must not be shorter than etcd.attempt_timeout");
 }
 
 // The limit for names in the entries of the log.
-constexpr std::size_t kMostNodeBytes = 128;
+constexpr std::size_t kMaxNodeBytes = 128;
 
-void check(const ControlConfig& config, Problems& problems) {
-  if (config.node.size() > kMostNodeBytes)
-    problems.wrong("node", in_quotes(config.node), "at most " + std::to_string(kMostNodeBytes) + " bytes");
+void check(const ControlConfig& config, Diagnostics& problems) {
+  if (config.node.size() > kMaxNodeBytes)
+    problems.add_invalid_value("node", in_quotes(config.node),
+                               "at most " + std::to_string(kMaxNodeBytes) + " bytes");
   if (!config.listen.valid()) {
-    problems.wrong("listen", "nothing", expected(Address{}));
+    problems.add_invalid_value("listen", "nothing", expected(Address{}));
   } else if (!config.tls && !is_loopback(config.listen)) {
-    problems.wrong("listen", in_quotes(config.listen.to_string()),
-                   "a loopback address such as 127.0.0.1:7400, or any address together with `tls`");
+    problems.add_invalid_value(
+        "listen", in_quotes(config.listen.to_string()),
+        "a loopback address such as 127.0.0.1:7400, or any address together with `tls`");
   }
   if (config.tls) {
     const bool has_files = !config.tls->certificate_file.empty() && !config.tls->key_file.empty();
     const bool has_any = !config.tls->certificate_file.empty() || !config.tls->key_file.empty();
     if (config.tls->own ? has_any : !has_files)
-      problems.add("tls", "requires either `certificate` and `key`, or `own`");
+      problems.add_error("tls", "requires either `certificate` and `key`, or `own`");
     if (!config.tls->own && !config.tls->names.empty())
-      problems.add("tls.names", "have no effect without `own`");
+      problems.add_error("tls.names", "have no effect without `own`");
   }
-  if (config.data_folder.empty()) problems.wrong("data", "nothing", "a folder");
+  if (config.data_folder.empty()) problems.add_invalid_value("data", "nothing", "a folder");
   for (std::size_t i = 0; i < config.nodes.size(); ++i) {
     if (!parse(Url{}, config.nodes[i]))
-      problems.wrong(at("nodes", i), in_quotes(config.nodes[i]), expected(Url{}));
+      problems.add_invalid_value(indexed_path("nodes", i), in_quotes(config.nodes[i]), expected(Url{}));
   }
   if (config.etcd) check_etcd(*config.etcd, problems);
-  if (config.observe) check_observe(*config.observe, false, problems);
+  if (config.observe) check_observe_config(*config.observe, false, problems);
 }
 
 }  // namespace
 
-Result<ControlConfig> load_control_text(std::string_view text, const std::string& name) {
+Result<ControlConfig> parse_control_config(std::string_view text, const std::string& name) {
   // Flags may change it, so check_control() comes later.
-  return read_config<ControlConfig>(text, name, [](const ControlConfig&, Problems&) {});
+  return read_config<ControlConfig>(text, name, [](const ControlConfig&, Diagnostics&) {});
 }
 
-Result<ControlConfig> load_control(const std::string& path) { return load_file(path, load_control_text); }
+Result<ControlConfig> load_control_config(const std::string& path) {
+  return load_file(path, parse_control_config);
+}
 
 Result<void> check_control(const ControlConfig& config) {
-  Problems problems("meridian-control");
+  Diagnostics problems("meridian-control");
   check(config, problems);
-  if (!problems.empty()) return refused(problems);
+  if (!problems.empty()) return to_config_failure(problems);
   return {};
 }
 

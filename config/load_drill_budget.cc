@@ -16,37 +16,37 @@ std::optional<double> number_with(std::string_view unit, std::string_view text) 
 }  // namespace
 
 // The outer value of each result says whether the text is one, the inner one is the limit.
-std::optional<MostTime::Value> parse(MostTime, std::string_view text) {
+std::optional<MaxDuration::Value> parse(MaxDuration, std::string_view text) {
   const std::optional<std::int64_t> ms = parse(Milliseconds{}, text);
   if (!ms) return std::nullopt;
-  return MostTime::Value(*ms);
+  return MaxDuration::Value(*ms);
 }
 
-std::optional<MostShare::Value> parse(MostShare, std::string_view text) {
+std::optional<MaxPercentage::Value> parse(MaxPercentage, std::string_view text) {
   const std::optional<double> percent = number_with("%", text);
   if (!percent || *percent > 100) return std::nullopt;
-  return MostShare::Value(*percent / 100);
+  return MaxPercentage::Value(*percent / 100);
 }
 
-std::optional<MostFactor::Value> parse(MostFactor, std::string_view text) {
+std::optional<MaxFactor::Value> parse(MaxFactor, std::string_view text) {
   const std::optional<double> factor = number_with("x", text);
   if (!factor) return std::nullopt;
-  return MostFactor::Value(*factor);
+  return MaxFactor::Value(*factor);
 }
 
-std::optional<MostCount::Value> parse(MostCount, std::string_view text) {
+std::optional<MaxCount::Value> parse(MaxCount, std::string_view text) {
   const std::optional<unsigned> count = parse(Count{}, text);
   if (!count) return std::nullopt;
-  return MostCount::Value(*count);
+  return MaxCount::Value(*count);
 }
 
-std::string_view expected(MostTime) { return "a duration such as 5s"; }
-std::string_view expected(MostShare) { return "a percentage such as 0.1%"; }
-std::string_view expected(MostFactor) { return "a factor such as 1.5x"; }
-std::string_view expected(MostCount) { return "a whole number such as 0"; }
+std::string_view expected(MaxDuration) { return "a duration such as 5s"; }
+std::string_view expected(MaxPercentage) { return "a percentage such as 0.1%"; }
+std::string_view expected(MaxFactor) { return "a factor such as 1.5x"; }
+std::string_view expected(MaxCount) { return "a whole number such as 0"; }
 
 Result<DrillBudget> load_drill_budget_text(std::string_view text, const std::string& name) {
-  return read_config<DrillBudget>(text, name, [](const DrillBudget&, Problems&) {});
+  return read_config<DrillBudget>(text, name, [](const DrillBudget&, Diagnostics&) {});
 }
 
 Result<DrillBudget> load_drill_budget(const std::string& path) {

@@ -16,15 +16,15 @@ std::string version_of(std::string_view text) {
 }
 
 Result<EdgeConfig> read_edge(std::string_view text, const std::string& name, Warnings& warnings) {
-  Problems problems(name);
-  ReadState state{problems, folder_of(name)};
+  Diagnostics problems(name);
+  ConfigReadState state{problems, parent_directory(name)};
   EdgeConfig config;
-  config.source = wire::fitting(name, name.size());
+  config.source = wire::truncate_utf8(name, name.size());
   config.version = version_of(text);
-  if (read_document(text, state, config)) complete_and_check(config, problems);
-  if (!problems.empty()) return refused(problems);
+  if (read_document(text, state, config)) apply_defaults_and_validate(config, problems);
+  if (!problems.empty()) return to_config_failure(problems);
   warn_of_unused_address_headers(config, problems);
-  warnings = warnings_of_rules(config.sites, problems);
+  warnings = collect_rule_warnings(config.sites, problems);
   return config;
 }
 
@@ -35,37 +35,37 @@ std::vector<std::string> secret_parameters() {
           "Signature",    "token",   "X-Amz-Security-Token", "X-Amz-Signature", "X-Goog-Signature"};
 }
 
-Result<EdgeConfig> load_edge_text(std::string_view text, const std::string& name) {
+Result<EdgeConfig> parse_edge_config(std::string_view text, const std::string& name) {
   Warnings unread;
   return read_edge(text, name, unread);
 }
 
-Result<EdgeConfig> load_edge(const std::string& path, Warnings& warnings) {
+Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings) {
   return load_file(
       path, [&](std::string_view text, const std::string& name) { return read_edge(text, name, warnings); });
 }
 
-Result<EdgeConfig> load_edge(const std::string& path) { return load_file(path, load_edge_text); }
+Result<EdgeConfig> load_edge_config(const std::string& path) { return load_file(path, parse_edge_config); }
 
-Result<EdgeConfig> edge_from_flags(std::string_view listen, std::string_view origin) {
-  Problems problems("flags");
+Result<EdgeConfig> edge_config_from_flags(std::string_view listen, std::string_view origin) {
+  Diagnostics problems("flags");
   EdgeConfig config;
   config.source = "flags";
   config.version = version_of(std::string(listen).append("\n").append(origin));
   if (const auto address = parse(Address{}, listen)) {
     config.listen.emplace_back().address = *address;
   } else {
-    problems.wrong("--listen", in_quotes(listen), expected(Address{}));
+    problems.add_invalid_value("--listen", in_quotes(listen), expected(Address{}));
   }
   SiteConfig& site = config.sites.emplace_back();
   site.hosts.push_back({HostPattern::Kind::kAny, ""});
   if (const auto url = parse(Url{}, origin)) {
     site.origins.emplace_back().url = *url;
   } else {
-    problems.wrong("--origin", in_quotes(origin), expected(Url{}));
+    problems.add_invalid_value("--origin", in_quotes(origin), expected(Url{}));
   }
-  complete_and_check(config, problems);
-  if (!problems.empty()) return refused(problems);
+  apply_defaults_and_validate(config, problems);
+  if (!problems.empty()) return to_config_failure(problems);
   return config;
 }
 

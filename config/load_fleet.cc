@@ -18,13 +18,13 @@ namespace meridian::config {
 namespace {
 
 // A document has no folder, because every program reads it on its own machine.
-void check_path(const std::string& file, const std::string& path, Problems& problems) {
+void check_path(const std::string& file, const std::string& path, Diagnostics& problems) {
   if (!file.empty() && file.front() != '/')
-    problems.add(path, "found " + in_quotes(file) +
-                           "; allowed: an absolute path (each edge reads the file on its own disk)");
+    problems.add_error(path, "found " + in_quotes(file) +
+                                 "; allowed: an absolute path (each edge reads the file on its own disk)");
 }
 
-void check_site_paths(const SiteConfig& site, const std::string& path, Problems& problems) {
+void check_site_paths(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   check_path(site.error_pages.directory, path + ".error_pages.directory", problems);
   check_path(site.client_certificate.ca_file, path + ".client_certificate.ca", problems);
   check_path(site.client_certificate.crl_file, path + ".client_certificate.crl", problems);
@@ -32,63 +32,67 @@ void check_site_paths(const SiteConfig& site, const std::string& path, Problems&
   check_path(site.upstream.tls.certificate_file, path + ".upstream.tls.certificate", problems);
   check_path(site.upstream.tls.key_file, path + ".upstream.tls.key", problems);
   if (!site.require) return;
-  for (const NamedFile& each : files_of(*site.require))
+  for (const RequirementFile& each : requirement_files(*site.require))
     check_path(each.file, path + ".require." + std::string(each.key), problems);
 }
 
-void check_paths(const FleetConfig& config, Problems& problems) {
+void check_paths(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.sites.size(); ++i) {
     const SiteConfig& site = config.sites[i];
-    check_site_paths(site, at("sites", i), problems);
+    check_site_paths(site, indexed_path("sites", i), problems);
     for (std::size_t j = 0; j < site.rules.size(); ++j)
-      check_site_paths(site.rules[j].settings->values, at(at("sites", i) + ".rules", j), problems);
+      check_site_paths(site.rules[j].settings->values, indexed_path(indexed_path("sites", i) + ".rules", j),
+                       problems);
   }
 }
 
-void check_files_of_sites(const std::vector<SiteConfig>& sites, Problems& problems) {
+void check_files_of_sites(const std::vector<SiteConfig>& sites, Diagnostics& problems) {
   const auto check = [&](const SiteConfig& values, const std::string& path) {
     if (!values.require) return;
-    for (const NamedFile& each : files_of(*values.require))
-      check_readable(each.file, path + ".require." + std::string(each.key), problems);
+    for (const RequirementFile& each : requirement_files(*values.require))
+      check_file_readable(each.file, path + ".require." + std::string(each.key), problems);
   };
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    check(sites[i], at("sites", i));
+    check(sites[i], indexed_path("sites", i));
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check(sites[i].rules[j].settings->values, at(at("sites", i) + ".rules", j));
+      check(sites[i].rules[j].settings->values, indexed_path(indexed_path("sites", i) + ".rules", j));
   }
 }
 
-void check_stages(const FleetConfig& config, Problems& problems) {
+void check_stages(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.rollout.stages.size(); ++i) {
     const RolloutStageConfig& stage = config.rollout.stages[i];
-    const std::string path = at("rollout.stages", i);
+    const std::string path = indexed_path("rollout.stages", i);
     for (std::size_t j = 0; j < stage.labels.size(); ++j) {
       const std::size_t equals = stage.labels[j].find('=');
       if (equals == 0 || equals == std::string::npos)
-        problems.wrong(at(path + ".labels", j), in_quotes(stage.labels[j]), "name=value");
+        problems.add_invalid_value(indexed_path(path + ".labels", j), in_quotes(stage.labels[j]),
+                                   "name=value");
     }
     for (std::size_t j = 0; j < stage.regions.size(); ++j) {
       const bool is_known = std::any_of(config.regions.begin(), config.regions.end(),
                                         [&](const auto& region) { return region.name == stage.regions[j]; });
       if (!is_known)
-        problems.wrong(at(path + ".regions", j), in_quotes(stage.regions[j]),
-                       "the name of a region in `regions`");
+        problems.add_invalid_value(indexed_path(path + ".regions", j), in_quotes(stage.regions[j]),
+                                   "the name of a region in `regions`");
     }
   }
 }
 
-void check_stand_ins(const FleetConfig& config, Problems& problems) {
+void check_stand_ins(const FleetConfig& config, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const FleetRegionConfig& region = config.regions[i];
     if (region.stand_in.empty()) continue;
-    const std::string path = at("regions", i) + ".stand_in";
+    const std::string path = indexed_path("regions", i) + ".stand_in";
     const bool is_other = region.stand_in != region.name &&
                           std::any_of(config.regions.begin(), config.regions.end(),
                                       [&](const auto& other) { return other.name == region.stand_in; });
     if (!is_other)
-      problems.wrong(path, in_quotes(region.stand_in), "the name of another region in `regions`");
-    if (!config.health) problems.add(path, "needs `health`, by which the fleet knows that a region is dead");
-    if (region.addresses.empty()) problems.add(path, "needs `addresses`, which the other region announces");
+      problems.add_invalid_value(path, in_quotes(region.stand_in), "the name of another region in `regions`");
+    if (!config.health)
+      problems.add_error(path, "needs `health`, by which the fleet knows that a region is dead");
+    if (region.addresses.empty())
+      problems.add_error(path, "needs `addresses`, which the other region announces");
   }
 }
 
@@ -101,7 +105,7 @@ void split_addresses(FleetRegionConfig& region) {
   }
 }
 
-void warn_of_missing_health(const FleetConfig& config, Problems& problems) {
+void warn_of_missing_health(const FleetConfig& config, Diagnostics& problems) {
   if (config.health || config.regions.size() < 2) return;
   constexpr std::string_view kWarning =
       "without `health` a dead region keeps its clients; add `health: {}` at the top level";
@@ -110,29 +114,31 @@ void warn_of_missing_health(const FleetConfig& config, Problems& problems) {
   if (config.steering && !config.steering->zone.empty())
     problems.warn("steering.zone", kWarning);
   else if (steered != config.regions.end())
-    problems.warn(at("regions", static_cast<std::size_t>(steered - config.regions.begin())) + ".addresses",
-                  kWarning);
+    problems.warn(
+        indexed_path("regions", static_cast<std::size_t>(steered - config.regions.begin())) + ".addresses",
+        kWarning);
 }
 
-void check_fleet(FleetConfig& config, Problems& problems) {
+void check_fleet(FleetConfig& config, Diagnostics& problems) {
   for (FleetRegionConfig& region : config.regions) split_addresses(region);
-  Seen names(problems);
+  DuplicateChecker names(problems);
   std::vector<std::string_view> regions;
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     const std::string& name = config.regions[i].name;
-    if (!name.empty()) names.add(name, at("regions", i) + ".name", "name");
+    if (!name.empty()) names.add(name, indexed_path("regions", i) + ".name", "name");
     regions.push_back(name);
   }
   EdgeConfig edge;
   edge.sites = std::move(config.sites);
-  check_sites(edge, Files::kElsewhere, problems);
+  check_sites(edge, FileLocation::kElsewhere, problems);
   check_shields(edge.sites, regions, "", problems);
   config.sites = std::move(edge.sites);
   check_places(config.places, problems);
   for (std::size_t i = 0; i < config.places.size(); ++i) {
     const std::string& region = config.places[i].region;
     if (!region.empty() && std::find(regions.begin(), regions.end(), region) == regions.end())
-      problems.wrong(at("places", i) + ".region", in_quotes(region), "the name of a region in `regions`");
+      problems.add_invalid_value(indexed_path("places", i) + ".region", in_quotes(region),
+                                 "the name of a region in `regions`");
   }
   check_paths(config, problems);
   check_stages(config, problems);
@@ -143,13 +149,13 @@ void check_fleet(FleetConfig& config, Problems& problems) {
   check_zone(config, problems);
 }
 
-void read_fleet(std::string_view text, Problems& problems, FleetConfig& config) {
+void read_fleet(std::string_view text, Diagnostics& problems, FleetConfig& config) {
   // Edges are told it as JSON, and what is no UTF-8 would not come out as it was.
-  if (!wire::is_utf8(text)) return problems.add("", "the document is not UTF-8");
-  const std::vector<std::string_view> of_edges = TopKeys::of<EdgeConfig>();
-  ReadState state{problems, ""};
-  state.elsewhere = of_edges;
-  state.where = "belongs in the configuration file of each edge";
+  if (!wire::is_utf8(text)) return problems.add_error("", "the document is not UTF-8");
+  const std::vector<std::string_view> of_edges = TopLevelKeyCollector::collect_keys<EdgeConfig>();
+  ConfigReadState state{problems, ""};
+  state.misplaced_keys = of_edges;
+  state.misplaced_message = "belongs in the configuration file of each edge";
   if (read_document(text, state, config)) check_fleet(config, problems);
 }
 
@@ -160,7 +166,8 @@ void copy_policy(const PeersPolicyConfig& from, PeersConfig& to) {
 #undef PARAM
 
 // Whether others are to look for another edge at this address: this one itself, or the first that says so.
-bool is_taken(const FleetMember& member, const std::string& self, const std::vector<FleetMember>& members) {
+bool has_address_conflict(const FleetMember& member, const std::string& self,
+                          const std::vector<FleetMember>& members) {
   const auto first = std::find_if(members.begin(), members.end(), [&](const FleetMember& other) {
     return other.name == self && other.address == member.address;
   });
@@ -180,34 +187,34 @@ bool is_replaced(const FleetMember& leaving, const std::vector<FleetMember>& mem
 
 }  // namespace
 
-Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name, Warnings& warnings) {
-  Problems problems(name);
+Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name, Warnings& warnings) {
+  Diagnostics problems(name);
   FleetConfig config;
   read_fleet(text, problems, config);
-  if (!problems.empty()) return refused(problems);
-  warnings = warnings_of_rules(config.sites, problems);
+  if (!problems.empty()) return to_config_failure(problems);
+  warnings = collect_rule_warnings(config.sites, problems);
   return config;
 }
 
-Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name) {
+Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name) {
   Warnings unread;
-  return load_fleet_text(text, name, unread);
+  return parse_fleet_config(text, name, unread);
 }
 
 Result<void> check_access_files(const EdgeConfig& config, std::string_view document,
                                 const std::string& name) {
-  Problems found(name);
+  Diagnostics found(name);
   check_files_of_sites(config.sites, found);
   if (found.empty()) return {};
   // The document is read again only for the places.
-  Problems placed(name);
+  Diagnostics placed(name);
   FleetConfig fleet;
   read_fleet(document, placed, fleet);
   check_files_of_sites(fleet.sites, placed);
-  return refused(placed.empty() ? found : placed);
+  return to_config_failure(placed.empty() ? found : placed);
 }
 
-std::map<std::string, std::vector<SocketAddress>> observed_addresses(const FleetConfig& fleet) {
+std::map<std::string, std::vector<SocketAddress>> probed_region_addresses(const FleetConfig& fleet) {
   std::map<std::string, std::vector<SocketAddress>> addresses;
   for (const FleetRegionConfig& region : fleet.regions) {
     if (!region.addresses.empty() && region.stand_in.empty()) addresses[region.name] = region.addresses;
@@ -223,21 +230,21 @@ std::map<std::string, std::vector<std::string>> region_host_names(const FleetCon
   return names;
 }
 
-void overlay(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
-             const std::vector<FleetMember>& all) {
+void merge_fleet_config(EdgeConfig& local, const FleetConfig& fleet, const std::string& self,
+                        const std::vector<FleetMember>& all) {
   std::vector<FleetMember> members;
   std::vector<FleetMember> leaving;
   std::partition_copy(all.begin(), all.end(), std::back_inserter(members), std::back_inserter(leaving),
                       [](const FleetMember& member) { return member.until_ms == 0; });
   local.sites = fleet.sites;
-  local.has_foreign_sites = true;
+  local.has_fleet_sites = true;
   local.health = fleet.health;
   local.acme = fleet.acme;
   local.edges = std::max<std::size_t>(members.size(), 1);
   // Of equal networks the last one counts: this edge's own.
   local.places.insert(local.places.begin(), fleet.places.begin(), fleet.places.end());
   local.regions.clear();
-  local.region_addresses = observed_addresses(fleet);
+  local.region_addresses = probed_region_addresses(fleet);
   local.region_host_names = region_host_names(fleet);
   local.probed_sites = fleet.health ? probed_sites(fleet) : nullptr;
   local.stands_in_for.clear();
@@ -255,18 +262,18 @@ void overlay(EdgeConfig& local, const FleetConfig& fleet, const std::string& sel
       local.stands_in_for[region.name] = region.addresses;
   }
   copy_policy(*policy, peers);
-  const bool needs_certificates = shows_cluster_certificate(local);
+  const bool needs_certificates = presents_cluster_certificate(local);
   // A client that may add an edge must not be able to reach, through the other edges, addresses that only
   // these can reach.
-  const std::shared_ptr<const AddressRules> reach = origin_rules(local);
+  const std::shared_ptr<const OutboundAddressRules> reach = origin_address_rules(local);
   const auto may_be_asked = [&](const FleetMember& member) {
     if (!member.address.valid() || member.address.port() == 0 || member.address.is_any()) return false;
     return member.name == self ||
-           (reach->refusal(member.address).empty() && (member.has_joined || !needs_certificates));
+           (reach->refusal_reason(member.address).empty() && (member.has_joined || !needs_certificates));
   };
   for (const FleetMember& member : members) {
     // One wrong entry is not to make every edge refuse every configuration.
-    if (!may_be_asked(member) || is_taken(member, self, members)) continue;
+    if (!may_be_asked(member) || has_address_conflict(member, self, members)) continue;
     const PeerConfig peer{member.name, member.address, member.weight, member.since_ms};
     if (member.region == local.region && !local.region.empty()) peers.members.push_back(peer);
     const auto region = std::find_if(local.regions.begin(), local.regions.end(),
@@ -296,11 +303,11 @@ void overlay(EdgeConfig& local, const FleetConfig& fleet, const std::string& sel
   if (is_member) {
     local.peers = std::move(peers);
   } else {
-    leave_peers(local);
+    remove_peer_config(local);
   }
 }
 
-void leave_peers(EdgeConfig& config) {
+void remove_peer_config(EdgeConfig& config) {
   if (config.peers && !config.peers->self.empty()) config.name = config.peers->self;
   config.peers.reset();
 }
@@ -314,16 +321,16 @@ Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view do
 Result<EdgeConfig> effective_config(const EdgeConfig& local, std::string_view document,
                                     const std::string& name, const std::string& self,
                                     const std::vector<FleetMember>& members, Warnings* warnings) {
-  Problems problems(name);
+  Diagnostics problems(name);
   FleetConfig fleet;
   read_fleet(document, problems, fleet);
-  if (!problems.empty()) return refused(problems);
+  if (!problems.empty()) return to_config_failure(problems);
   EdgeConfig config = local;
-  overlay(config, fleet, self, members);
-  complete_and_check(config, problems);
-  check_origin_addresses(config.sites, *origin_rules(config), problems);
-  if (!problems.empty()) return refused(problems);
-  if (warnings != nullptr) *warnings = warnings_of_rules(config.sites, problems);
+  merge_fleet_config(config, fleet, self, members);
+  apply_defaults_and_validate(config, problems);
+  check_origin_addresses(config.sites, *origin_address_rules(config), problems);
+  if (!problems.empty()) return to_config_failure(problems);
+  if (warnings != nullptr) *warnings = collect_rule_warnings(config.sites, problems);
   return config;
 }
 

@@ -12,10 +12,10 @@ namespace {
 class WorldNames {
  public:
   // A fleet has its own rules for the names of regions.
-  WorldNames(const WorldConfig& config, bool has_fleet, Problems& problems) : problems_(problems) {
-    Seen names(problems);
+  WorldNames(const WorldConfig& config, bool has_fleet, Diagnostics& problems) : problems_(problems) {
+    DuplicateChecker names(problems);
     for (std::size_t i = 0; i < config.regions.size(); ++i) {
-      const std::string path = at("regions", i) + ".name";
+      const std::string path = indexed_path("regions", i) + ".name";
       if (has_fleet) {
         names.add(config.regions[i].name, path, "name");
         regions_.push_back(config.regions[i].name);
@@ -24,7 +24,7 @@ class WorldNames {
       }
     }
     for (std::size_t i = 0; i < config.places.size(); ++i)
-      add(config.places[i].name, at("places", i) + ".name", all_, names);
+      add(config.places[i].name, indexed_path("places", i) + ".name", all_, names);
     all_.insert(all_.end(), regions_.begin(), regions_.end());
   }
 
@@ -37,21 +37,24 @@ class WorldNames {
   void check_ends(const std::vector<std::string>& names, const std::string& path) const {
     check_networks(names, path);
     if (names.size() > 2 || (names.size() == 2 && names[0] == names[1]))
-      problems_.wrong(path, "a list of " + std::to_string(names.size()), "one name, or two different ones");
+      problems_.add_invalid_value(path, "a list of " + std::to_string(names.size()),
+                                  "one name, or two different ones");
   }
 
  private:
   // Files, commands and options of the lab have these names.
-  void add(const std::string& name, const std::string& path, std::vector<std::string>& to, Seen& names) {
+  void add(const std::string& name, const std::string& path, std::vector<std::string>& to,
+           DuplicateChecker& names) {
     if (name.empty()) return;
     const auto fits = [](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
     };
     if (name.size() > 32 || name.front() == '-' || !std::all_of(name.begin(), name.end(), fits))
-      problems_.wrong(path, in_quotes(name), "at most 32 letters, digits and hyphens");
+      problems_.add_invalid_value(path, in_quotes(name), "at most 32 letters, digits and hyphens");
     // The lab's own programs are called control-1 and so on, and edges as their region.
     for (const std::string_view taken : {"control", "etcd", "origin"}) {
-      if (name == taken) problems_.wrong(path, in_quotes(name), "a name that no program of the lab has");
+      if (name == taken)
+        problems_.add_invalid_value(path, in_quotes(name), "a name that no program of the lab has");
     }
     names.add(name, path, "name");
     to.push_back(name);
@@ -60,58 +63,61 @@ class WorldNames {
              const std::string& path, std::string_view allowed) const {
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (std::find(known.begin(), known.end(), names[i]) == known.end())
-        problems_.wrong(at(path, i), in_quotes(names[i]), allowed);
+        problems_.add_invalid_value(indexed_path(path, i), in_quotes(names[i]), allowed);
     }
   }
 
-  Problems& problems_;
+  Diagnostics& problems_;
   std::vector<std::string> regions_;
   std::vector<std::string> all_;
 };
 
-void check_resolvers(const WorldPlaceConfig& place, const std::string& path, Problems& problems) {
-  Seen kinds(problems);
+void check_resolvers(const WorldPlaceConfig& place, const std::string& path, Diagnostics& problems) {
+  DuplicateChecker kinds(problems);
   for (std::size_t i = 0; i < place.resolvers.size(); ++i) {
     const std::string& kind = place.resolvers[i];
     if (std::find(std::begin(kResolverKinds), std::end(kResolverKinds), kind) == std::end(kResolverKinds))
-      problems.wrong(at(path + ".resolvers", i), in_quotes(kind), "subnet | plain | late");
-    kinds.add(kind, at(path + ".resolvers", i), "kind");
+      problems.add_invalid_value(indexed_path(path + ".resolvers", i), in_quotes(kind),
+                                 "subnet | plain | late");
+    kinds.add(kind, indexed_path(path + ".resolvers", i), "kind");
   }
 }
 
-void check_links(const WorldConfig& config, const WorldNames& names, Problems& problems) {
+void check_links(const WorldConfig& config, const WorldNames& names, Diagnostics& problems) {
   for (std::size_t i = 0; i < config.links.size(); ++i) {
     const WorldLinkConfig& link = config.links[i];
-    names.check_ends(link.between, at("links", i) + ".between");
+    names.check_ends(link.between, indexed_path("links", i) + ".between");
     if (!link.rate.empty() && !parse_bit_rate(link.rate))
-      problems.wrong(at("links", i) + ".rate", in_quotes(link.rate),
-                     "a bandwidth such as 100mbit or 512kbit");
+      problems.add_invalid_value(indexed_path("links", i) + ".rate", in_quotes(link.rate),
+                                 "a bandwidth such as 100mbit or 512kbit");
   }
 }
 
-void check_world(const WorldConfig& config, bool has_fleet, Problems& problems) {
-  if (config.regions.empty() && !problems.has("regions"))
-    problems.add("regions", "needs at least one region, unless the lab is started with --fleet");
+void check_world(const WorldConfig& config, bool has_fleet, Diagnostics& problems) {
+  if (config.regions.empty() && !problems.has_error_at("regions"))
+    problems.add_error("regions", "needs at least one region, unless the lab is started with --fleet");
   const WorldNames names(config, has_fleet, problems);
   for (std::size_t i = 0; i < config.places.size(); ++i)
-    check_resolvers(config.places[i], at("places", i), problems);
+    check_resolvers(config.places[i], indexed_path("places", i), problems);
   names.check_networks(config.control, "control");
   if (!config.control.empty() && config.control.size() != 1 && config.control.size() != 3)
-    problems.wrong("control", "a list of " + std::to_string(config.control.size()), "one region, or three");
+    problems.add_invalid_value("control", "a list of " + std::to_string(config.control.size()),
+                               "one region, or three");
   names.check_networks(config.name_servers, "name_servers");
   names.check_regions(config.origins, "origins");
   for (const auto& [list, path] :
        {std::pair(&config.name_servers, "name_servers"), {&config.origins, "origins"}}) {
-    if (list->size() > kMostServersOfAWorld)
-      problems.wrong(path, "a list of " + std::to_string(list->size()),
-                     "at most " + std::to_string(kMostServersOfAWorld) + " regions");
+    if (list->size() > kMaxWorldServers)
+      problems.add_invalid_value(path, "a list of " + std::to_string(list->size()),
+                                 "at most " + std::to_string(kMaxWorldServers) + " regions");
   }
   check_links(config, names, problems);
   for (std::size_t i = 0; i < config.regions.size(); ++i) {
     if (config.regions[i].bgp &&
-        ((config.places.empty() && !has_fleet) || config.places.size() > kMostPlacesWithBgp))
-      problems.add(at("regions", i) + ".bgp", "needs 1 to " + std::to_string(kMostPlacesWithBgp) +
-                                                  " `places`, whose routers learn the addresses");
+        ((config.places.empty() && !has_fleet) || config.places.size() > kMaxPlacesWithBgp))
+      problems.add_error(
+          indexed_path("regions", i) + ".bgp",
+          "needs 1 to " + std::to_string(kMaxPlacesWithBgp) + " `places`, whose routers learn the addresses");
   }
 }
 
@@ -145,23 +151,24 @@ std::optional<std::uint64_t> parse_bit_rate(std::string_view text) {
   if (unit == "mbit") factor = 1'000'000;
   if (unit == "gbit") factor = 1'000'000'000;
   // A terabit is more than the lab carries, and leaves room for what is computed from it.
-  constexpr std::uint64_t kMost = 1'000'000'000'000;
-  if (error != std::errc() || factor == 0 || number == 0 || number > kMost / factor) return std::nullopt;
+  constexpr std::uint64_t kMax = 1'000'000'000'000;
+  if (error != std::errc() || factor == 0 || number == 0 || number > kMax / factor) return std::nullopt;
   return number * factor;
 }
 
 Result<WorldConfig> load_world_text(std::string_view text, const std::string& name) {
   Result<WorldConfig> config = read_config<WorldConfig>(
-      text, name, [](const WorldConfig& world, Problems& problems) { check_world(world, false, problems); });
+      text, name,
+      [](const WorldConfig& world, Diagnostics& problems) { check_world(world, false, problems); });
   if (config) complete(*config);
   return config;
 }
 
-Result<WorldConfig> load_world_around(std::vector<WorldRegionConfig> regions, std::string_view text,
-                                      const std::string& name) {
-  return read_config<WorldConfig>(text, name, [&](WorldConfig& world, Problems& problems) {
+Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regions, std::string_view text,
+                                            const std::string& name) {
+  return read_config<WorldConfig>(text, name, [&](WorldConfig& world, Diagnostics& problems) {
     if (!world.regions.empty())
-      problems.add("regions", "must not be set with --fleet, which takes the regions from the fleet");
+      problems.add_error("regions", "must not be set with --fleet, which takes the regions from the fleet");
     world.regions = std::move(regions);
     check_world(world, true, problems);
     complete_resolvers(world);

@@ -13,7 +13,7 @@ namespace meridian::config {
 namespace {
 
 // Of the memory, what the cache gets where it was to have more than all. The rest of the process needs some.
-constexpr std::uint64_t kShareOf4 = 3;
+constexpr std::uint64_t kCacheQuarters = 3;
 
 // The number in a file of the kernel; "max", or no file, is no limit.
 std::uint64_t limit_in(const std::string& path) {
@@ -66,11 +66,11 @@ std::uint64_t available_memory(std::string_view process) {
   return std::min(machine, limit_of_groups(process));
 }
 
-std::string fit_to_memory(CacheConfig& cache, std::uint64_t memory_bytes) {
+std::string clamp_cache_to_memory(CacheConfig& cache, std::uint64_t memory_bytes) {
   if (cache.ram_bytes <= memory_bytes) return {};
   const auto mib = [](std::uint64_t bytes) { return show(Bytes{}, bytes / kMiB * kMiB); };
   const std::string wanted = show(Bytes{}, cache.ram_bytes);
-  cache.ram_bytes = memory_bytes / 4 * kShareOf4;
+  cache.ram_bytes = memory_bytes / 4 * kCacheQuarters;
   return "cache.ram is " + wanted + ", but this machine or its control group has " + mib(memory_bytes) +
          " of memory: the cache gets " + mib(cache.ram_bytes);
 }

@@ -13,6 +13,6 @@ namespace meridian::config {
 std::uint64_t available_memory(std::string_view process = "self");
 
 // Reduces a `cache.ram` that exceeds the memory, and returns a message for the operator; empty: it fits.
-std::string fit_to_memory(CacheConfig& cache, std::uint64_t memory_bytes);
+std::string clamp_cache_to_memory(CacheConfig& cache, std::uint64_t memory_bytes);
 
 }  // namespace meridian::config

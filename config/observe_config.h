@@ -22,9 +22,9 @@ struct DnsObserveConfig : ObserveConfig {
 #include "config/table_end.def"
 
 // `has_secret`: the program has another secret that it can use.
-void check_observe(const ObserveConfig& config, bool has_secret, Problems& problems);
+void check_observe_config(const ObserveConfig& config, bool has_secret, Diagnostics& problems);
 // The addresses of the neighbours. The configuration must have been checked.
-std::vector<SocketAddress> neighbours_of(const ObserveConfig& config);
+std::vector<SocketAddress> neighbour_addresses(const ObserveConfig& config);
 // The observer's name, or that of the machine.
 std::string observer_name(const ObserveConfig& config);
 

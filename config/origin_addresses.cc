@@ -45,55 +45,57 @@ bool is_loopback(const SocketAddress& address) {
   return v4->contains(address) || v6->contains(address);
 }
 
-std::shared_ptr<const AddressRules> origin_rules(const SocketAddress& listen,
-                                                 const std::vector<Cidr>& allowed) {
-  return std::make_shared<const AddressRules>(
-      AddressRules::Options{.allows_loopback = is_loopback(listen), .allowed = allowed, .own = {listen}});
+std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
+                                                                 const std::vector<Cidr>& allowed) {
+  return std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{
+      .allows_loopback = is_loopback(listen), .allowed = allowed, .own = {listen}});
 }
 
-std::shared_ptr<const AddressRules> origin_rules(const EdgeConfig& local) {
-  AddressRules::Options options;
+std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfig& local) {
+  OutboundAddressRules::Options options;
   options.allowed = local.allow_origins;
   options.allows_loopback = std::all_of(local.listen.begin(), local.listen.end(),
                                         [](const ListenConfig& each) { return is_loopback(each.address); });
   for (const ListenConfig& each : local.listen) options.own.push_back(each.address);
   if (local.admin.address.valid()) options.own.push_back(local.admin.address);
-  return std::make_shared<const AddressRules>(std::move(options));
+  return std::make_shared<const OutboundAddressRules>(std::move(options));
 }
 
 namespace {
 
-void check_addresses(const std::vector<OriginConfig>& origins, const AddressRules& rules,
-                     const std::string& path, Problems& problems) {
+void check_addresses(const std::vector<OriginConfig>& origins, const OutboundAddressRules& rules,
+                     const std::string& path, Diagnostics& problems) {
   for (std::size_t i = 0; i < origins.size(); ++i) {
     const std::string& url = origins[i].url;
     const SocketAddress address = address_in(url);
     if (!address.valid()) continue;
-    const std::string_view refusal = rules.refusal(address);
+    const std::string_view refusal = rules.refusal_reason(address);
     if (refusal.empty()) continue;
-    problems.add(at(path + ".origins", i) + ".url",
-                 "found " + in_quotes(url) + ", which " + std::string(refusal) +
-                     "; use another address, or add this one to `allow_origins` in this program's own file");
+    problems.add_error(
+        indexed_path(path + ".origins", i) + ".url",
+        "found " + in_quotes(url) + ", which " + std::string(refusal) +
+            "; use another address, or add this one to `allow_origins` in this program's own file");
   }
 }
 
 }  // namespace
 
-void check_origin_addresses(const std::vector<SiteConfig>& sites, const AddressRules& rules,
-                            Problems& problems) {
+void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
+                            Diagnostics& problems) {
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = at("sites", i);
+    const std::string path = indexed_path("sites", i);
     check_addresses(sites[i].origins, rules, path, problems);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      check_addresses(sites[i].rules[j].settings->values.origins, rules, at(path + ".rules", j), problems);
+      check_addresses(sites[i].rules[j].settings->values.origins, rules, indexed_path(path + ".rules", j),
+                      problems);
   }
 }
 
-Result<void> check_origin_addresses(const std::vector<SiteConfig>& sites, const AddressRules& rules,
+Result<void> check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
                                     const std::string& name) {
-  Problems problems(name);
+  Diagnostics problems(name);
   check_origin_addresses(sites, rules, problems);
-  if (!problems.empty()) return refused(problems);
+  if (!problems.empty()) return to_config_failure(problems);
   return {};
 }
 

@@ -15,16 +15,16 @@ namespace meridian::config {
 
 // The rules of an edge, from its own file. An edge that can only be reached on loopback may also use origins
 // on loopback: its clients can reach them anyway.
-std::shared_ptr<const AddressRules> origin_rules(const EdgeConfig& local);
+std::shared_ptr<const OutboundAddressRules> origin_address_rules(const EdgeConfig& local);
 // The rules of a program that listens at `listen` and whose file allows `allowed`.
-std::shared_ptr<const AddressRules> origin_rules(const SocketAddress& listen,
-                                                 const std::vector<Cidr>& allowed);
+std::shared_ptr<const OutboundAddressRules> origin_address_rules(const SocketAddress& listen,
+                                                                 const std::vector<Cidr>& allowed);
 
 // Checks the addresses in the urls. Host names are not resolved here.
-void check_origin_addresses(const std::vector<SiteConfig>& sites, const AddressRules& rules,
-                            Problems& problems);
+void check_origin_addresses(const std::vector<SiteConfig>& sites, const OutboundAddressRules& rules,
+                            Diagnostics& problems);
 // The same for a document that has passed all other checks. The error has one line for each mistake.
 [[nodiscard]] Result<void> check_origin_addresses(const std::vector<SiteConfig>& sites,
-                                                  const AddressRules& rules, const std::string& name);
+                                                  const OutboundAddressRules& rules, const std::string& name);
 
 }  // namespace meridian::config

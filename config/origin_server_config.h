@@ -33,10 +33,10 @@ struct OriginServerConfig {
 #include "config/table_end.def"
 
 // Reads and checks a file; errors as load_edge() gives them.
-[[nodiscard]] Result<OriginServerConfig> load_origin_server(const std::string& path);
-[[nodiscard]] Result<OriginServerConfig> load_origin_server_text(std::string_view text,
-                                                                 const std::string& name);
+[[nodiscard]] Result<OriginServerConfig> load_origin_server_config(const std::string& path);
+[[nodiscard]] Result<OriginServerConfig> parse_origin_server_config(std::string_view text,
+                                                                    const std::string& name);
 // A list of faults as `{"faults": [...]}`, JSON or YAML; `name` is what errors call it.
-[[nodiscard]] Result<FaultListConfig> load_faults_text(std::string_view text, const std::string& name);
+[[nodiscard]] Result<FaultListConfig> parse_fault_list(std::string_view text, const std::string& name);
 
 }  // namespace meridian::config

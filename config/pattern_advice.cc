@@ -50,7 +50,7 @@ std::string advise(std::string_view pattern, std::string_view fault, std::string
 }
 
 // Returns `otherwise` unless the patterns can be shown in full, and in a form that YAML reads back.
-std::string write_or(const Translation& patterns, std::string_view otherwise) {
+std::string write_or(const TranslatedPatterns& patterns, std::string_view otherwise) {
   std::string list;
   for (const std::string& pattern : patterns) {
     const std::string quoted = in_quotes(pattern);
@@ -132,13 +132,13 @@ constexpr std::string_view kTakenLiterally =
 // `regex` is the part of `pattern` that looks like a regular expression.
 std::string advice_on_regex(std::string_view pattern, std::string_view before, std::string_view regex,
                             std::string_view after) {
-  Translation patterns = translate_regex(regex);
+  TranslatedPatterns patterns = translate_regex(regex);
   for (std::string& each : patterns) each = std::string(before).append(each).append(after);
   return advise(pattern, kRegexFault, write_or(patterns, kTakenLiterally));
 }
 
 std::string advice_on_list(std::string_view pattern, std::string_view separators) {
-  return advise(pattern, kListFault, write_or(split_members(pattern, separators), "write a YAML list")) +
+  return advise(pattern, kListFault, write_or(split_pattern_list(pattern, separators), "write a YAML list")) +
          " (one matching entry is enough)";
 }
 
@@ -149,28 +149,29 @@ bool starts_with_host(std::string_view pattern) {
          (first != pattern && ends_with_any(first, {".com", ".org", ".net", ".io", ".test", ".example"}));
 }
 
-bool is_path_regex(std::string_view pattern, PathUse use) {
+bool is_path_regex(std::string_view pattern, PathPatternPurpose use) {
   if (has_regex_operator(pattern) || contains_any(pattern, {"\\", "^", "/(*", "*+"})) return true;
   const bool names_dotfiles = pattern == "*/.*" || pattern == "*/.*/*" || pattern == "/*/.*" ||
-                              (use == PathUse::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
+                              (use == PathPatternPurpose::kDeny && (pattern == "/.*" || pattern == "/.*/*"));
   if (has_regex_wildcard(pattern)) return !names_dotfiles;
   const std::string_view last = pattern.substr(pattern.rfind('/') + 1);
-  return use == PathUse::kGuard && last.ends_with(".*") && last.find_first_of(".*") == last.size() - 2;
+  return use == PathPatternPurpose::kGuard && last.ends_with(".*") &&
+         last.find_first_of(".*") == last.size() - 2;
 }
 
 struct PathFault {
   std::string_view description;
-  Translation translation;
+  TranslatedPatterns translation;
 };
 
-std::optional<PathFault> fault_of_path(std::string_view pattern, PathUse use) {
+std::optional<PathFault> fault_of_path(std::string_view pattern, PathPatternPurpose use) {
   if (contains_any(pattern, {"{"}) && contains_any(pattern.substr(pattern.find('{')), {","}))
     return PathFault{"has braces, but `*` is the only wildcard", translate_glob(pattern)};
   if (is_path_regex(pattern, use)) return PathFault{kRegexFault, translate_regex(pattern)};
   if (contains_any(pattern, {",/", ", ", ",*.", ",*/", ",.", "*;/", "; ", " /", " *.", "|"}) ||
       ends_with_any(pattern, {",", ";"}) || (pattern.starts_with("*.") && contains_any(pattern, {",", ";"})))
     return PathFault{"is one pattern in which `*` is the only special character, not a list",
-                     split_members(pattern, ",;| ")};
+                     split_pattern_list(pattern, ",;| ")};
   if (has_route_parameter(pattern))
     return PathFault{"has a placeholder or brackets, but `*` is the only wildcard", translate_route(pattern)};
   if (contains_any(pattern, {"/**/"}))
@@ -180,17 +181,17 @@ std::optional<PathFault> fault_of_path(std::string_view pattern, PathUse use) {
 }
 
 // Proposes the patterns only if each of them loads without a warning.
-std::string write_paths_or(Translation patterns, PathUse use, std::string_view otherwise) {
+std::string write_paths_or(TranslatedPatterns patterns, PathPatternPurpose use, std::string_view otherwise) {
   for (std::string& pattern : patterns) {
     if (is_path_regex(pattern, use)) pattern = with_replaced(pattern, ".*", "%2E*");
-    if (!parse_member(PathPatterns{}, pattern) || starts_with_host(pattern) || fault_of_path(pattern, use))
+    if (!parse_list_item(PathPatterns{}, pattern) || starts_with_host(pattern) || fault_of_path(pattern, use))
       return std::string(otherwise);
   }
   return write_or(patterns, otherwise);
 }
 
 // Returns the advice for an author who means the characters literally.
-std::string literal_alternative(std::string_view pattern, const PathFault& fault, PathUse use) {
+std::string literal_alternative(std::string_view pattern, const PathFault& fault, PathPatternPurpose use) {
   if (contains_any(pattern, {"/**/"})) return {};
   const bool has_only_dot_star = fault.description == kRegexFault && !fault.translation.empty() &&
                                  contains_any(pattern, {".*"}) && !has_regex_operator(pattern);
@@ -199,11 +200,12 @@ std::string literal_alternative(std::string_view pattern, const PathFault& fault
     if (!encoded.empty()) return " to match any text there, or percent-encode a literal dot: " + encoded;
   }
   // Only guards decode reserved characters before they compare.
-  return use == PathUse::kGuard ? "; if the path really has such a character, percent-encode it" : "";
+  return use == PathPatternPurpose::kGuard ? "; if the path really has such a character, percent-encode it"
+                                           : "";
 }
 
 // Returns the translation of a pattern that is refused.
-Translation translate_invalid_path(std::string_view pattern, PathUse use) {
+TranslatedPatterns translate_invalid_path(std::string_view pattern, PathPatternPurpose use) {
   if (pattern.starts_with("= ")) return {std::string(http::trim(pattern.substr(2)))};
   if (pattern.starts_with("^~ ")) return {std::string(http::trim(pattern.substr(3))).append("*")};
   // Elsewhere "?" probably begins a query, or is the wildcard of a shell.
@@ -227,24 +229,25 @@ bool has_percent_escape(std::string_view text) {
 }
 
 // Returns the name without the prefix by which nginx, Varnish or CGI address it.
-std::string without_variable_prefix(std::string_view name, EntryKind kind) {
+std::string without_variable_prefix(std::string_view name, ConditionEntryKind kind) {
   for (const std::string_view prefix : {"$http_", "$cookie_", "$arg_", "req.http.", "HTTP_"}) {
-    if (!name.starts_with(prefix) || (prefix == "HTTP_" && kind != EntryKind::kHeader)) continue;
+    if (!name.starts_with(prefix) || (prefix == "HTTP_" && kind != ConditionEntryKind::kHeader)) continue;
     const std::string bare(name.substr(prefix.size()));
-    return kind == EntryKind::kHeader ? with_replaced(bare, "_", "-") : bare;
+    return kind == ConditionEntryKind::kHeader ? with_replaced(bare, "_", "-") : bare;
   }
   return std::string(name);
 }
 
 // Names of cookies, parameters and claims may contain a colon, as in "og:title".
-bool separates_by_colon(std::string_view name, EntryKind kind) {
+bool separates_by_colon(std::string_view name, ConditionEntryKind kind) {
   const std::size_t colon = name.find(':');
   if (colon == kNotFound || colon == 0) return false;
   const std::string_view rest = name.substr(colon + 1);
-  return kind == EntryKind::kHeader || rest.empty() || rest[0] == ' ' || rest == "1" || rest == "true";
+  return kind == ConditionEntryKind::kHeader || rest.empty() || rest[0] == ' ' || rest == "1" ||
+         rest == "true";
 }
 
-std::string advice_on_name(std::string_view entry, std::string_view name, EntryKind kind) {
+std::string advice_on_name(std::string_view entry, std::string_view name, ConditionEntryKind kind) {
   const std::string rest(entry.substr(name.size()));
   if (name.empty()) return advise(entry, "has no name", "write name or name=value");
   if (name.starts_with('!') || name.ends_with('!'))
@@ -258,26 +261,26 @@ std::string advice_on_name(std::string_view entry, std::string_view name, EntryK
   }
   if (const std::string bare = without_variable_prefix(name, kind); bare != name)
     return advise(entry, "names a variable of another program", write_instead(bare + rest));
-  if (const std::size_t mark = name.rfind('?'); mark != kNotFound && kind == EntryKind::kQuery)
+  if (const std::size_t mark = name.rfind('?'); mark != kNotFound && kind == ConditionEntryKind::kQuery)
     return advise(entry, "has \"?\", which is not part of a parameter",
                   write_instead(entry.substr(mark + 1)));
   if (has_regex_operator(name) || has_regex_wildcard(name) || name.ends_with('~')) {
-    if (kind == EntryKind::kHeader)
+    if (kind == ConditionEntryKind::kHeader)
       return advise(entry, "looks like a regular expression, but a header's name has no wildcards",
                     "list each header");
     return name.ends_with('~') ? advise(entry, kRegexFault, kTakenLiterally)
                                : advice_on_regex(entry, "", name, rest);
   }
   if (name.find_first_of(",|;&") != kNotFound) return advice_on_list(entry, ",|;&");
-  if (kind == EntryKind::kHeader && contains_any(name, {"*"}))
+  if (kind == ConditionEntryKind::kHeader && contains_any(name, {"*"}))
     return advise(entry, "has `*` in a header's name, where it is no wildcard", "list each header");
-  if ((kind == EntryKind::kHeader && !http::is_token(name)) ||
-      (kind == EntryKind::kCookie && contains_any(name, {" "})))
+  if ((kind == ConditionEntryKind::kHeader && !http::is_token(name)) ||
+      (kind == ConditionEntryKind::kCookie && contains_any(name, {" "})))
     return advise(entry, "does not begin with a valid name", "write name or name=value");
   return {};
 }
 
-std::string advice_on_value(std::string_view entry, std::string_view value, EntryKind kind) {
+std::string advice_on_value(std::string_view entry, std::string_view value, ConditionEntryKind kind) {
   const std::string_view name = entry.substr(0, entry.find('='));
   if (name.ends_with(' ') || starts_with_any(value, {" ", "="})) {
     const std::string_view bare = value.substr(std::min(value.find_first_not_of("= "), value.size()));
@@ -291,22 +294,23 @@ std::string advice_on_value(std::string_view entry, std::string_view value, Entr
                              std::all_of(stem.begin(), stem.end(), is_letter_or_digit);
   if (has_regex_operator(value) || has_regex_wildcard(value) || is_word_regex)
     return advice_on_regex(entry, entry.substr(0, name.size() + 1), value, "");
-  if (kind == EntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
+  if (kind == ConditionEntryKind::kCookie && contains_any(value, {";"})) return advice_on_list(entry, ";");
   // Values are written decoded, so "q=R&D" is one parameter.
-  if (kind == EntryKind::kQuery && value.find('=', value.find('&')) != kNotFound)
+  if (kind == ConditionEntryKind::kQuery && value.find('=', value.find('&')) != kNotFound)
     return advice_on_list(entry, "&");
   // Commas are usual in the values of headers, and in distinguished names in claims.
   const bool has_comma =
-      kind == EntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
-  if (has_comma && kind != EntryKind::kClaim && contains_any(value, {"="})) return advice_on_list(entry, ",");
-  if (kind != EntryKind::kClaim && contains_any(value, {"|"}) && !contains_any(value, {"|*"}))
+      kind == ConditionEntryKind::kHeader ? contains_any(value, {",X-", ", X-"}) : contains_any(value, {","});
+  if (has_comma && kind != ConditionEntryKind::kClaim && contains_any(value, {"="}))
+    return advice_on_list(entry, ",");
+  if (kind != ConditionEntryKind::kClaim && contains_any(value, {"|"}) && !contains_any(value, {"|*"}))
     return advise(entry, "has \"|\", which separates no alternatives", "write a list such as [a=b, a=c]");
   return {};
 }
 
 }  // namespace
 
-std::string advice_on_path(std::string_view pattern, PathUse use) {
+std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose use) {
   if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
   if (starts_with_host(pattern))
     return advise(pattern, "begins with a host",
@@ -320,18 +324,18 @@ std::string advice_on_path(std::string_view pattern, PathUse use) {
   return {};
 }
 
-std::string remedy_for_invalid_path(std::string_view pattern, PathUse use) {
+std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose use) {
   pattern = http::trim(pattern);
   std::string remedy = write_paths_or(translate_invalid_path(pattern, use), use, "");
   if (remedy.empty())
     return has_regex_operator(pattern) ? "`*` is the only wildcard, and regular expressions are not supported"
                                        : "";
-  if (use != PathUse::kGuard && (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
+  if (use != PathPatternPurpose::kGuard && (pattern.starts_with("~*") || contains_any(pattern, {"(?i)"})))
     remedy += ", which is case-sensitive in this place";
   return remedy;
 }
 
-std::string advice_on_entry(std::string_view entry, EntryKind kind) {
+std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind) {
   if (std::string advice = advice_on_characters(entry); !advice.empty()) return advice;
   const std::string_view name = entry.substr(0, entry.find('='));
   if (name != entry && !name.ends_with('!')) {
@@ -340,19 +344,19 @@ std::string advice_on_entry(std::string_view entry, EntryKind kind) {
     if (!advice.empty() && !separates_by_colon(name, kind)) return advice;
   }
   if (std::string advice = advice_on_name(entry, name, kind); !advice.empty()) return advice;
-  if (kind == EntryKind::kQuery && has_percent_escape(entry))
+  if (kind == ConditionEntryKind::kQuery && has_percent_escape(entry))
     return advise(entry, "is percent-encoded, but is compared with the decoded query", "write it decoded");
   return {};
 }
 
-std::string advice_on_method(std::string_view method) {
+std::string lint_method_name(std::string_view method) {
   if (contains_any(method, {"|"})) return advice_on_list(method, "|");
   if (method.find_first_of("*^$!~.") != kNotFound || method == "ANY" || method == "ALL")
     return advise(method, "is not a method", "list each method, such as [GET, HEAD], or leave the key out");
   return {};
 }
 
-std::string advice_on_text(std::string_view pattern) {
+std::string lint_wildcard_pattern(std::string_view pattern) {
   if (std::string advice = advice_on_characters(pattern); !advice.empty()) return advice;
   if (has_regex_operator(pattern) || has_regex_wildcard(pattern))
     return advice_on_regex(pattern, "", pattern, "");

@@ -11,19 +11,19 @@ namespace meridian::config {
 
 // The purpose of a path pattern decides ambiguous cases: "/.*" is usual for denying dotfiles, and "/index.*"
 // for caching, but in a guard both are probably regular expressions.
-enum class PathUse : std::uint8_t { kGuard, kDeny, kOther };
+enum class PathPatternPurpose : std::uint8_t { kGuard, kDeny, kOther };
 // `pattern` is the text as written, before normalisation.
-std::string advice_on_path(std::string_view pattern, PathUse use);
+std::string lint_path_pattern(std::string_view pattern, PathPatternPurpose use);
 // For a pattern that is refused. Returns advice such as `write "/admin/*"`, or "" if there is none.
-std::string remedy_for_invalid_path(std::string_view pattern, PathUse use);
+std::string suggest_path_pattern_fix(std::string_view pattern, PathPatternPurpose use);
 
 // The kind of an entry of the form "name" or "name=value".
-enum class EntryKind : std::uint8_t { kHeader, kCookie, kQuery, kClaim };
-std::string advice_on_entry(std::string_view entry, EntryKind kind);
+enum class ConditionEntryKind : std::uint8_t { kHeader, kCookie, kQuery, kClaim };
+std::string lint_condition_entry(std::string_view entry, ConditionEntryKind kind);
 
-std::string advice_on_method(std::string_view method);
+std::string lint_method_name(std::string_view method);
 
 // For any other pattern in which "*" is the only wildcard.
-std::string advice_on_text(std::string_view pattern);
+std::string lint_wildcard_pattern(std::string_view pattern);
 
 }  // namespace meridian::config

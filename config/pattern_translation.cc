@@ -9,7 +9,7 @@
 namespace meridian::config {
 namespace {
 
-constexpr std::size_t kMostAlternatives = 8;
+constexpr std::size_t kMaxAlternatives = 8;
 // Bounds the work for one pattern.
 constexpr std::size_t kLongestTranslated = 256;
 
@@ -20,8 +20,8 @@ bool consume_prefix(std::string_view& text, std::string_view prefix) {
 }
 
 // Empty parts are kept.
-Translation parts_between(std::string_view text, std::string_view separators) {
-  Translation parts;
+TranslatedPatterns parts_between(std::string_view text, std::string_view separators) {
+  TranslatedPatterns parts;
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t end = std::min(text.find_first_of(separators, at), text.size());
     parts.emplace_back(text.substr(at, end - at));
@@ -31,9 +31,9 @@ Translation parts_between(std::string_view text, std::string_view separators) {
 }
 
 // Returns every head followed by every tail.
-Translation concatenations(const Translation& heads, const Translation& tails) {
-  Translation all;
-  if (heads.size() * tails.size() > kMostAlternatives) return all;
+TranslatedPatterns concatenations(const TranslatedPatterns& heads, const TranslatedPatterns& tails) {
+  TranslatedPatterns all;
+  if (heads.size() * tails.size() > kMaxAlternatives) return all;
   for (const std::string& head : heads) {
     for (const std::string& tail : tails) {
       std::string joined = head;
@@ -44,24 +44,24 @@ Translation concatenations(const Translation& heads, const Translation& tails) {
   return all;
 }
 
-Translation translate_sequence(std::string_view regex);
+TranslatedPatterns translate_sequence(std::string_view regex);
 
 // Consumes a group whose "(" has been consumed. Groups inside it have no translation.
-Translation consume_regex_group(std::string_view& regex) {
+TranslatedPatterns consume_regex_group(std::string_view& regex) {
   consume_prefix(regex, "?:");
   const std::size_t end = regex.find_first_of("()");
   if (end == std::string_view::npos || regex[end] == '(') return {};
-  Translation all;
+  TranslatedPatterns all;
   for (const std::string& branch : parts_between(regex.substr(0, end), "|")) {
-    const Translation translated = translate_sequence(branch);
+    const TranslatedPatterns translated = translate_sequence(branch);
     if (translated.empty()) return {};
     all.insert(all.end(), translated.begin(), translated.end());
   }
   regex.remove_prefix(end + 1);
-  return regex.starts_with('*') ? Translation() : all;
+  return regex.starts_with('*') ? TranslatedPatterns() : all;
 }
 
-Translation consume_regex_atom(std::string_view& regex) {
+TranslatedPatterns consume_regex_atom(std::string_view& regex) {
   for (const std::string_view any : {".*", ".+", "[^/]+", "[^/]*"}) {
     if (consume_prefix(regex, any)) return {"*"};
   }
@@ -72,13 +72,13 @@ Translation consume_regex_atom(std::string_view& regex) {
   regex.remove_prefix(1);
   const bool is_literal = is_escaped ? std::string_view("./-_").find(c) != std::string_view::npos
                                      : std::string_view(")[]{}|^$+?").find(c) == std::string_view::npos;
-  return is_literal ? Translation{std::string(1, c)} : Translation();
+  return is_literal ? TranslatedPatterns{std::string(1, c)} : TranslatedPatterns();
 }
 
-Translation translate_sequence(std::string_view regex) {
-  Translation all = {""};
+TranslatedPatterns translate_sequence(std::string_view regex) {
+  TranslatedPatterns all = {""};
   while (!regex.empty() && !all.empty()) {
-    Translation atom = consume_regex_atom(regex);
+    TranslatedPatterns atom = consume_regex_atom(regex);
     if (!atom.empty() && consume_prefix(regex, "?")) atom.insert(atom.begin(), "");
     all = concatenations(all, atom);
   }
@@ -96,7 +96,7 @@ bool is_catch_all(std::string_view segment) {
          segment == "*splat" || segment == "*rest";
 }
 
-Translation translate_route_segment(std::string_view segment) {
+TranslatedPatterns translate_route_segment(std::string_view segment) {
   if (is_catch_all(segment)) return {"*"};
   if (is_colon_parameter(segment)) {
     segment.remove_prefix(1);
@@ -114,7 +114,7 @@ Translation translate_route_segment(std::string_view segment) {
   if (segment[open] == '[') {
     // "v[ab]" and "[a-f]" are character classes.
     const bool is_parameter = open == 0 && segment.ends_with(']') && name.find('-') == std::string_view::npos;
-    return is_parameter ? Translation{"*"} : Translation();
+    return is_parameter ? TranslatedPatterns{"*"} : TranslatedPatterns();
   }
   std::string_view before = segment.substr(0, open);
   if (before.ends_with('$')) before.remove_suffix(1);
@@ -125,7 +125,7 @@ Translation translate_route_segment(std::string_view segment) {
 
 }  // namespace
 
-Translation translate_regex(std::string_view regex) {
+TranslatedPatterns translate_regex(std::string_view regex) {
   if (regex.size() > kLongestTranslated) return {};
   const bool has_modifier = consume_prefix(regex, "~*") || consume_prefix(regex, "~");
   regex = http::trim(regex);
@@ -136,13 +136,13 @@ Translation translate_regex(std::string_view regex) {
   const bool is_search = has_modifier || has_flag || has_start || has_end;
   // Without a modifier, a leading "/" is meant as the start of the path.
   const bool is_open_before = is_search && !has_start && (has_modifier || !regex.starts_with('/'));
-  const Translation all = concatenations({is_open_before ? "*" : ""}, translate_sequence(regex));
+  const TranslatedPatterns all = concatenations({is_open_before ? "*" : ""}, translate_sequence(regex));
   return concatenations(all, {is_search && !has_end ? "*" : ""});
 }
 
-Translation translate_glob(std::string_view glob) {
+TranslatedPatterns translate_glob(std::string_view glob) {
   if (glob.size() > kLongestTranslated) return {};
-  Translation all = {""};
+  TranslatedPatterns all = {""};
   while (!glob.empty() && !all.empty()) {
     if (glob.starts_with("/**/")) {
       glob.remove_prefix(3);
@@ -151,7 +151,7 @@ Translation translate_glob(std::string_view glob) {
     } else if (consume_prefix(glob, "{")) {
       const std::size_t end = glob.find_first_of("{}");
       if (end == std::string_view::npos || glob[end] == '{' || glob.find(',') > end) return {};
-      Translation members = parts_between(glob.substr(0, end), ",");
+      TranslatedPatterns members = parts_between(glob.substr(0, end), ",");
       for (std::string& member : members) member = std::string(http::trim(member));
       all = concatenations(all, members);
       glob.remove_prefix(end + 1);
@@ -173,11 +173,11 @@ bool has_route_parameter(std::string_view route) {
   return route.find_first_of("{<[") != std::string_view::npos;
 }
 
-Translation translate_route(std::string_view route) {
+TranslatedPatterns translate_route(std::string_view route) {
   if (route.size() > kLongestTranslated) return {};
   std::string joined;
   for (const std::string& segment : parts_between(route, "/")) {
-    const Translation translated = translate_route_segment(segment);
+    const TranslatedPatterns translated = translate_route_segment(segment);
     if (translated.empty()) return {};
     joined.append(translated.front()) += '/';
   }
@@ -185,9 +185,9 @@ Translation translate_route(std::string_view route) {
   return {joined};
 }
 
-Translation split_members(std::string_view list, std::string_view separators) {
+TranslatedPatterns split_pattern_list(std::string_view list, std::string_view separators) {
   if (list.size() > kLongestTranslated) return {};
-  Translation members;
+  TranslatedPatterns members;
   for (const std::string& part : parts_between(list, separators)) {
     if (!http::trim(part).empty()) members.emplace_back(http::trim(part));
   }

@@ -25,29 +25,31 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 
 }  // namespace
 
-void Problems::wrong(const std::string& path, std::string_view found, std::string_view allowed) {
-  add(path, std::string("found ").append(found).append(", allowed: ").append(allowed));
+void Diagnostics::add_invalid_value(const std::string& path, std::string_view found,
+                                    std::string_view allowed) {
+  add_error(path, std::string("found ").append(found).append(", allowed: ").append(allowed));
 }
 
-void Problems::add(const std::string& path, std::string_view sentence) {
-  add_at(place_of(path), path, sentence);
+void Diagnostics::add_error(const std::string& path, std::string_view sentence) {
+  add_error_at(find_position(path), path, sentence);
 }
 
-void Problems::add_at(Place place, const std::string& path, std::string_view sentence) {
-  wrong_.insert(path);
-  keep(line_of(place, path, sentence));
+void Diagnostics::add_error_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  error_paths_.insert(path);
+  store_line(format_line(place, path, sentence));
 }
 
-void Problems::warn_at(Place place, const std::string& path, std::string_view sentence) {
-  warnings_.push_back(line_of(place, path, sentence));
+void Diagnostics::warn_at(FilePosition place, const std::string& path, std::string_view sentence) {
+  warnings_.push_back(format_line(place, path, sentence));
 }
 
-void Problems::promote_warnings() {
-  for (Line& warning : warnings_) keep(std::move(warning));
+void Diagnostics::promote_warnings() {
+  for (Line& warning : warnings_) store_line(std::move(warning));
   warnings_.clear();
 }
 
-Problems::Line Problems::line_of(Place place, const std::string& path, std::string_view sentence) const {
+Diagnostics::Line Diagnostics::format_line(FilePosition place, const std::string& path,
+                                           std::string_view sentence) const {
   std::string text = file_;
   if (place.line > 0) text += ":" + std::to_string(place.line) + ":" + std::to_string(place.column);
   text += ": ";
@@ -56,35 +58,35 @@ Problems::Line Problems::line_of(Place place, const std::string& path, std::stri
 }
 
 // A file may have millions of mistakes, of which only the first ones are shown.
-void Problems::keep(Line line) {
+void Diagnostics::store_line(Line line) {
   const auto is_before = [](const Line& a, const Line& b) {
     return a.place.line != b.place.line ? a.place.line < b.place.line : a.place.column < b.place.column;
   };
   const auto position = std::upper_bound(lines_.begin(), lines_.end(), line, is_before);
   lines_.insert(position, std::move(line));
-  if (lines_.size() <= kMostShown) return;
+  if (lines_.size() <= kMaxShown) return;
   lines_.pop_back();
   ++omitted_;
 }
 
-std::string Problems::text() const {
+std::string Diagnostics::text() const {
   std::string text;
   for (const Line& line : lines_) text.append(text.empty() ? "" : "\n").append(line.text);
   if (omitted_ > 0) text += "\nand " + std::to_string(omitted_) + " more";
   return text;
 }
 
-Place Problems::place_of(std::string path) const {
+FilePosition Diagnostics::find_position(std::string path) const {
   while (!path.empty()) {
-    if (const auto at = places_.find(path); at != places_.end()) return at->second;
+    if (const auto at = positions_.find(path); at != positions_.end()) return at->second;
     const std::size_t cut = path.find_last_of(".[");
     path.resize(cut == std::string::npos ? 0 : cut);
   }
-  const auto top = places_.find("");
-  return top == places_.end() ? Place{} : top->second;
+  const auto top = positions_.find("");
+  return top == positions_.end() ? FilePosition{} : top->second;
 }
 
-std::string_view nearest(std::string_view key, std::span<const std::string_view> known) {
+std::string_view closest_known_key(std::string_view key, std::span<const std::string_view> known) {
   // Keys are short; anything far longer than all of them is near to none.
   if (key.size() > 64) return {};
   std::string_view best;
@@ -97,11 +99,10 @@ std::string_view nearest(std::string_view key, std::span<const std::string_view>
 }
 
 std::string in_quotes(std::string_view text) {
-  constexpr std::size_t kMostShown = 80;
+  constexpr std::size_t kMaxShown = 80;
   std::string out = "\"";
-  for (char c : text.substr(0, kMostShown))
-    out += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? '?' : c;
-  return out + (text.size() > kMostShown ? "...\"" : "\"");
+  for (char c : text.substr(0, kMaxShown)) out += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? '?' : c;
+  return out + (text.size() > kMaxShown ? "...\"" : "\"");
 }
 
 }  // namespace meridian::config

@@ -21,7 +21,7 @@ std::string port_part(std::string_view authority) {
 
 }  // namespace
 
-std::string region_host_tail(const SiteConfig& site, const HostPattern& host) {
+std::string region_host_suffix(const SiteConfig& site, const HostPattern& host) {
   std::string_view tail = site.region_redirect.host;
   const bool is_address = host.name.starts_with('[') || SocketAddress::from_ip(host.name, 0).has_value();
   if (!tail.starts_with(kRegion) || host.kind != HostPattern::Kind::kExact || is_address) return {};
@@ -34,8 +34,8 @@ std::string region_host_tail(const SiteConfig& site, const HostPattern& host) {
 RegionHosts::RegionHosts(const std::vector<SiteConfig>& sites, const std::vector<std::string>& regions) {
   for (const SiteConfig& site : sites) {
     for (const HostPattern& host : site.hosts) {
-      const std::string tail = region_host_tail(site, host);
-      if (!tail.empty() && hosts_.emplace(tail, host.name).second) tails_.emplace(host.name, tail);
+      const std::string tail = region_host_suffix(site, host);
+      if (!tail.empty() && hosts_.emplace(tail, host.name).second) suffixes_.emplace(host.name, tail);
     }
   }
   if (hosts_.empty()) return;
@@ -45,37 +45,37 @@ RegionHosts::RegionHosts(const std::vector<SiteConfig>& sites, const std::vector
   lengths_.erase(std::unique(lengths_.begin(), lengths_.end()), lengths_.end());
 }
 
-std::optional<RegionHosts::Meaning> RegionHosts::find(std::string_view name) const {
+std::optional<RegionHosts::RegionAndHost> RegionHosts::find(std::string_view name) const {
   for (const std::size_t length : lengths_) {
     if (length >= name.size()) continue;
     const auto region = regions_.find(name.substr(0, length));
     if (region == regions_.end()) continue;
     if (const auto host = hosts_.find(name.substr(length)); host != hosts_.end())
-      return Meaning{*region, host->second};
+      return RegionAndHost{*region, host->second};
   }
   return std::nullopt;
 }
 
-std::string RegionHosts::name_of(std::string_view region, std::string_view host) const {
-  const auto tail = tails_.find(host);
-  if (tail == tails_.end()) return {};
+std::string RegionHosts::regional_name(std::string_view region, std::string_view host) const {
+  const auto tail = suffixes_.find(host);
+  if (tail == suffixes_.end()) return {};
   std::string name = std::string(region) + tail->second;
   // "eu" and "-west-shop.test" make the same name as "eu-west" and "-shop.test".
-  const std::optional<Meaning> meaning = find(name);
+  const std::optional<RegionAndHost> meaning = find(name);
   return meaning && meaning->region == region && meaning->host == host ? name : std::string();
 }
 
-std::string RegionHosts::authority_in(std::string_view region, std::string_view authority) const {
+std::string RegionHosts::to_regional_authority(std::string_view region, std::string_view authority) const {
   std::string host;
-  if (!http::host_of(authority, host)) return {};
-  const std::string name = name_of(region, host);
+  if (!http::extract_host(authority, host)) return {};
+  const std::string name = regional_name(region, host);
   return name.empty() ? name : name + port_part(authority);
 }
 
-std::string RegionHosts::own_authority(std::string_view authority) const {
+std::string RegionHosts::to_site_authority(std::string_view authority) const {
   std::string name;
-  if (!http::host_of(authority, name)) return {};
-  const std::optional<Meaning> meaning = find(name);
+  if (!http::extract_host(authority, name)) return {};
+  const std::optional<RegionAndHost> meaning = find(name);
   return meaning ? std::string(meaning->host) + port_part(authority) : std::string();
 }
 

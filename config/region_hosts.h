@@ -22,33 +22,33 @@ class RegionHosts {
 
   bool empty() const { return hosts_.empty(); }
 
-  struct Meaning {
+  struct RegionAndHost {
     std::string_view region;
     std::string_view host;  // of the site
   };
   // `name`: in lower case, without port. Returns nullopt if `name` is not a site's name in a region.
-  std::optional<Meaning> find(std::string_view name) const;
+  std::optional<RegionAndHost> find(std::string_view name) const;
   // The name that find() takes for this region and host; "": there is none.
-  std::string name_of(std::string_view region, std::string_view host) const;
+  std::string regional_name(std::string_view region, std::string_view host) const;
   // The same for authorities as clients write them, whose port stays: from the site's own host to its name in
   // a region, and back. "": there is none.
-  std::string authority_in(std::string_view region, std::string_view authority) const;
-  std::string own_authority(std::string_view authority) const;
+  std::string to_regional_authority(std::string_view region, std::string_view authority) const;
+  std::string to_site_authority(std::string_view authority) const;
 
  private:
   struct Hash {
     using is_transparent = void;
     std::size_t operator()(std::string_view text) const { return std::hash<std::string_view>{}(text); }
   };
-  using Texts = std::unordered_map<std::string, std::string, Hash, std::equal_to<>>;
+  using StringMap = std::unordered_map<std::string, std::string, Hash, std::equal_to<>>;
 
-  Texts tails_;  // by host: what follows the region in its names
-  Texts hosts_;  // by tail
+  StringMap suffixes_;  // by host: what follows the region in its names
+  StringMap hosts_;     // by tail
   std::unordered_set<std::string, Hash, std::equal_to<>> regions_;
   std::vector<std::size_t> lengths_;  // of their names, the longest first, each once
 };
 
 // The suffix after the region in the names that the site has for this host; "": it has none.
-std::string region_host_tail(const SiteConfig& site, const HostPattern& host);
+std::string region_host_suffix(const SiteConfig& site, const HostPattern& host);
 
 }  // namespace meridian::config

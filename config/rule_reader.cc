@@ -15,8 +15,9 @@ class PresentKeys {
       : mapping_(mapping), path_(std::move(path)), to_(to) {}
 
   template <class Kind>
-  void param(std::string_view key, const typename Kind::Value&, Kind, const Allowed&, std::string_view) {
-    take(key);
+  void param(std::string_view key, const typename Kind::Value&, Kind, const ValueConstraints&,
+             std::string_view) {
+    add_if_present(key);
   }
   template <class Struct>
   void block(std::string_view key, Struct& member, std::string_view) {
@@ -27,15 +28,15 @@ class PresentKeys {
   }
   template <class Struct>
   void optional_block(std::string_view key, std::optional<Struct>&, std::string_view) {
-    take(key);
+    add_if_present(key);
   }
   template <class Struct>
   void blocks(std::string_view key, std::vector<Struct>&, std::size_t, std::size_t, std::string_view) {
-    take(key);
+    add_if_present(key);
   }
 
  private:
-  void take(std::string_view key) {
+  void add_if_present(std::string_view key) {
     if (mapping_[std::string(key)].IsDefined()) to_.push_back(path_ + std::string(key));
   }
 
@@ -44,32 +45,34 @@ class PresentKeys {
   std::vector<std::string>& to_;
 };
 
-PathUse use_of_paths(const YAML::Node& rule) {
+PathPatternPurpose use_of_paths(const YAML::Node& rule) {
   const YAML::Node limit = rule["limit"];
   if (rule["require"].IsDefined() || (limit.IsDefined() && limit.size() > 0) ||
       rule["client_certificate"].IsDefined())
-    return PathUse::kGuard;
-  return rule["deny"].IsDefined() ? PathUse::kDeny : PathUse::kOther;
+    return PathPatternPurpose::kGuard;
+  return rule["deny"].IsDefined() ? PathPatternPurpose::kDeny : PathPatternPurpose::kOther;
 }
 
-void warn_of_path(const YAML::Node& pattern, PathUse use, const std::string& path, Problems& problems) {
-  const std::string advice = advice_on_path(pattern.Scalar(), use);
-  if (!advice.empty()) problems.warn_at(place_of(pattern), path, advice);
+void warn_of_path(const YAML::Node& pattern, PathPatternPurpose use, const std::string& path,
+                  Diagnostics& problems) {
+  const std::string advice = lint_path_pattern(pattern.Scalar(), use);
+  if (!advice.empty()) problems.warn_at(position_of(pattern), path, advice);
 }
 
 // Returns true, and reports an error with the corrected form if there is one, unless the pattern is valid.
-bool report_invalid_path(const YAML::Node& pattern, PathUse use, const std::string& path,
-                         Problems& problems) {
-  if (pattern.IsScalar() && parse_member(PathPatterns{}, pattern.Scalar())) return false;
+bool report_invalid_path(const YAML::Node& pattern, PathPatternPurpose use, const std::string& path,
+                         Diagnostics& problems) {
+  if (pattern.IsScalar() && parse_list_item(PathPatterns{}, pattern.Scalar())) return false;
   std::string allowed(expected(PathPatterns{}));
-  const std::string remedy = pattern.IsScalar() ? remedy_for_invalid_path(pattern.Scalar(), use) : "";
+  const std::string remedy = pattern.IsScalar() ? suggest_path_pattern_fix(pattern.Scalar(), use) : "";
   if (!remedy.empty()) allowed.append("; ").append(remedy);
-  problems.note(path, place_of(pattern));
-  problems.wrong(path, shown(pattern), allowed);
+  problems.record_position(path, position_of(pattern));
+  problems.add_invalid_value(path, describe_node(pattern), allowed);
   return true;
 }
 
-bool report_invalid_paths(const YAML::Node& node, PathUse use, const std::string& path, Problems& problems) {
+bool report_invalid_paths(const YAML::Node& node, PathPatternPurpose use, const std::string& path,
+                          Diagnostics& problems) {
   if (node.IsScalar()) return report_invalid_path(node, use, path, problems);
   if (!node.IsSequence() || node.size() > kMaxListMembers) return false;
   bool has_invalid = false;
@@ -81,7 +84,7 @@ bool report_invalid_paths(const YAML::Node& node, PathUse use, const std::string
 
 }  // namespace
 
-void MappingReader::begin_site(SiteConfig& site) const {
+void MappingReader::apply_site_defaults(SiteConfig& site) const {
   if (state_.default_site) site = *state_.default_site;
 }
 
@@ -95,46 +98,47 @@ void MappingReader::settings(std::shared_ptr<const SiteSettings>& to, std::strin
   std::sort(settings->keys.begin(), settings->keys.end());
   for (const std::string_view key : {"name", "hosts", "rules"}) {
     if (settings->has(key))
-      state_.problems.add(below(key), "cannot be set here, but only for the site itself");
+      state_.problems.add_error(child_path(key), "cannot be set here, but only for the site itself");
   }
   to = std::move(settings);
 }
 
 void MappingReader::param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
-                          const Allowed& allowed, std::string_view) {
+                          const ValueConstraints& allowed, std::string_view) {
   const YAML::Node node = lookup(key);
-  if (!node.IsDefined()) return one_or_list(key, to, kind, allowed);
-  const PathUse use = use_of_paths(mapping_);
-  if (report_invalid_paths(node, use, below(key), state_.problems)) return known_.push_back(key);
-  one_or_list(key, to, kind, allowed);
+  if (!node.IsDefined()) return read_scalar_or_list(key, to, kind, allowed);
+  const PathPatternPurpose use = use_of_paths(mapping_);
+  if (report_invalid_paths(node, use, child_path(key), state_.problems)) return known_.push_back(key);
+  read_scalar_or_list(key, to, kind, allowed);
   if (to.empty() || !state_.problems.empty()) return;
-  if (node.IsScalar()) return warn_of_path(node, use, below(key), state_.problems);
+  if (node.IsScalar()) return warn_of_path(node, use, child_path(key), state_.problems);
   std::size_t i = 0;
   for (const YAML::Node& member : node)
-    warn_of_path(member, use, below(key) + "[" + std::to_string(i++) + "]", state_.problems);
+    warn_of_path(member, use, child_path(key) + "[" + std::to_string(i++) + "]", state_.problems);
 }
 
-void MappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind, const Allowed& allowed,
-                          std::string_view) {
-  one_or_list(key, to, kind, allowed);
+void MappingReader::param(std::string_view key, LimitKeys::Value& to, LimitKeys kind,
+                          const ValueConstraints& allowed, std::string_view) {
+  read_scalar_or_list(key, to, kind, allowed);
 }
 
 void MappingReader::param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
-                          const Allowed& allowed, std::string_view) {
-  const YAML::Node node = take_pairs(key, kind, allowed);
+                          const ValueConstraints& allowed, std::string_view) {
+  const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
-  const std::string path = below(key);
+  const std::string path = child_path(key);
   to.clear();
   for (const auto& pair : node) {
     const YAML::Node &name = pair.first, &value = pair.second;
     const bool has_value = value.IsScalar() || value.IsNull();
     const auto text = value.IsScalar() ? parse(Text{}, value.Scalar()) : std::optional<std::string>("");
     if (!name.IsScalar() || name.Scalar().empty() || !parse(Token{}, name.Scalar())) {
-      state_.problems.add_at(place_of(name), path,
-                             "found " + shown(name) + ", allowed: the name of a header");
+      state_.problems.add_error_at(position_of(name), path,
+                                   "found " + describe_node(name) + ", allowed: the name of a header");
     } else if (!has_value || !text) {
-      state_.problems.add_at(place_of(value), path + "." + name.Scalar(),
-                             "found " + shown(value) + ", allowed: the header's value, or \"\" to remove it");
+      state_.problems.add_error_at(
+          position_of(value), path + "." + name.Scalar(),
+          "found " + describe_node(value) + ", allowed: the header's value, or \"\" to remove it");
     } else {
       to.push_back({name.Scalar(), *text});
     }

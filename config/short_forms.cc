@@ -18,7 +18,7 @@ bool read_short_path(std::string_view text, const std::string& folder, std::stri
 }  // namespace
 
 // Each "*" stands for the one at its place in the rule's path. The query is kept unless the text has one.
-bool read_short_form(std::string_view text, const std::string&, RedirectConfig& to) {
+bool parse_shorthand(std::string_view text, const std::string&, RedirectConfig& to) {
   if (text.empty() || !parse(Text{}, text)) return false;
   const bool has_query =
       text.find('?') != std::string_view::npos || text.find("{query}") != std::string_view::npos;
@@ -33,11 +33,11 @@ bool read_short_form(std::string_view text, const std::string&, RedirectConfig& 
   return true;
 }
 
-bool read_short_form(std::string_view text, const std::string& folder, RequireSignatureConfig& to) {
+bool parse_shorthand(std::string_view text, const std::string& folder, RequireSignatureConfig& to) {
   return read_short_path(text, folder, to.keys_file);
 }
 
-bool read_short_form(std::string_view text, const std::string& folder, RequireLoginConfig& to) {
+bool parse_shorthand(std::string_view text, const std::string& folder, RequireLoginConfig& to) {
   return read_short_path(text, folder, to.users_file);
 }
 

@@ -9,8 +9,8 @@
 // function returns false if the text is not allowed.
 namespace meridian::config {
 
-bool read_short_form(std::string_view text, const std::string& folder, RedirectConfig& to);
-bool read_short_form(std::string_view text, const std::string& folder, RequireSignatureConfig& to);
-bool read_short_form(std::string_view text, const std::string& folder, RequireLoginConfig& to);
+bool parse_shorthand(std::string_view text, const std::string& folder, RedirectConfig& to);
+bool parse_shorthand(std::string_view text, const std::string& folder, RequireSignatureConfig& to);
+bool parse_shorthand(std::string_view text, const std::string& folder, RequireLoginConfig& to);
 
 }  // namespace meridian::config

@@ -17,7 +17,8 @@ class SettingsVisitor {
   explicit SettingsVisitor(const SiteSettings& settings) : settings_(settings) {}
 
   template <class Kind>
-  void param(std::string_view key, typename Kind::Value& member, Kind, const Allowed&, std::string_view) {
+  void param(std::string_view key, typename Kind::Value& member, Kind, const ValueConstraints&,
+             std::string_view) {
     take(key, member);
   }
   template <class Struct>
@@ -86,8 +87,8 @@ class Target final : public SettingsVisitor<Target> {
 
 }  // namespace
 
-Keys values_of(const SiteSettings& settings) {
-  Keys values = keys_of(settings.values);
+FlatConfig flatten_site_settings(const SiteSettings& settings) {
+  FlatConfig values = flatten_config(settings.values);
   std::erase_if(values, [&](const auto& each) {
     const std::string_view key = std::string_view(each.first).substr(0, each.first.find('['));
     return std::none_of(settings.keys.begin(), settings.keys.end(), [&](const std::string& set) {
@@ -100,25 +101,25 @@ Keys values_of(const SiteSettings& settings) {
 bool has_conditions(const RuleConditionConfig& condition) {
   return condition.scheme != SchemeCondition::kAny || !condition.hosts.empty() ||
          !condition.methods.empty() || !condition.headers.empty() || !condition.cookies.empty() ||
-         !condition.query.empty() || !condition.networks.empty() || asks_for_place(condition);
+         !condition.query.empty() || !condition.networks.empty() || needs_client_location(condition);
 }
 
-bool asks_for_place(const RuleConditionConfig& condition) {
+bool needs_client_location(const RuleConditionConfig& condition) {
   return !condition.countries.empty() || !condition.continents.empty() || !condition.systems.empty();
 }
 
-bool asks_for_place(const SiteConfig& site) {
+bool needs_client_location(const SiteConfig& site) {
   const auto by_itself = [](const SiteConfig& values) {
     return values.client_geo || (values.require && !values.require->countries.empty());
   };
   return by_itself(site) || redirects_to_regions(site) ||
          std::any_of(site.rules.begin(), site.rules.end(), [&](const RuleConfig& rule) {
-           return asks_for_place(rule.when) || asks_for_place(rule.unless) ||
+           return needs_client_location(rule.when) || needs_client_location(rule.unless) ||
                   by_itself(rule.settings->values);
          });
 }
 
-bool may_leave_regions(const SiteConfig& site) {
+bool allows_all_regions(const SiteConfig& site) {
   return !site.serve_from || (site.serve_from->regions.empty() && site.serve_from->countries.empty());
 }
 
@@ -128,7 +129,7 @@ bool redirects_to_regions(const SiteConfig& site) {
                      [](const RuleConfig& rule) { return rule.settings->values.region_redirect.enabled; });
 }
 
-std::shared_ptr<const SiteSettings> no_settings() {
+std::shared_ptr<const SiteSettings> empty_site_settings() {
   static const auto kNone = std::make_shared<const SiteSettings>();
   return kNone;
 }
@@ -145,7 +146,7 @@ void apply(const SiteSettings& settings, SiteConfig& to) {
   visit(target, to);
 }
 
-SiteConfig with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
+SiteConfig site_with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules) {
   SiteConfig made = site;
   for (const RuleConfig* rule : rules) apply(*rule->settings, made);
   return made;

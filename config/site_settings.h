@@ -21,17 +21,17 @@ void apply(const SiteSettings& settings, SiteConfig& to);
 
 // A site as the given rules make it, in their order. `site` has no rules itself: it may have thousands, and
 // is copied.
-SiteConfig with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules);
+SiteConfig site_with_rules(const SiteConfig& site, const std::vector<const RuleConfig*>& rules);
 
 // Whether the condition depends on anything.
 bool has_conditions(const RuleConditionConfig& condition);
 
 // Whether the configuration depends on the client's location.
-bool asks_for_place(const RuleConditionConfig& condition);
-bool asks_for_place(const SiteConfig& site);
+bool needs_client_location(const RuleConditionConfig& condition);
+bool needs_client_location(const SiteConfig& site);
 
 // Whether any region may have the site's responses: not where `serve_from` limits the regions.
-bool may_leave_regions(const SiteConfig& site);
+bool allows_all_regions(const SiteConfig& site);
 
 // Whether the site, or one of its rules, sends clients to other regions.
 bool redirects_to_regions(const SiteConfig& site);

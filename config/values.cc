@@ -25,7 +25,7 @@ constexpr Unit kSizeUnits[] = {{"TiB", 1ULL << 40U},
 constexpr Unit kTimeUnits[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}, {"ms", 1}};
 
 template <class T>
-std::optional<T> whole_number(std::string_view text) {
+std::optional<T> parse_number(std::string_view text) {
   T value{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
@@ -33,9 +33,10 @@ std::optional<T> whole_number(std::string_view text) {
 }
 
 template <std::size_t N>
-std::optional<std::uint64_t> with_unit(std::string_view text, const Unit (&units)[N], std::uint64_t most) {
+std::optional<std::uint64_t> parse_with_unit(std::string_view text, const Unit (&units)[N],
+                                             std::uint64_t most) {
   const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-  const auto number = whole_number<std::uint64_t>(text.substr(0, digits));
+  const auto number = parse_number<std::uint64_t>(text.substr(0, digits));
   if (!number) return std::nullopt;
   const std::string_view name = text.substr(digits);
   for (const Unit& unit : units) {
@@ -97,7 +98,7 @@ bool has_control_characters(std::string_view text) {
 bool is_port_part(std::string_view text) {
   if (text.empty()) return true;
   if (text.front() != ':') return false;
-  const auto port = whole_number<std::uint32_t>(text.substr(1));
+  const auto port = parse_number<std::uint32_t>(text.substr(1));
   return port && *port >= 1 && *port <= 65535;
 }
 
@@ -110,11 +111,11 @@ bool is_path(std::string_view path) {
 }  // namespace
 
 std::optional<std::uint64_t> parse(Bytes, std::string_view text) {
-  return with_unit(text, kSizeUnits, std::numeric_limits<std::int64_t>::max());
+  return parse_with_unit(text, kSizeUnits, std::numeric_limits<std::int64_t>::max());
 }
 std::optional<std::int64_t> parse(Milliseconds, std::string_view text) {
   // A hundred years: sums of such durations cannot overflow.
-  const auto ms = with_unit(text, kTimeUnits, 100ULL * 365 * 86'400'000);
+  const auto ms = parse_with_unit(text, kTimeUnits, 100ULL * 365 * 86'400'000);
   return ms ? std::optional(static_cast<std::int64_t>(*ms)) : std::nullopt;
 }
 std::optional<std::uint32_t> parse(Seconds, std::string_view text) {
@@ -122,9 +123,9 @@ std::optional<std::uint32_t> parse(Seconds, std::string_view text) {
   if (!ms || *ms % 1000 != 0 || *ms / 1000 > std::numeric_limits<std::int32_t>::max()) return std::nullopt;
   return static_cast<std::uint32_t>(*ms / 1000);
 }
-std::optional<unsigned> parse(Count, std::string_view text) { return whole_number<unsigned>(text); }
+std::optional<unsigned> parse(Count, std::string_view text) { return parse_number<unsigned>(text); }
 std::optional<double> parse(Share, std::string_view text) {
-  const auto value = whole_number<double>(text);
+  const auto value = parse_number<double>(text);
   if (!value || !std::isfinite(*value)) return std::nullopt;
   return value;
 }
@@ -150,7 +151,7 @@ std::optional<SocketAddress> parse(Address, std::string_view text) {
 }
 std::optional<geo::Country> parse(CountryCode, std::string_view text) {
   const geo::Country country = geo::Country::parse(text);
-  return country.unknown() ? std::nullopt : std::optional(country);
+  return country.is_unknown() ? std::nullopt : std::optional(country);
 }
 std::optional<std::string> parse(Url, std::string_view text) {
   const std::size_t mark = text.find("://");
@@ -169,7 +170,7 @@ std::optional<std::string> parse(Url, std::string_view text) {
   return scheme + "://" + lower(authority) + std::string(path);
 }
 
-std::optional<HostPattern> parse_member(Hosts, std::string_view text) {
+std::optional<HostPattern> parse_list_item(Hosts, std::string_view text) {
   using Kind = HostPattern::Kind;
   if (text == "*") return HostPattern{Kind::kAny, ""};
   if (text.size() > 1 && text.back() == '.') text.remove_suffix(1);
@@ -179,65 +180,65 @@ std::optional<HostPattern> parse_member(Hosts, std::string_view text) {
   }
   return is_host(text) ? std::optional(HostPattern{Kind::kExact, lower(text)}) : std::nullopt;
 }
-std::optional<Cidr> parse_member(Networks, std::string_view text) {
+std::optional<Cidr> parse_list_item(Networks, std::string_view text) {
   auto network = Cidr::parse(text);
   return network ? std::optional(*network) : std::nullopt;
 }
-std::optional<std::string> parse_member(FilePaths, std::string_view text) {
-  return parse_member(Texts{}, text);
+std::optional<std::string> parse_list_item(FilePaths, std::string_view text) {
+  return parse_list_item(Texts{}, text);
 }
-std::optional<SocketAddress> parse_member(IpAddresses, std::string_view text) {
+std::optional<SocketAddress> parse_list_item(IpAddresses, std::string_view text) {
   const auto address = SocketAddress::from_ip(text, 0);
   return address && !address->is_any() ? std::optional(*address) : std::nullopt;
 }
-std::optional<std::string> parse_member(AddressesOrNames, std::string_view text) {
-  if (const auto address = parse_member(IpAddresses{}, text)) return address->ip();
+std::optional<std::string> parse_list_item(AddressesOrNames, std::string_view text) {
+  if (const auto address = parse_list_item(IpAddresses{}, text)) return address->ip();
   if (text.ends_with('.')) text.remove_suffix(1);
   if (!is_host_name(text)) return std::nullopt;
   // A last label that begins with a digit is a mistyped IPv4 address (RFC 1123 section 2.1).
   const char first = text[text.rfind('.') + 1];
   return first >= '0' && first <= '9' ? std::nullopt : std::optional(lower(text));
 }
-std::optional<geo::Country> parse_member(Countries, std::string_view text) {
+std::optional<geo::Country> parse_list_item(Countries, std::string_view text) {
   return text == kUnknown ? std::optional(geo::Country()) : parse(CountryCode{}, text);
 }
-std::optional<std::string> parse_member(Continents, std::string_view text) {
-  const bool fits = text == kUnknown || !geo::continent_named(text).empty();
+std::optional<std::string> parse_list_item(Continents, std::string_view text) {
+  const bool fits = text == kUnknown || !geo::parse_continent(text).empty();
   return fits ? std::optional(std::string(text)) : std::nullopt;
 }
-std::optional<std::uint32_t> parse_member(Systems, std::string_view text) {
+std::optional<std::uint32_t> parse_list_item(Systems, std::string_view text) {
   if (text == kUnknown) return 0;
   if (text.starts_with("AS")) text.remove_prefix(2);
-  const auto number = whole_number<std::uint32_t>(text);
+  const auto number = parse_number<std::uint32_t>(text);
   return number && *number > 0 ? number : std::nullopt;
 }
-std::optional<std::string> parse_member(Tokens, std::string_view text) {
+std::optional<std::string> parse_list_item(Tokens, std::string_view text) {
   return http::is_token(text) ? std::optional(std::string(text)) : std::nullopt;
 }
-std::optional<std::string> parse_member(Texts, std::string_view text) {
+std::optional<std::string> parse_list_item(Texts, std::string_view text) {
   return text.empty() || has_control_characters(text) ? std::nullopt : std::optional(std::string(text));
 }
-std::optional<std::string> parse_member(PathPatterns, std::string_view text) {
+std::optional<std::string> parse_list_item(PathPatterns, std::string_view text) {
   const bool is_path = text.starts_with('/');
   if (!is_path && !text.starts_with('*')) return std::nullopt;
   if (text.find('?') != std::string_view::npos) return std::nullopt;
   http::TargetKey key;
   const std::string path = is_path ? std::string(text) : "/" + std::string(text);
-  if (http::make_key("http", "host", path, {}, key) != http::UriError::kNone) return std::nullopt;
+  if (http::make_cache_key("http", "host", path, {}, key) != http::UriError::kNone) return std::nullopt;
   return std::string(key.path().substr(is_path ? 0 : 1));
 }
-std::optional<WeightedServer> parse_member(Servers, std::string_view text) {
+std::optional<WeightedServer> parse_list_item(Servers, std::string_view text) {
   WeightedServer server;
   const std::size_t slash = text.find('/');
   if (slash != std::string_view::npos) {
-    const auto weight = whole_number<unsigned>(text.substr(slash + 1));
+    const auto weight = parse_number<unsigned>(text.substr(slash + 1));
     if (!weight || *weight < 1 || *weight > 1000) return std::nullopt;
     server.weight = *weight;
     text = text.substr(0, slash);
   }
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || !is_host(text.substr(0, colon))) return std::nullopt;
-  const auto port = whole_number<std::uint16_t>(text.substr(colon + 1));
+  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1));
   if (!port || *port == 0) return std::nullopt;
   server.port = *port;
   server.host = lower(text.substr(0, colon));
@@ -245,7 +246,7 @@ std::optional<WeightedServer> parse_member(Servers, std::string_view text) {
   return server;
 }
 std::optional<int> parse_status(std::string_view text) {
-  const auto status = whole_number<int>(text);
+  const auto status = parse_number<int>(text);
   // 1xx is no answer; 206 and 304 are parts of others and have no lifetime of their own.
   if (text.size() != 3 || !status || *status < 200 || *status > 599 || *status == 206 || *status == 304)
     return {};

@@ -30,20 +30,20 @@ std::optional<std::string> parse(Url, std::string_view text);  // scheme and hos
 inline constexpr std::string_view kUnknown = "unknown";
 
 // One member of a list kind.
-std::optional<HostPattern> parse_member(Hosts, std::string_view text);
-std::optional<Cidr> parse_member(Networks, std::string_view text);
-std::optional<std::string> parse_member(FilePaths, std::string_view text);
-std::optional<SocketAddress> parse_member(IpAddresses, std::string_view text);
-std::optional<std::string> parse_member(AddressesOrNames, std::string_view text);
-std::optional<geo::Country> parse_member(Countries, std::string_view text);
-std::optional<std::string> parse_member(Continents, std::string_view text);
-std::optional<std::uint32_t> parse_member(Systems, std::string_view text);
-std::optional<std::string> parse_member(Tokens, std::string_view text);
-std::optional<std::string> parse_member(Texts, std::string_view text);
+std::optional<HostPattern> parse_list_item(Hosts, std::string_view text);
+std::optional<Cidr> parse_list_item(Networks, std::string_view text);
+std::optional<std::string> parse_list_item(FilePaths, std::string_view text);
+std::optional<SocketAddress> parse_list_item(IpAddresses, std::string_view text);
+std::optional<std::string> parse_list_item(AddressesOrNames, std::string_view text);
+std::optional<geo::Country> parse_list_item(Countries, std::string_view text);
+std::optional<std::string> parse_list_item(Continents, std::string_view text);
+std::optional<std::uint32_t> parse_list_item(Systems, std::string_view text);
+std::optional<std::string> parse_list_item(Tokens, std::string_view text);
+std::optional<std::string> parse_list_item(Texts, std::string_view text);
 // In the normal form of a cache key's path.
-std::optional<std::string> parse_member(PathPatterns, std::string_view text);
-std::optional<std::string> parse_member(LimitKeys, std::string_view text);
-std::optional<WeightedServer> parse_member(Servers, std::string_view text);
+std::optional<std::string> parse_list_item(PathPatterns, std::string_view text);
+std::optional<std::string> parse_list_item(LimitKeys, std::string_view text);
+std::optional<WeightedServer> parse_list_item(Servers, std::string_view text);
 // `status` and `ttl` as the key and the value of one line.
 std::optional<int> parse_status(std::string_view text);
 
@@ -115,19 +115,19 @@ concept Numeric = std::is_same_v<Kind, Bytes> || std::is_same_v<Kind, Millisecon
     std::is_same_v<Kind, Seconds> || std::is_same_v<Kind, Count> || std::is_same_v<Kind, Share>;
 
 template <Numeric Kind>
-bool within(Kind, typename Kind::Value value, const Allowed& allowed) {
+bool is_within_bounds(Kind, typename Kind::Value value, const ValueConstraints& allowed) {
   const double number = static_cast<double>(value);
-  return !allowed.bounded || (number >= allowed.least && number <= allowed.most);
+  return !allowed.bounded || (number >= allowed.min_value && number <= allowed.max_value);
 }
 // "a size such as 256MiB, between 1MiB and 16TiB".
 template <class Kind>
-std::string expected_within(Kind kind, const Allowed& allowed) {
+std::string describe_allowed_values(Kind kind, const ValueConstraints& allowed) {
   std::string words(expected(kind));
   if constexpr (Numeric<Kind>) {
     using Value = typename Kind::Value;
     if (allowed.bounded) {
-      words += ", between " + show(kind, static_cast<Value>(allowed.least)) + " and " +
-               show(kind, static_cast<Value>(allowed.most));
+      words += ", between " + show(kind, static_cast<Value>(allowed.min_value)) + " and " +
+               show(kind, static_cast<Value>(allowed.max_value));
     }
   }
   return words;

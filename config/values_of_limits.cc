@@ -11,8 +11,8 @@ std::optional<Rate::Value> parse(Rate, std::string_view text) {
   const auto requests = parse(Count{}, text.substr(0, slash));
   const bool is_unit = period.size() == 1;
   const auto period_s = parse(Seconds{}, is_unit ? "1" + period : period);
-  if (!requests || *requests == 0 || *requests > wire::Quota::kMostRequests) return std::nullopt;
-  if (!period_s || *period_s == 0 || *period_s > wire::Quota::kMostPeriodS) return std::nullopt;
+  if (!requests || *requests == 0 || *requests > wire::RateLimitQuota::kMaxRequests) return std::nullopt;
+  if (!period_s || *period_s == 0 || *period_s > wire::RateLimitQuota::kMaxPeriodS) return std::nullopt;
   return Rate::Value{*requests, *period_s};
 }
 
@@ -24,7 +24,7 @@ std::string show(Rate, const Rate::Value& value) {
   return value.requests == 0 ? "" : std::to_string(value.requests) + "/" + show(Seconds{}, value.period_s);
 }
 
-std::optional<std::string> parse_member(LimitKeys, std::string_view text) {
+std::optional<std::string> parse_list_item(LimitKeys, std::string_view text) {
   const std::string_view name = text.substr(text.find(':') + 1);
   const bool is_named = !name.empty() && ((text.starts_with("header:") && parse(Token{}, name)) ||
                                           (text.starts_with("claim:") && parse(Text{}, name)));

@@ -12,50 +12,53 @@ namespace {
 
 template <class Advise>
 void warn_of_each(const std::vector<std::string>& patterns, const std::string& path, const Advise& advise,
-                  Problems& problems) {
+                  Diagnostics& problems) {
   for (std::size_t i = 0; i < patterns.size(); ++i) {
     const std::string advice = advise(patterns[i]);
-    if (!advice.empty()) problems.add(at(path, i), advice);
+    if (!advice.empty()) problems.add_error(indexed_path(path, i), advice);
   }
 }
 
-void warn_of_entries(const std::vector<std::string>& entries, EntryKind kind, const std::string& path,
-                     Problems& problems) {
+void warn_of_entries(const std::vector<std::string>& entries, ConditionEntryKind kind,
+                     const std::string& path, Diagnostics& problems) {
   warn_of_each(
-      entries, path, [kind](std::string_view entry) { return advice_on_entry(entry, kind); }, problems);
+      entries, path, [kind](std::string_view entry) { return lint_condition_entry(entry, kind); }, problems);
 }
 
 // For lists of methods that check_can_match() does not look at.
 std::string advice_on_method_or_case(std::string_view method) {
-  std::string advice = advice_on_method(method);
+  std::string advice = lint_method_name(method);
   if (advice.empty() &&
       std::any_of(method.begin(), method.end(), [](char c) { return c >= 'a' && c <= 'z'; }))
     advice = in_quotes(method) + " can never match; write methods in capital letters";
   return advice;
 }
 
-void warn_of_condition(const RuleConditionConfig& condition, const std::string& path, Problems& problems) {
-  warn_of_entries(condition.headers, EntryKind::kHeader, path + ".header", problems);
-  warn_of_entries(condition.cookies, EntryKind::kCookie, path + ".cookie", problems);
-  warn_of_entries(condition.query, EntryKind::kQuery, path + ".query", problems);
+void warn_of_condition(const RuleConditionConfig& condition, const std::string& path, Diagnostics& problems) {
+  warn_of_entries(condition.headers, ConditionEntryKind::kHeader, path + ".header", problems);
+  warn_of_entries(condition.cookies, ConditionEntryKind::kCookie, path + ".cookie", problems);
+  warn_of_entries(condition.query, ConditionEntryKind::kQuery, path + ".query", problems);
 }
 
 // Path patterns are checked while they are read, because only their normal form is kept.
-void warn_of_settings(const SiteConfig& site, const std::string& path, Problems& problems) {
+void warn_of_settings(const SiteConfig& site, const std::string& path, Diagnostics& problems) {
   warn_of_each(site.methods, path + ".methods", advice_on_method_or_case, problems);
-  warn_of_each(site.client_certificate.names, path + ".client_certificate.names", advice_on_text, problems);
-  warn_of_each(site.cache.query_drop, path + ".cache.query_drop", advice_on_text, problems);
-  warn_of_entries(site.cache.cookies.personal, EntryKind::kCookie, path + ".cache.cookies.personal",
+  warn_of_each(site.client_certificate.names, path + ".client_certificate.names", lint_wildcard_pattern,
+               problems);
+  warn_of_each(site.cache.query_drop, path + ".cache.query_drop", lint_wildcard_pattern, problems);
+  warn_of_entries(site.cache.cookies.personal, ConditionEntryKind::kCookie, path + ".cache.cookies.personal",
                   problems);
-  warn_of_entries(site.cache.cookies.ignore, EntryKind::kCookie, path + ".cache.cookies.ignore", problems);
+  warn_of_entries(site.cache.cookies.ignore, ConditionEntryKind::kCookie, path + ".cache.cookies.ignore",
+                  problems);
   if (site.require && site.require->jwt)
-    warn_of_entries(site.require->jwt->claims, EntryKind::kClaim, path + ".require.jwt.claims", problems);
+    warn_of_entries(site.require->jwt->claims, ConditionEntryKind::kClaim, path + ".require.jwt.claims",
+                    problems);
 }
 
 void warn_of_rule(const SiteConfig& site, const RuleConfig& rule, const std::string& path,
-                  Problems& problems) {
-  check_can_match(site, rule, path, problems);
-  warn_of_each(rule.when.methods, path + ".when.method", advice_on_method, problems);
+                  Diagnostics& problems) {
+  check_rule_can_match(site, rule, path, problems);
+  warn_of_each(rule.when.methods, path + ".when.method", lint_method_name, problems);
   warn_of_each(rule.unless.methods, path + ".unless.method", advice_on_method_or_case, problems);
   warn_of_condition(rule.when, path + ".when", problems);
   warn_of_condition(rule.unless, path + ".unless", problems);
@@ -64,7 +67,7 @@ void warn_of_rule(const SiteConfig& site, const RuleConfig& rule, const std::str
 
 }  // namespace
 
-void warn_of_unused_address_headers(const EdgeConfig& config, Problems& problems) {
+void warn_of_unused_address_headers(const EdgeConfig& config, Diagnostics& problems) {
   constexpr std::string_view kUnused = "has no effect without `trusted_proxies`";
   const auto site_trusts = [](const SiteConfig& site) {
     return !site.forwarding.trusted_proxies.empty() ||
@@ -73,28 +76,28 @@ void warn_of_unused_address_headers(const EdgeConfig& config, Problems& problems
            });
   };
   const bool sites_trust =
-      follows_control(config) || std::any_of(config.sites.begin(), config.sites.end(), site_trusts);
+      has_control_plane(config) || std::any_of(config.sites.begin(), config.sites.end(), site_trusts);
   bool listeners_trust = false;
   for (std::size_t i = 0; i < config.listen.size(); ++i) {
     const ListenConfig& listen = config.listen[i];
     listeners_trust = listeners_trust || !listen.trusted_proxies.empty();
     if (!sites_trust && listen.trusted_proxies.empty() &&
         listen.client_address_header != ListenConfig().client_address_header)
-      problems.warn(at("listen", i) + ".client_address_header", kUnused);
+      problems.warn(indexed_path("listen", i) + ".client_address_header", kUnused);
   }
   for (std::size_t i = 0; i < config.sites.size() && !listeners_trust; ++i) {
     if (!config.sites[i].forwarding.client_address_header.empty() && !site_trusts(config.sites[i]))
-      problems.warn(at("sites", i) + ".forwarding.client_address_header", kUnused);
+      problems.warn(indexed_path("sites", i) + ".forwarding.client_address_header", kUnused);
   }
 }
 
-Warnings warnings_of_rules(const std::vector<SiteConfig>& sites, Problems& places) {
+Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics& places) {
   places.promote_warnings();
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    const std::string path = at("sites", i);
+    const std::string path = indexed_path("sites", i);
     warn_of_settings(sites[i], path, places);
     for (std::size_t j = 0; j < sites[i].rules.size(); ++j)
-      warn_of_rule(sites[i], sites[i].rules[j], at(path + ".rules", j), places);
+      warn_of_rule(sites[i], sites[i].rules[j], indexed_path(path + ".rules", j), places);
   }
   Warnings warnings;
   std::istringstream lines(places.text());

@@ -14,9 +14,9 @@ namespace meridian::config {
 using Warnings = std::vector<std::string>;
 
 // As load_edge() and load_fleet_text(). `warnings` is set if the configuration is valid.
-[[nodiscard]] Result<EdgeConfig> load_edge(const std::string& path, Warnings& warnings);
-[[nodiscard]] Result<FleetConfig> load_fleet_text(std::string_view text, const std::string& name,
-                                                  Warnings& warnings);
+[[nodiscard]] Result<EdgeConfig> load_edge_config(const std::string& path, Warnings& warnings);
+[[nodiscard]] Result<FleetConfig> parse_fleet_config(std::string_view text, const std::string& name,
+                                                     Warnings& warnings);
 
 // As effective_config(). `warnings` is set to those of the document if the result is valid; it may be
 // nullptr.
@@ -26,10 +26,10 @@ using Warnings = std::vector<std::string>;
                                                   Warnings* warnings);
 
 // Adds a warning for each `client_address_header` that no trusted proxy can use.
-void warn_of_unused_address_headers(const EdgeConfig& config, Problems& problems);
+void warn_of_unused_address_headers(const EdgeConfig& config, Diagnostics& problems);
 
 // Returns the warnings that `places` holds, and those for rules and patterns that cannot match as meant.
 // `places` is that of a load without mistakes, and is used up.
-Warnings warnings_of_rules(const std::vector<SiteConfig>& sites, Problems& places);
+Warnings collect_rule_warnings(const std::vector<SiteConfig>& sites, Diagnostics& places);
 
 }  // namespace meridian::config

@@ -34,10 +34,10 @@ struct WorldConfig {
 inline constexpr std::string_view kResolverKinds[] = {"subnet", "plain", "late"};
 
 // Name servers, and origins, that a world can have at most.
-inline constexpr std::size_t kMostServersOfAWorld = 8;
+inline constexpr std::size_t kMaxWorldServers = 8;
 
 // Places, of a world whose regions use BGP. An edge can have as many routers.
-inline constexpr std::size_t kMostPlacesWithBgp = 64;
+inline constexpr std::size_t kMaxPlacesWithBgp = 64;
 
 // Reads and checks a file; errors as load_edge() gives them. Lists that the file leaves out have their
 // defaults.
@@ -45,8 +45,8 @@ inline constexpr std::size_t kMostPlacesWithBgp = 64;
 [[nodiscard]] Result<WorldConfig> load_world_text(std::string_view text, const std::string& name);
 // Reads a world whose regions are those of a fleet. The file must have no `regions`. `control`,
 // `name_servers`, `origins` and `places` stay empty if the file leaves them out.
-[[nodiscard]] Result<WorldConfig> load_world_around(std::vector<WorldRegionConfig> regions,
-                                                    std::string_view text, const std::string& name);
+[[nodiscard]] Result<WorldConfig> load_world_with_regions(std::vector<WorldRegionConfig> regions,
+                                                          std::string_view text, const std::string& name);
 
 // Bits per second of "100mbit", "64kbit", "1gbit" or "9600bit".
 std::optional<std::uint64_t> parse_bit_rate(std::string_view text);

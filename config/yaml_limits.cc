@@ -17,15 +17,15 @@ namespace {
 
 // An exception is the only way to stop yaml-cpp's parser. load_within_limits() catches it.
 struct LimitExceeded {
-  Place place;
-  std::string sentence;
+  FilePosition place;
+  std::string message;
 };
 
-LimitExceeded too_deep(Place place) {
+LimitExceeded too_deep(FilePosition place) {
   return {place, "lists and mappings are nested deeper than allowed: " + std::to_string(kMaxNesting)};
 }
 
-LimitExceeded too_many_values(Place place) {
+LimitExceeded too_many_values(FilePosition place) {
   return {place, "up to here the file has more values than allowed: " + std::to_string(kMaxValues)};
 }
 
@@ -66,7 +66,7 @@ class LookaheadGuard final : public std::streambuf {
     if ((c == ']' || c == '}') && depth_ > 0) --depth_;
     if (depth_ > kMaxOpenBrackets) throw too_deep(first_too_deep_);
     if (cost_ > kMaxCost) throw too_many_values(place_);
-    place_ = c == '\n' ? Place{place_.line + 1, 1} : Place{place_.line, place_.column + 1};
+    place_ = c == '\n' ? FilePosition{place_.line + 1, 1} : FilePosition{place_.line, place_.column + 1};
   }
 
   std::string& text_;
@@ -74,8 +74,8 @@ class LookaheadGuard final : public std::streambuf {
   std::size_t depth_ = 0;
   std::size_t cost_ = 0;
   char previous_ = 0;
-  Place place_{1, 1};
-  Place first_too_deep_;
+  FilePosition place_{1, 1};
+  FilePosition first_too_deep_;
 };
 
 // Checks the limits of a file on the parser's events, before any node is built.
@@ -84,7 +84,8 @@ class DocumentBounds final : public YAML::EventHandler {
   explicit DocumentBounds(LookaheadGuard& input) : input_(input) {}
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    if (++documents_ > 1) throw LimitExceeded{place_of(mark), "a second document begins here; allowed: one"};
+    if (++documents_ > 1)
+      throw LimitExceeded{position_of(mark), "a second document begins here; allowed: one"};
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override { add_leaf(mark, anchor, {1, 0}); }
@@ -124,9 +125,9 @@ class DocumentBounds final : public YAML::EventHandler {
     input_.reset();
     total_.values += more.values;
     total_.bytes += more.bytes;
-    if (total_.values > kMaxValues) throw too_many_values(place_of(mark));
+    if (total_.values > kMaxValues) throw too_many_values(position_of(mark));
     if (total_.bytes > kMaxFileBytes)
-      throw LimitExceeded{place_of(mark),
+      throw LimitExceeded{position_of(mark),
                           "up to here the file has more text than allowed, with all aliases expanded: " +
                               show(Bytes{}, kMaxFileBytes)};
   }
@@ -135,7 +136,7 @@ class DocumentBounds final : public YAML::EventHandler {
     if (anchor != YAML::NullAnchor) anchors_.emplace(anchor, size);
   }
   void begin(const YAML::Mark& mark, YAML::anchor_t anchor, const std::string& tag) {
-    if (open_.size() == kMaxNesting) throw too_deep(place_of(mark));
+    if (open_.size() == kMaxNesting) throw too_deep(position_of(mark));
     open_.push_back({anchor, total_});
     add(mark, {1, tag_bytes(tag)});
   }
@@ -189,7 +190,7 @@ void check_expanded_size(const YAML::Node& document) {
   ExpandedSize of_defaults;
   if (defaults.IsDefined()) add_expanded_size(defaults, of_defaults);
   if (of_defaults.bytes * site_count > kMaxExpandedDefaultsBytes) {
-    throw LimitExceeded{place_of(defaults),
+    throw LimitExceeded{position_of(defaults),
                         "site_defaults: " + std::to_string(site_count) + " sites each get a copy of about " +
                             std::to_string(of_defaults.bytes) + " bytes, together more than allowed: " +
                             show(Bytes{}, kMaxExpandedDefaultsBytes)};
@@ -197,16 +198,16 @@ void check_expanded_size(const YAML::Node& document) {
   const std::string too_many_rules =
       "up to here the file has more rules than allowed: " + std::to_string(kMaxRules);
   std::size_t rules = of_defaults.rules;
-  if (rules > kMaxRules) throw LimitExceeded{place_of(defaults), too_many_rules};
+  if (rules > kMaxRules) throw LimitExceeded{position_of(defaults), too_many_rules};
   std::size_t rule_bytes = 0;
   for (std::size_t i = 0; i < site_count; ++i) {
     ExpandedSize site = of_defaults;
     add_expanded_size(sites[i], site);
     rules += site.rules;
     rule_bytes += site.rules * site.bytes;
-    if (rules > kMaxRules) throw LimitExceeded{place_of(sites[i]), too_many_rules};
+    if (rules > kMaxRules) throw LimitExceeded{position_of(sites[i]), too_many_rules};
     if (rule_bytes > kMaxExpandedRulesBytes) {
-      throw LimitExceeded{place_of(sites[i]),
+      throw LimitExceeded{position_of(sites[i]),
                           "each rule gets a copy of its site; up to here these are larger than allowed: " +
                               show(Bytes{}, kMaxExpandedRulesBytes)};
     }
@@ -215,9 +216,9 @@ void check_expanded_size(const YAML::Node& document) {
 
 }  // namespace
 
-YAML::Node load_within_limits(std::string_view text, Problems& problems) {
+YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems) {
   if (text.size() > kMaxFileBytes) {
-    problems.add("", "the file has more than " + show(Bytes{}, kMaxFileBytes));
+    problems.add_error("", "the file has more than " + show(Bytes{}, kMaxFileBytes));
     return {};
   }
   try {
@@ -234,7 +235,7 @@ YAML::Node load_within_limits(std::string_view text, Problems& problems) {
     check_expanded_size(document);
     return document;
   } catch (const LimitExceeded& exceeded) {
-    problems.add_at(exceeded.place, "", exceeded.sentence);
+    problems.add_error_at(exceeded.place, "", exceeded.message);
   }
   return {};
 }

@@ -22,13 +22,13 @@ inline constexpr std::size_t kMaxRules = 100'000;  // of all sites
 inline constexpr std::size_t kMaxExpandedDefaultsBytes = 64 * kMiB;
 inline constexpr std::size_t kMaxExpandedRulesBytes = 1024 * kMiB;
 
-inline Place place_of(const YAML::Mark& mark) {
-  return mark.is_null() ? Place{} : Place{mark.line + 1, mark.column + 1};
+inline FilePosition position_of(const YAML::Mark& mark) {
+  return mark.is_null() ? FilePosition{} : FilePosition{mark.line + 1, mark.column + 1};
 }
-inline Place place_of(const YAML::Node& node) { return place_of(node.Mark()); }
+inline FilePosition position_of(const YAML::Node& node) { return position_of(node.Mark()); }
 
 // Returns the document in `text`. If the text exceeds a limit, adds a problem and returns a null node; limits
 // of the text are checked before any node is built. Throws YAML::Exception for a syntax error.
-YAML::Node load_within_limits(std::string_view text, Problems& problems);
+YAML::Node load_yaml_within_limits(std::string_view text, Diagnostics& problems);
 
 }  // namespace meridian::config

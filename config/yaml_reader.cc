@@ -15,7 +15,7 @@ bool has_no_break_space(std::string_view text) { return text.find(kNoBreakSpace)
 
 // Names what looks like a space and is none, in the line where the parser stopped or the one before it; "":
 // there is nothing such.
-std::string strange_blank(std::string_view text, int last_line) {
+std::string describe_bad_whitespace(std::string_view text, int last_line) {
   for (int line = 1; line <= last_line && !text.empty(); ++line) {
     const std::string_view row = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(row.size() + 1, text.size()));
@@ -31,7 +31,7 @@ std::string strange_blank(std::string_view text, int last_line) {
 
 }  // namespace
 
-std::string shown(const YAML::Node& node) {
+std::string describe_node(const YAML::Node& node) {
   switch (node.Type()) {
     case YAML::NodeType::Scalar:
       return in_quotes(node.Scalar()) +
@@ -52,7 +52,7 @@ std::string resolved_path(const std::string& folder, std::string path) {
   return is_relative && !folder.empty() ? folder + "/" + path : path;
 }
 
-std::string folder_of(const std::string& file) {
+std::string parent_directory(const std::string& file) {
   const std::size_t slash = file.rfind('/');
   return slash == std::string::npos ? "" : file.substr(0, std::max<std::size_t>(slash, 1));
 }
@@ -64,30 +64,31 @@ Result<std::string> read_file(const std::string& path) {
   return text;
 }
 
-Failure refused(const Problems& problems) {
+Failure to_config_failure(const Diagnostics& problems) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, problems.text());
 }
 
-MappingReader::MappingReader(ReadState& state, const YAML::Node& mapping, std::string path)
+MappingReader::MappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path)
     : state_(state), mapping_(mapping), path_(std::move(path)) {
-  state_.problems.note(path_, place_of(mapping));
+  state_.problems.record_position(path_, position_of(mapping));
   if (mapping.size() > kMaxKeys) {
-    state_.problems.add(path_, "found a mapping of " + std::to_string(mapping.size()) +
-                                   " keys, allowed: at most " + std::to_string(kMaxKeys));
+    state_.problems.add_error(path_, "found a mapping of " + std::to_string(mapping.size()) +
+                                         " keys, allowed: at most " + std::to_string(kMaxKeys));
     return;
   }
   for (const auto& pair : mapping) {
     const YAML::Node &key = pair.first, &value = pair.second;
     if (!key.IsScalar()) {
-      state_.problems.add_at(place_of(key), path_, "found " + shown(key) + " as a key, allowed: a word");
+      state_.problems.add_error_at(position_of(key), path_,
+                                   "found " + describe_node(key) + " as a key, allowed: a word");
       continue;
     }
     const auto twice =
         std::find_if(entries_.begin(), entries_.end(), [&](const Entry& e) { return e.key == key.Scalar(); });
     if (twice != entries_.end()) {
-      const Place first = place_of(twice->key_node);
-      state_.problems.add_at(place_of(key), below(twice->key),
-                             "duplicate key, first used in line " + std::to_string(first.line));
+      const FilePosition first = position_of(twice->key_node);
+      state_.problems.add_error_at(position_of(key), child_path(twice->key),
+                                   "duplicate key, first used in line " + std::to_string(first.line));
       continue;
     }
     entries_.push_back({key.Scalar(), key, value});
@@ -98,7 +99,8 @@ YAML::Node MappingReader::lookup(std::string_view key) {
   for (const Entry& entry : entries_) {
     if (entry.key != key) continue;
     // An empty value has no place of its own worth showing: its key has.
-    state_.problems.note(below(key), entry.value.IsNull() ? place_of(entry.key_node) : place_of(entry.value));
+    state_.problems.record_position(
+        child_path(key), entry.value.IsNull() ? position_of(entry.key_node) : position_of(entry.value));
     return entry.value;
   }
   return YAML::Node(YAML::NodeType::Undefined);
@@ -107,13 +109,13 @@ YAML::Node MappingReader::lookup(std::string_view key) {
 void MappingReader::finish() {
   for (const Entry& entry : entries_) {
     if (std::find(known_.begin(), known_.end(), entry.key) != known_.end()) continue;
-    const auto& elsewhere = state_.elsewhere;
+    const auto& elsewhere = state_.misplaced_keys;
     if (path_.empty() && std::find(elsewhere.begin(), elsewhere.end(), entry.key) != elsewhere.end()) {
-      state_.problems.add_at(place_of(entry.key_node), entry.key, state_.where);
+      state_.problems.add_error_at(position_of(entry.key_node), entry.key, state_.misplaced_message);
       continue;
     }
     std::string sentence = "unknown key " + in_quotes(entry.key);
-    const std::string_view near = nearest(entry.key, known_);
+    const std::string_view near = closest_known_key(entry.key, known_);
     if (has_no_break_space(entry.key)) {
       sentence.append(" with ").append(kSpaceMistake);
     } else if (!near.empty()) {
@@ -122,15 +124,15 @@ void MappingReader::finish() {
       sentence += "; known here:";
       for (std::string_view key : known_) sentence.append(" ").append(key);
     }
-    state_.problems.add_at(place_of(entry.key_node), path_, sentence);
+    state_.problems.add_error_at(position_of(entry.key_node), path_, sentence);
   }
 }
 
 void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtls kind,
-                          const Allowed& allowed, std::string_view) {
-  const YAML::Node node = take_pairs(key, kind, allowed);
+                          const ValueConstraints& allowed, std::string_view) {
+  const YAML::Node node = consume_mapping(key, kind, allowed);
   if (!node.IsDefined()) return;
-  const std::string path = below(key);
+  const std::string path = child_path(key);
   to.clear();
   for (const auto& pair : node) {
     const YAML::Node &status_node = pair.first, &ttl_node = pair.second;
@@ -138,24 +140,25 @@ void MappingReader::param(std::string_view key, StatusTtls::Value& to, StatusTtl
     const auto ttl_s = ttl_node.IsScalar() ? parse(Seconds{}, ttl_node.Scalar()) : std::nullopt;
     if (!status || !ttl_s) {
       const YAML::Node& bad = status ? ttl_node : status_node;
-      state_.problems.add_at(place_of(bad), path,
-                             "found " + shown(bad) + ", allowed: " + std::string(expected(kind)));
+      state_.problems.add_error_at(
+          position_of(bad), path,
+          "found " + describe_node(bad) + ", allowed: " + std::string(expected(kind)));
       continue;
     }
     // Not *status: g++ 12 at -O2 takes that for a read of what may not be there, in spite of the check above.
     const StatusTtl line{status.value_or(0), ttl_s.value_or(0)};
     if (std::any_of(to.begin(), to.end(), [&](const StatusTtl& t) { return t.status == line.status; })) {
-      state_.problems.add_at(place_of(status_node), path,
-                             "status " + std::to_string(line.status) + " is repeated");
+      state_.problems.add_error_at(position_of(status_node), path,
+                                   "status " + std::to_string(line.status) + " is repeated");
     } else {
       to.push_back(line);
     }
   }
 }
 
-void MappingReader::param(std::string_view key, Location::Value& to, Location kind, const Allowed& allowed,
-                          std::string_view) {
-  const YAML::Node node = take(key, allowed.required, [&] { return std::string(expected(kind)); });
+void MappingReader::param(std::string_view key, Location::Value& to, Location kind,
+                          const ValueConstraints& allowed, std::string_view) {
+  const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
   if (!node.IsDefined()) return;
   const auto degrees = [&](std::size_t i, double most) -> std::optional<double> {
     const YAML::Node number = node[i];
@@ -165,18 +168,19 @@ void MappingReader::param(std::string_view key, Location::Value& to, Location ki
   const bool is_pair = node.IsSequence() && node.size() == 2;
   const std::optional<double> latitude = is_pair ? degrees(0, 90) : std::nullopt;
   const std::optional<double> longitude = is_pair ? degrees(1, 180) : std::nullopt;
-  if (!latitude || !longitude) return wrong(below(key), node, expected(kind));
+  if (!latitude || !longitude) return report_invalid(child_path(key), node, expected(kind));
   to = geo::Coordinates{static_cast<float>(*latitude), static_cast<float>(*longitude)};
 }
 
-YAML::Node parse_document(std::string_view text, Problems& problems) {
+YAML::Node parse_document(std::string_view text, Diagnostics& problems) {
   try {
-    YAML::Node document = load_within_limits(text, problems);
+    YAML::Node document = load_yaml_within_limits(text, problems);
     if (document.IsMap()) return document;
-    if (problems.empty()) problems.add("", "found " + shown(document) + ", allowed: a mapping (key: value)");
+    if (problems.empty())
+      problems.add_error("", "found " + describe_node(document) + ", allowed: a mapping (key: value)");
   } catch (const YAML::Exception& error) {
-    const std::string blank = strange_blank(text, place_of(error.mark).line);
-    problems.add_at(place_of(error.mark), "", "not YAML: " + (blank.empty() ? error.msg : blank));
+    const std::string blank = describe_bad_whitespace(text, position_of(error.mark).line);
+    problems.add_error_at(position_of(error.mark), "", "not YAML: " + (blank.empty() ? error.msg : blank));
   }
   return {};
 }

@@ -20,22 +20,22 @@
 namespace meridian::config {
 
 // The text that a message shows for a node.
-std::string shown(const YAML::Node& node);
+std::string describe_node(const YAML::Node& node);
 // Text relative to `folder`, unless it is absolute, empty, or "-", which stands for a stream.
 std::string resolved_path(const std::string& folder, std::string path);
 
-std::string folder_of(const std::string& file);
+std::string parent_directory(const std::string& file);
 [[nodiscard]] Result<std::string> read_file(const std::string& path);
 // The error for a file with mistakes.
-Failure refused(const Problems& problems);
+Failure to_config_failure(const Diagnostics& problems);
 
 // The state that all mappings of one load share.
-struct ReadState {
-  Problems& problems;
+struct ConfigReadState {
+  Diagnostics& problems;
   std::string folder;  // the base of relative paths
   // Top-level keys that belong in another kind of file, and the message for them.
-  std::span<const std::string_view> elsewhere = {};
-  std::string_view where = {};
+  std::span<const std::string_view> misplaced_keys = {};
+  std::string_view misplaced_message = {};
   // The initial value of every site, once `site_defaults` has been read.
   std::optional<SiteConfig> default_site = {};
 };
@@ -44,41 +44,41 @@ struct ReadState {
 // parameter has read.
 class MappingReader {
  public:
-  MappingReader(ReadState& state, const YAML::Node& mapping, std::string path);
+  MappingReader(ConfigReadState& state, const YAML::Node& mapping, std::string path);
 
   template <class Kind>
-  void param(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed,
+  void param(std::string_view key, typename Kind::Value& to, Kind kind, const ValueConstraints& allowed,
              std::string_view) {
-    if constexpr (requires { parse_member(kind, key); }) {
-      list(key, to, kind, allowed);
+    if constexpr (requires { parse_list_item(kind, key); }) {
+      read_list(key, to, kind, allowed);
     } else {
-      scalar(key, to, kind, allowed);
+      read_scalar(key, to, kind, allowed);
     }
   }
-  void param(std::string_view key, StatusTtls::Value& to, StatusTtls kind, const Allowed& allowed,
+  void param(std::string_view key, StatusTtls::Value& to, StatusTtls kind, const ValueConstraints& allowed,
              std::string_view);
-  void param(std::string_view key, Location::Value& to, Location kind, const Allowed& allowed,
+  void param(std::string_view key, Location::Value& to, Location kind, const ValueConstraints& allowed,
              std::string_view);
-  void param(std::string_view key, PathPatterns::Value& to, PathPatterns kind, const Allowed& allowed,
+  void param(std::string_view key, PathPatterns::Value& to, PathPatterns kind,
+             const ValueConstraints& allowed, std::string_view);
+  void param(std::string_view key, LimitKeys::Value& to, LimitKeys kind, const ValueConstraints& allowed,
              std::string_view);
-  void param(std::string_view key, LimitKeys::Value& to, LimitKeys kind, const Allowed& allowed,
-             std::string_view);
-  void param(std::string_view key, HeaderValues::Value& to, HeaderValues kind, const Allowed& allowed,
-             std::string_view);
+  void param(std::string_view key, HeaderValues::Value& to, HeaderValues kind,
+             const ValueConstraints& allowed, std::string_view);
 
   template <class Struct>
   void block(std::string_view key, Struct& to, std::string_view) {
-    const YAML::Node node = take(key, false, [] { return std::string(kMapping); });
-    if (node.IsDefined()) read_mapping(node, below(key), to);
+    const YAML::Node node = consume_key(key, false, [] { return std::string(kMapping); });
+    if (node.IsDefined()) read_mapping(node, child_path(key), to);
   }
   template <class Struct>
   void optional_block(std::string_view key, std::optional<Struct>& to, std::string_view) {
-    const YAML::Node node = take(key, false, [] { return std::string(kMapping); });
+    const YAML::Node node = consume_key(key, false, [] { return std::string(kMapping); });
     if (!node.IsDefined()) return;
-    if constexpr (requires { read_short_form(key, state_.folder, *to); }) {
-      if (node.IsScalar() && read_short_form(node.Scalar(), state_.folder, to.emplace())) return;
+    if constexpr (requires { parse_shorthand(key, state_.folder, *to); }) {
+      if (node.IsScalar() && parse_shorthand(node.Scalar(), state_.folder, to.emplace())) return;
     }
-    read_mapping(node, below(key), to.emplace());
+    read_mapping(node, child_path(key), to.emplace());
   }
   template <class Struct>
   void blocks(std::string_view key, std::vector<Struct>& to, std::size_t least, std::size_t most,
@@ -87,24 +87,24 @@ class MappingReader {
       return "a list of " + std::to_string(least) + " to " + std::to_string(most) + " mappings";
     };
     // Sites may have it by default.
-    const YAML::Node node = take(key, least > 0 && to.empty(), allowed);
+    const YAML::Node node = consume_key(key, least > 0 && to.empty(), allowed);
     if (!node.IsDefined()) return;
-    const std::string path = below(key);
+    const std::string path = child_path(key);
     if constexpr (std::is_same_v<Struct, LimitConfig>) {
       // One limit needs no list around it.
       if (node.IsMap()) {
         to.assign(1, {});
-        state_.problems.note(path + "[0]", place_of(node));
+        state_.problems.record_position(path + "[0]", position_of(node));
         return read_mapping(node, path, to.front());
       }
     }
-    if (!node.IsSequence()) return wrong(path, node, allowed());
-    if (node.size() < least || node.size() > most) return wrong(path, node, allowed());
+    if (!node.IsSequence()) return report_invalid(path, node, allowed());
+    if (node.size() < least || node.size() > most) return report_invalid(path, node, allowed());
     to.clear();
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
       Struct& made = to.emplace_back();
-      if constexpr (std::is_same_v<Struct, SiteConfig>) begin_site(made);
+      if constexpr (std::is_same_v<Struct, SiteConfig>) apply_site_defaults(made);
       read_mapping(member, path + "[" + std::to_string(i++) + "]", made);
     }
   }
@@ -117,36 +117,36 @@ class MappingReader {
  private:
   static constexpr std::string_view kMapping = "a mapping (key: value)";
 
-  void begin_site(SiteConfig& site) const;
+  void apply_site_defaults(SiteConfig& site) const;
 
-  std::string below(std::string_view key) const {
+  std::string child_path(std::string_view key) const {
     return path_.empty() ? std::string(key) : path_ + "." + std::string(key);
   }
-  void wrong(const std::string& path, const YAML::Node& node, std::string_view allowed) {
-    state_.problems.wrong(path, shown(node), allowed);
+  void report_invalid(const std::string& path, const YAML::Node& node, std::string_view allowed) {
+    state_.problems.add_invalid_value(path, describe_node(node), allowed);
   }
   // Returns the value of a key and notes the key as known. Undefined when the key is missing; a missing
   // required key is reported.
   template <class Describe>
-  YAML::Node take(std::string_view key, bool required, Describe&& allowed) {
+  YAML::Node consume_key(std::string_view key, bool required, Describe&& allowed) {
     known_.push_back(key);
     const YAML::Node node = lookup(key);
     if (!node.IsDefined() && required && !is_partial_)
-      state_.problems.wrong(below(key), "nothing", allowed());
+      state_.problems.add_invalid_value(child_path(key), "nothing", allowed());
     return node;
   }
   YAML::Node lookup(std::string_view key);
   // The same for a value that is a mapping of pairs. Any other value is reported, and undefined here.
   template <class Kind>
-  YAML::Node take_pairs(std::string_view key, Kind kind, const Allowed& allowed) {
-    const YAML::Node node = take(key, allowed.required, [&] { return std::string(expected(kind)); });
+  YAML::Node consume_mapping(std::string_view key, Kind kind, const ValueConstraints& allowed) {
+    const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
     if (!node.IsDefined() || (node.IsMap() && node.size() <= kMaxKeys)) return node;
-    wrong(below(key), node, expected(kind));
+    report_invalid(child_path(key), node, expected(kind));
     return YAML::Node(YAML::NodeType::Undefined);
   }
   template <class Struct>
   void read_mapping(const YAML::Node& node, const std::string& path, Struct& to) {
-    if (!node.IsMap()) return wrong(path, node, kMapping);
+    if (!node.IsMap()) return report_invalid(path, node, kMapping);
     MappingReader reader(state_, node, path);
     visit(reader, to);
     reader.finish();
@@ -154,54 +154,57 @@ class MappingReader {
       apply(*to.settings, state_.default_site.emplace());
   }
   template <class Kind>
-  void scalar(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed) {
-    const YAML::Node node = take(key, allowed.required, [&] { return expected_within(kind, allowed); });
+  void read_scalar(std::string_view key, typename Kind::Value& to, Kind kind,
+                   const ValueConstraints& allowed) {
+    const YAML::Node node =
+        consume_key(key, allowed.required, [&] { return describe_allowed_values(kind, allowed); });
     if (!node.IsDefined()) return;
-    const std::string path = below(key);
-    if (!node.IsScalar()) return wrong(path, node, expected_within(kind, allowed));
+    const std::string path = child_path(key);
+    if (!node.IsScalar()) return report_invalid(path, node, describe_allowed_values(kind, allowed));
     auto value = parse(kind, node.Scalar());
     bool fits = value.has_value();
-    if constexpr (Numeric<Kind>) fits = fits && within(kind, *value, allowed);
+    if constexpr (Numeric<Kind>) fits = fits && is_within_bounds(kind, *value, allowed);
     if (!allowed.may_be_empty && node.Scalar().empty()) fits = false;
-    if (!fits) return wrong(path, node, expected_within(kind, allowed));
+    if (!fits) return report_invalid(path, node, describe_allowed_values(kind, allowed));
     if constexpr (std::is_same_v<Kind, FilePath>) *value = resolved_path(state_.folder, std::move(*value));
     to = std::move(*value);
   }
   // A list that may be written as a single value if it has one member.
   template <class Kind>
-  void one_or_list(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed) {
+  void read_scalar_or_list(std::string_view key, typename Kind::Value& to, Kind kind,
+                           const ValueConstraints& allowed) {
     const YAML::Node node = lookup(key);
-    if (!node.IsDefined() || !node.IsScalar()) return list(key, to, kind, allowed);
+    if (!node.IsDefined() || !node.IsScalar()) return read_list(key, to, kind, allowed);
     known_.push_back(key);
-    auto member = parse_member(kind, node.Scalar());
-    if (!member) return wrong(below(key), node, expected(kind));
+    auto member = parse_list_item(kind, node.Scalar());
+    if (!member) return report_invalid(child_path(key), node, expected(kind));
     to.assign(1, *std::move(member));
   }
   template <class Kind>
-  void list(std::string_view key, typename Kind::Value& to, Kind kind, const Allowed& allowed) {
-    const YAML::Node node = take(key, allowed.required, [&] { return std::string(expected(kind)); });
+  void read_list(std::string_view key, typename Kind::Value& to, Kind kind, const ValueConstraints& allowed) {
+    const YAML::Node node = consume_key(key, allowed.required, [&] { return std::string(expected(kind)); });
     if (!node.IsDefined()) return;
-    const std::string path = below(key);
+    const std::string path = child_path(key);
     const bool fits =
         node.IsSequence() && node.size() <= kMaxListMembers && (allowed.may_be_empty || node.size() > 0);
-    if (!fits) return wrong(path, node, expected(kind));
+    if (!fits) return report_invalid(path, node, expected(kind));
     to.clear();
     std::size_t i = 0;
     for (const YAML::Node& member : node) {
       const std::string at = path + "[" + std::to_string(i++) + "]";
-      state_.problems.note(at, place_of(member));
-      auto value = member.IsScalar() ? parse_member(kind, member.Scalar()) : std::nullopt;
+      state_.problems.record_position(at, position_of(member));
+      auto value = member.IsScalar() ? parse_list_item(kind, member.Scalar()) : std::nullopt;
       if constexpr (std::is_same_v<Kind, FilePaths>) {
         if (value) *value = resolved_path(state_.folder, std::move(*value));
       }
       if (value)
         to.push_back(std::move(*value));
       else
-        wrong(at, member, expected(kind));
+        report_invalid(at, member, expected(kind));
     }
   }
 
-  ReadState& state_;
+  ConfigReadState& state_;
   const YAML::Node& mapping_;  // outlives the reader
   std::string path_;
   struct Entry {
@@ -215,11 +218,11 @@ class MappingReader {
 };
 
 // Parses `text` (one YAML document, a mapping) into `to`; mistakes go to the state's problems.
-YAML::Node parse_document(std::string_view text, Problems& problems);
+YAML::Node parse_document(std::string_view text, Diagnostics& problems);
 
 // Returns false when the text is not a document and `to` holds nothing that could be checked.
 template <class Root>
-bool read_document(std::string_view text, ReadState& state, Root& to) {
+bool read_document(std::string_view text, ConfigReadState& state, Root& to) {
   const YAML::Node document = parse_document(text, state.problems);
   if (!state.problems.empty()) return false;
   MappingReader reader(state, document, "");
@@ -231,11 +234,11 @@ bool read_document(std::string_view text, ReadState& state, Root& to) {
 // Reads a whole configuration. `check(config, problems)` adds the mistakes that no key shows by itself.
 template <class Root, class Check>
 Result<Root> read_config(std::string_view text, const std::string& name, Check&& check) {
-  Problems problems(name);
-  ReadState state{problems, folder_of(name)};
+  Diagnostics problems(name);
+  ConfigReadState state{problems, parent_directory(name)};
   Root config;
   if (read_document(text, state, config)) check(config, problems);
-  if (!problems.empty()) return refused(problems);
+  if (!problems.empty()) return to_config_failure(problems);
   return config;
 }
 

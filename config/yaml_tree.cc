@@ -89,10 +89,10 @@ bool YamlTree::erase(std::string_view key) {
 }
 
 Result<YamlTree> parse_yaml_tree(std::string_view text, const std::string& name) {
-  Problems problems(name);
+  Diagnostics problems(name);
   const YAML::Node root = parse_document(text, problems);
   if (problems.empty()) return tree_of_node(root);
-  return refused(problems);
+  return to_config_failure(problems);
 }
 
 Result<std::string> read_yaml_text(const std::string& path) { return read_file(path); }

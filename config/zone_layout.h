@@ -16,7 +16,7 @@ struct ZoneLayout {
     std::size_t site = 0;  // an index of FleetConfig::sites
     std::string region;    // not empty: the name of the site in this region, for `region_redirect`
   };
-  std::vector<dns::Name> further_zones;
+  std::vector<dns::Name> additional_zones;
   std::vector<dns::Record> records;
   std::vector<SteeredName> steered;
 };

@@ -2,7 +2,7 @@
 
 namespace meridian::config {
 
-dns::Type type_of(RecordType type) {
+dns::Type to_dns_type(RecordType type) {
   constexpr dns::Type kTypes[] = {dns::Type::kA,     dns::Type::kAaaa,  dns::Type::kCaa,
                                   dns::Type::kCname, dns::Type::kHttps, dns::Type::kMx,
                                   dns::Type::kNs,    dns::Type::kSrv,   dns::Type::kTxt};
@@ -23,7 +23,7 @@ Result<dns::Name> parse_zone_contact(const SteeringConfig& steering) {
   return dns::Name::parse(text);
 }
 
-Result<dns::Name> name_in_zone(const SteeringConfig& steering, const std::string& name) {
+Result<dns::Name> parse_name_in_zone(const SteeringConfig& steering, const std::string& name) {
   return dns::Name::parse_owner(name, zone_name(steering));
 }
 

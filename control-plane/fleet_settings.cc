@@ -13,13 +13,14 @@ namespace {
 
 Result<FleetSettings> settings_in(const std::string& document) {
   config::Warnings warnings;
-  const Result<config::FleetConfig> fleet = config::load_fleet_text(document, "document", warnings);
+  const Result<config::FleetConfig> fleet = config::parse_fleet_config(document, "document", warnings);
   if (!fleet) return Failure(fleet.error());
   for (const std::string& warning : warnings) std::fprintf(stderr, "meridian-control: %s\n", warning.c_str());
   FleetSettings settings;
-  settings.health = health_orders(*fleet);
+  settings.health = health_probe_settings(*fleet);
   if (fleet->steering && !fleet->regions.empty())
-    settings.steering = std::make_shared<const steering::Snapshot>(steering::snapshot_of(*fleet));
+    settings.steering =
+        std::make_shared<const steering::SteeringSnapshot>(steering::make_steering_snapshot(*fleet));
   if (fleet->steering) {
     for (const config::NameServerConfig& server : fleet->steering->name_servers)
       settings.name_servers.insert(settings.name_servers.end(), server.addresses.begin(),
@@ -39,26 +40,26 @@ Result<FleetSettings> settings_in(const std::string& document) {
 
 FleetSettingsReader::FleetSettingsReader(ClusterLog& log, BlockingThread& thread, Changed changed)
     : log_(log), thread_(thread), changed_(std::move(changed)) {
-  log_.add(*this);
+  log_.add_observer(*this);
 }
 
-FleetSettingsReader::~FleetSettingsReader() { log_.remove(*this); }
+FleetSettingsReader::~FleetSettingsReader() { log_.remove_observer(*this); }
 
-void FleetSettingsReader::look(const State& state) {
-  const wire::FleetDocument* const document = state.config().fleet().stable();
+void FleetSettingsReader::reload_if_changed(const ClusterState& state) {
+  const wire::FleetConfigVersion* const document = state.config().fleet().stable();
   if (document == nullptr || document->version == version_) return;
   version_ = document->version;
-  thread_.ask([text = document->text] { return settings_in(*text); },
-              [this, version = version_](Result<FleetSettings> settings) {
-                if (version != version_) return;
-                if (!settings) return complain(settings.error());
-                settings->version = version;
-                changed_(*settings);
-              });
+  thread_.submit_job([text = document->text] { return settings_in(*text); },
+                     [this, version = version_](Result<FleetSettings> settings) {
+                       if (version != version_) return;
+                       if (!settings) return log_parse_error(settings.error());
+                       settings->version = version;
+                       changed_(*settings);
+                     });
 }
 
 // A node of a later release has checked the document.
-void FleetSettingsReader::complain(const Error& error) const {
+void FleetSettingsReader::log_parse_error(const Error& error) const {
   std::fprintf(
       stderr,
       "meridian-control: cannot read version %llu of the configuration, so the last one stays in use for "

@@ -17,9 +17,9 @@ namespace meridian::control {
 // The parts of the fleet's document that the leader's duties need.
 struct FleetSettings {
   std::uint64_t version = 0;
-  std::optional<HealthOrders> health;  // nothing: the document has no such block
+  std::optional<HealthProbeSettings> health;  // nothing: the document has no such block
   // The regions and the classes of sites; nullptr: the document has no `steering`, or no regions.
-  std::shared_ptr<const steering::Snapshot> steering;
+  std::shared_ptr<const steering::SteeringSnapshot> steering;
   std::shared_ptr<const acme::Settings> acme;  // nullptr: the document has no such block
   std::vector<SocketAddress> name_servers;     // the addresses in `steering.name_servers`
 };
@@ -35,12 +35,12 @@ class FleetSettingsReader final : private LogObserver {
   FleetSettingsReader& operator=(const FleetSettingsReader&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry>) override {
-    look(*state);
+  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
+    reload_if_changed(*state);
   }
-  void on_reset(const std::shared_ptr<const State>& state) override { look(*state); }
-  void look(const State& state);
-  void complain(const Error& error) const;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override { reload_if_changed(*state); }
+  void reload_if_changed(const ClusterState& state);
+  void log_parse_error(const Error& error) const;
 
   ClusterLog& log_;
   BlockingThread& thread_;

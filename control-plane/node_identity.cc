@@ -9,27 +9,28 @@
 namespace meridian::control {
 namespace {
 
-constexpr std::int64_t kLeastRenewalPauseMs = 1000;
+constexpr std::int64_t kMinRenewalPauseMs = 1000;
 // In pieces, as the clock of the wall may be set.
-constexpr std::int64_t kMostRenewalPauseMs = 60'000;
+constexpr std::int64_t kMaxRenewalPauseMs = 60'000;
 
 }  // namespace
 
-NodeIdentity::NodeIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
-                           const TlsServerOptions& given, std::string ca_file, std::optional<Own> own)
+NodeTlsIdentity::NodeTlsIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
+                                 const TlsServerOptions& given, std::string ca_file,
+                                 std::optional<ClusterCertOptions> own)
     : loop_(loop),
       log_(log),
       context_(std::move(context)),
       given_(given),
       ca_file_(std::move(ca_file)),
       own_(std::move(own)),
-      timer_(loop, [this] { consider(); }) {
-  log_.add(*this);
+      timer_(loop, [this] { refresh_certificates(); }) {
+  log_.add_observer(*this);
 }
 
-NodeIdentity::~NodeIdentity() { log_.remove(*this); }
+NodeTlsIdentity::~NodeTlsIdentity() { log_.remove_observer(*this); }
 
-Result<void> NodeIdentity::sign(const Membership& members, TlsServerOptions& to) {
+Result<void> NodeTlsIdentity::issue_certificate(const Membership& members, TlsServerOptions& to) {
   Result<std::string> key = make_private_key();
   if (!key) return Failure(key.error());
   const Result<std::string> request = make_certificate_request(*key, "node");
@@ -45,29 +46,29 @@ Result<void> NodeIdentity::sign(const Membership& members, TlsServerOptions& to)
   return {};
 }
 
-void NodeIdentity::consider() {
+void NodeTlsIdentity::refresh_certificates() {
   const Membership& members = log_.state()->members();
-  std::string trusted = members.trusted();
+  std::string trusted = members.trusted_ca_pem();
   // A certificate that was signed in the future was signed by a wrong clock: others may not accept it yet.
   const std::int64_t now_ms = loop_.wall_ms();
   const bool is_due = own_ && (now_ms >= renew_ms_ || now_ms < signed_ms_);
   if (trusted.empty()) return;
   if (trusted == trusted_ && !is_due) {
-    if (own_) look_again(renew_ms_ - now_ms);
+    if (own_) schedule_refresh(renew_ms_ - now_ms);
     return;
   }
   TlsServerOptions options = given_;
   options.client_ca_pem = trusted;
-  options.client_may_be_unknown = true;
+  options.allow_unverified_clients = true;
   Result<void> done;
-  if (own_) done = sign(members, options);
-  if (done) done = context_->replace(options);
+  if (own_) done = issue_certificate(members, options);
+  if (done) done = context_->replace_options(options);
   if (done && trusted != trusted_) {
     trusted_ = std::move(trusted);
     if (const auto written = write_private_file(ca_file_, trusted_); !written)
       std::fprintf(stderr, "meridian-control: %s\n", written.error().context.c_str());
     std::fprintf(stderr, "meridian-control: the cluster's authority is %s; its certificate is in %s\n",
-                 fingerprint_text(*members.signing()).c_str(), ca_file_.c_str());
+                 fingerprint_text(*members.signing_ca()).c_str(), ca_file_.c_str());
   }
   if (!done) {
     std::fprintf(
@@ -75,11 +76,11 @@ void NodeIdentity::consider() {
         "meridian-control: cannot renew the listener's certificate, so the old one stays in use: %s\n",
         done.error().context.c_str());
   }
-  if (own_ || !done) look_again(done ? renew_ms_ - loop_.wall_ms() : kLeastRenewalPauseMs * 10);
+  if (own_ || !done) schedule_refresh(done ? renew_ms_ - loop_.wall_ms() : kMinRenewalPauseMs * 10);
 }
 
-void NodeIdentity::look_again(std::int64_t pause_ms) {
-  timer_.arm(std::clamp(pause_ms, kLeastRenewalPauseMs, kMostRenewalPauseMs));
+void NodeTlsIdentity::schedule_refresh(std::int64_t pause_ms) {
+  timer_.arm(std::clamp(pause_ms, kMinRenewalPauseMs, kMaxRenewalPauseMs));
 }
 
 }  // namespace meridian::control

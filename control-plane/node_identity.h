@@ -15,37 +15,39 @@ namespace meridian::control {
 // Keeps the listener's certificate and its trusted authorities current, as the log names them. The
 // certificate is the operator's, or one of the cluster's own authority, which this class signs, keeps in
 // memory alone, and renews. On the log's loop.
-class NodeIdentity final : private LogObserver {
+class NodeTlsIdentity final : private LogObserver {
  public:
   // For a certificate of the cluster's own authority.
-  struct Own {
-    Own(ClusterAuthority& by, std::vector<std::string> for_names, std::int64_t lives_ms)
+  struct ClusterCertOptions {
+    ClusterCertOptions(ClusterCa& by, std::vector<std::string> for_names, std::int64_t lives_ms)
         : authority(by), names(std::move(for_names)), life_ms(lives_ms) {}
-    ClusterAuthority& authority;
+    ClusterCa& authority;
     std::vector<std::string> names;
     std::int64_t life_ms;
   };
   // `given`: the operator's settings. `ca_file`: the file to which the authorities' certificates are written,
   // for people and other programs; they are no secret.
-  NodeIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
-               const TlsServerOptions& given, std::string ca_file, std::optional<Own> own);
-  ~NodeIdentity();
-  NodeIdentity(const NodeIdentity&) = delete;
-  NodeIdentity& operator=(const NodeIdentity&) = delete;
+  NodeTlsIdentity(EventLoop& loop, ClusterLog& log, std::shared_ptr<TlsServerContext> context,
+                  const TlsServerOptions& given, std::string ca_file, std::optional<ClusterCertOptions> own);
+  ~NodeTlsIdentity();
+  NodeTlsIdentity(const NodeTlsIdentity&) = delete;
+  NodeTlsIdentity& operator=(const NodeTlsIdentity&) = delete;
 
  private:
-  void on_entries(const std::shared_ptr<const State>&, std::span<const Entry>) override { consider(); }
-  void on_reset(const std::shared_ptr<const State>&) override { consider(); }
-  void consider();
-  void look_again(std::int64_t pause_ms);
-  [[nodiscard]] Result<void> sign(const Membership& members, TlsServerOptions& to);
+  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
+    refresh_certificates();
+  }
+  void on_reset(const std::shared_ptr<const ClusterState>&) override { refresh_certificates(); }
+  void refresh_certificates();
+  void schedule_refresh(std::int64_t pause_ms);
+  [[nodiscard]] Result<void> issue_certificate(const Membership& members, TlsServerOptions& to);
 
   EventLoop& loop_;
   ClusterLog& log_;
   const std::shared_ptr<TlsServerContext> context_;
   const TlsServerOptions given_;
   const std::string ca_file_;
-  const std::optional<Own> own_;
+  const std::optional<ClusterCertOptions> own_;
   std::string trusted_;
   // When the own certificate was signed, and when it must be replaced.
   std::int64_t signed_ms_ = 0, renew_ms_ = 0;

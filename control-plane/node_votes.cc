@@ -8,8 +8,8 @@
 namespace meridian::control {
 namespace {
 
-wire::FollowedEdge followed(const EdgeRecord& record) {
-  wire::FollowedEdge edge;
+wire::EdgeRecordView followed(const EdgeRecord& record) {
+  wire::EdgeRecordView edge;
   edge.name = record.name;
   edge.region = record.region;
   edge.addresses = record.addresses;
@@ -20,38 +20,40 @@ wire::FollowedEdge followed(const EdgeRecord& record) {
 
 }  // namespace
 
-Result<std::unique_ptr<NodeVotes>> NodeVotes::create(const config::ControlConfig& config, Parts parts) {
-  std::unique_ptr<NodeVotes> votes(new NodeVotes(std::move(parts)));
-  auto observer = open_observer(
+Result<std::unique_ptr<NodeHealthObserver>> NodeHealthObserver::create(const config::ControlConfig& config,
+                                                                       Dependencies parts) {
+  std::unique_ptr<NodeHealthObserver> votes(new NodeHealthObserver(std::move(parts)));
+  auto observer = create_node_observer(
       "meridian-control", *config.observe, config.observe->secret_file, /*trusts_regions=*/false,
-      {.loop = votes->parts_.loop, .news = votes->parts_.news, .say = votes->parts_.say});
+      {.loop = votes->parts_.loop, .on_update = votes->parts_.on_update, .say = votes->parts_.say});
   if (!observer) return Failure(observer.error());
   votes->observer_ = *std::move(observer);
-  votes->parts_.log.add(*votes);
-  votes->use_edges(*votes->parts_.log.state());
+  votes->parts_.log.add_observer(*votes);
+  votes->update_probed_edges(*votes->parts_.log.state());
   return votes;
 }
 
-NodeVotes::NodeVotes(Parts parts) : parts_(std::move(parts)) {}
+NodeHealthObserver::NodeHealthObserver(Dependencies parts) : parts_(std::move(parts)) {}
 
-NodeVotes::~NodeVotes() { parts_.log.remove(*this); }
+NodeHealthObserver::~NodeHealthObserver() { parts_.log.remove_observer(*this); }
 
-void NodeVotes::on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) {
+void NodeHealthObserver::on_entries(const std::shared_ptr<const ClusterState>& state,
+                                    std::span<const LogEntry> entries) {
   const bool has_edge =
-      std::any_of(entries.begin(), entries.end(), [](const Entry& entry) { return entry.kind == "edge"; });
-  if (has_edge) use_edges(*state);
+      std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "edge"; });
+  if (has_edge) update_probed_edges(*state);
 }
 
-void NodeVotes::use_edges(const State& state) {
+void NodeHealthObserver::update_probed_edges(const ClusterState& state) {
   probe::ObservedEdges edges;
-  for (const auto& [name, record] : state.members().edges()) edges.take(followed(record));
-  observer_->use_edges(edges.all());
+  for (const auto& [name, record] : state.members().edges()) edges.apply_edge_update(followed(record));
+  observer_->set_edges(edges.participating_edges());
 }
 
-void NodeVotes::report(stats::Scrape& scrape) const {
+void NodeHealthObserver::report(stats::MetricSink& scrape) const {
   if (observer_->neighbours() == nullptr) return;
-  for (const auto& [address, is_heard] : observer_->neighbours()->presence())
-    scrape.set(stats::Sourced::kControlNeighbours, is_heard ? 1 : 0, {address});
+  for (const auto& [address, is_heard] : observer_->neighbours()->liveness_by_address())
+    scrape.set(stats::SourcedMetric::kControlNeighbours, is_heard ? 1 : 0, {address});
 }
 
 }  // namespace meridian::control

@@ -16,34 +16,37 @@ namespace meridian::control {
 
 // This node as an observer of regions, with its neighbours: other control nodes, and name servers. On the
 // log's loop.
-class NodeVotes final : private LogObserver {
+class NodeHealthObserver final : private LogObserver {
  public:
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
     ClusterLog& log;
-    std::shared_ptr<const AddressRules> reach;  // which addresses edges may have
-    std::function<void()> news;
+    std::shared_ptr<const OutboundAddressRules> reach;  // which addresses edges may have
+    std::function<void()> on_update;
     std::function<void(const std::string&)> say;
   };
   // The configuration has `observe`.
-  [[nodiscard]] static Result<std::unique_ptr<NodeVotes>> create(const config::ControlConfig& config,
-                                                                 Parts parts);
-  ~NodeVotes();
-  NodeVotes(const NodeVotes&) = delete;
-  NodeVotes& operator=(const NodeVotes&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<NodeHealthObserver>> create(const config::ControlConfig& config,
+                                                                          Dependencies parts);
+  ~NodeHealthObserver();
+  NodeHealthObserver(const NodeHealthObserver&) = delete;
+  NodeHealthObserver& operator=(const NodeHealthObserver&) = delete;
 
-  void use(const std::optional<HealthOrders>& orders) { control::use(orders, parts_.reach, *observer_); }
+  void set_health_settings(const std::optional<HealthProbeSettings>& orders) {
+    control::configure_observer(orders, parts_.reach, *observer_);
+  }
   // Reports the observations of this node and its neighbours.
-  void report(stats::Scrape& scrape) const;
-  std::vector<Witness> witnesses() { return witnesses_of(*observer_); }
+  void report(stats::MetricSink& scrape) const;
+  std::vector<ObserverReport> witnesses() { return collect_node_reports(*observer_); }
 
  private:
-  explicit NodeVotes(Parts parts);
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) override;
-  void on_reset(const std::shared_ptr<const State>& state) override { use_edges(*state); }
-  void use_edges(const State& state);
+  explicit NodeHealthObserver(Dependencies parts);
+  void on_entries(const std::shared_ptr<const ClusterState>& state,
+                  std::span<const LogEntry> entries) override;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override { update_probed_edges(*state); }
+  void update_probed_edges(const ClusterState& state);
 
-  const Parts parts_;
+  const Dependencies parts_;
   std::unique_ptr<probe::NodeObserver> observer_;
 };
 

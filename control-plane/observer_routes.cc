@@ -20,12 +20,12 @@ ObserverRoutes::ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::K
 void ObserverRoutes::handle(RouteId, const ApiRequest& request) {
   if (!request.call->is_open()) return;
   if (request.call->session())
-    return request.answer(problem(403, "role", "A browser cannot register as an observer."));
+    return request.respond(problem_response(403, "role", "A browser cannot register as an observer."));
   const Result<std::uint16_t> port = probe::parse_observer_registration(request.call->body());
-  if (!port) return request.answer(problem(400, "invalid-request", port.error().context));
-  ApiAnswer answer;
-  answer.body = serialize(registry_.join(request.call->peer(), *port, loop_.clock().mono_ms()));
-  request.answer(answer);
+  if (!port) return request.respond(problem_response(400, "invalid-request", port.error().context));
+  ApiResponse answer;
+  answer.body = serialize(registry_.register_observer(request.call->peer(), *port, loop_.clock().mono_ms()));
+  request.respond(answer);
 }
 
 }  // namespace meridian::control

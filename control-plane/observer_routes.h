@@ -16,7 +16,9 @@ class ObserverRoutes final : public RouteHandler {
   // The observers' secret is derived from the cluster key, so that all control nodes hand out the same one.
   ObserverRoutes(EventLoop& loop, const std::optional<Aes256Gcm::Key>& cluster_key);
 
-  void allow(std::vector<SocketAddress> name_servers) { registry_.allow(std::move(name_servers)); }
+  void set_allowed_name_servers(std::vector<SocketAddress> name_servers) {
+    registry_.set_allowed_addresses(std::move(name_servers));
+  }
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:

@@ -26,12 +26,10 @@ struct Flags {
 
 using Checked = config::CommandLine<config::ControlConfig>;
 
-Checked refused(std::string_view message) {
-  return config::refused_command_line("meridian-control", message);
-}
+Checked refused(std::string_view message) { return config::usage_error("meridian-control", message); }
 
 Checked with_flags(config::ControlConfig config, const Flags& flags) {
-  if (const std::string problem = config::take_address("--listen", flags.listen, config.listen);
+  if (const std::string problem = config::parse_address_option("--listen", flags.listen, config.listen);
       !problem.empty())
     return refused(problem);
   if (!flags.data.empty()) config.data_folder = flags.data;
@@ -71,12 +69,12 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   add_options(app, flags);
   if (auto end = config::read_command_line(app, argc, argv)) return {*end, ""};
   if (flags.file.empty()) return {with_flags({}, flags), flags.restore};
-  Result<config::ControlConfig> loaded = config::load_control(flags.file);
+  Result<config::ControlConfig> loaded = config::load_control_config(flags.file);
   if (!loaded) return {{std::nullopt, loaded.error().context + "\n", 2}, ""};
   return {with_flags(*std::move(loaded), flags), flags.restore};
 }
 
-config::CommandText command_text() {
+config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-control"};
   add_options(app, flags);

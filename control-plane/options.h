@@ -13,6 +13,6 @@ struct CommandLine : config::CommandLine<config::ControlConfig> {
 // Reads the command line, and the file that it names; flags win over the file.
 CommandLine parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription command_text();
 
 }  // namespace meridian::control

@@ -31,7 +31,7 @@ constexpr std::int64_t kTroubleMs = 2000;
 std::string machine_name() {
   std::array<char, 256> name{};
   if (gethostname(name.data(), name.size() - 1) != 0 || name[0] == '\0') return "control";
-  return std::string(name.data()).substr(0, kMostNameBytes);
+  return std::string(name.data()).substr(0, kMaxNameBytes);
 }
 
 // Makes a folder and its missing parents. Syncs each parent, because a log is lost with its folder, however
@@ -46,7 +46,7 @@ Result<void> make_folder(const std::filesystem::path& path) {
   }
   std::filesystem::create_directory(path, error);
   if (!error) std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-  if (!error && sync_folder(parent.empty() ? "." : parent.string())) return {};
+  if (!error && sync_directory(parent.empty() ? "." : parent.string())) return {};
   if (!error) error = std::error_code(errno, std::generic_category());
   return fail(ErrorCode::kIo, ErrorSource::kOperator,
               "cannot create " + path.string() + ": " + error.message());
@@ -97,8 +97,8 @@ ApiServer::Limits server_limits(const config::ControlConfig& config) {
   return limits;
 }
 
-RateLimits::Limits rate_limits(const config::ControlRatesConfig& config) {
-  RateLimits::Limits limits;
+ApiRateLimiter::Limits rate_limits(const config::ControlRatesConfig& config) {
+  ApiRateLimiter::Limits limits;
   const auto limit = [](unsigned rate, unsigned burst) {
     return RateLimit{static_cast<double>(rate), static_cast<double>(burst)};
   };
@@ -122,12 +122,12 @@ Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& co
   program->resolver_ = Resolver::create(*program->loop_, {});
   if (const auto made = make_folder(config.data_folder); !made) return Failure(made.error());
   if (const auto opened = program->open_store(); !opened) return Failure(opened.error());
-  if (const auto opened = program->open_keys(); !opened) return Failure(opened.error());
-  program->assemble();
-  if (const auto opened = program->open_votes(); !opened) return Failure(opened.error());
+  if (const auto opened = program->load_cluster_key(); !opened) return Failure(opened.error());
+  program->create_components();
+  if (const auto opened = program->start_health_observer(); !opened) return Failure(opened.error());
   if (const auto opened = program->open_listener(); !opened) return Failure(opened.error());
   program->watch_ =
-      std::make_unique<Timer>(*program->loop_, [self = program.get()] { self->tell_of_trouble(); });
+      std::make_unique<Timer>(*program->loop_, [self = program.get()] { self->log_store_problems(); });
   program->watch_->arm(kTroubleMs);
   program->log_->start();
   program->leadership_->start();
@@ -136,8 +136,8 @@ Result<std::unique_ptr<Program>> Program::create(const config::ControlConfig& co
 
 Result<void> Program::open_store() {
   if (config_.etcd) return open_etcd(*config_.etcd);
-  const std::string path = log_file(config_);
-  Result<std::unique_ptr<SqliteFile>> file = SqliteFile::open(path);
+  const std::string path = sqlite_log_path(config_);
+  Result<std::unique_ptr<SqliteLogFile>> file = SqliteLogFile::open(path);
   if (!file) return Failure(file.error());
   if ((*file)->is_replaced()) begin_era(**file);
   auto store = std::make_unique<SqliteStore>(*loop_, *std::move(file), path);
@@ -146,8 +146,8 @@ Result<void> Program::open_store() {
   return {};
 }
 
-void Program::begin_era(SqliteFile& file) const {
-  const Result<std::uint64_t> seq = begin_era_of_backup(file, node_name(config_), loop_->wall_ms());
+void Program::begin_era(SqliteLogFile& file) const {
+  const Result<std::uint64_t> seq = start_era_after_restore(file, node_name(config_), loop_->wall_ms());
   if (!seq) {
     say("this log was restored from a backup, and a new era cannot begin before the next start: " +
         seq.error().context);
@@ -166,7 +166,7 @@ Result<void> Program::open_etcd(const config::ControlEtcdConfig& etcd) {
   }
   EtcdOptions options;
   for (const std::string& endpoint : etcd.endpoints) {
-    Result<http::ClientServer> server = http::parse_server(endpoint, etcd_tls_);
+    Result<http::ServerEndpoint> server = http::parse_server_url(endpoint, etcd_tls_);
     if (!server) return Failure(server.error());
     options.endpoints.push_back(*std::move(server));
   }
@@ -178,7 +178,7 @@ Result<void> Program::open_etcd(const config::ControlEtcdConfig& etcd) {
   return {};
 }
 
-void Program::assemble() {
+void Program::create_components() {
   log_ = std::make_unique<ClusterLog>(*loop_, *store_, node_name(config_), log_limits(config_));
   thread_ = std::make_unique<BlockingThread>(*loop_);
   purge_thread_ = std::make_unique<BlockingThread>(*loop_);
@@ -186,72 +186,74 @@ void Program::assemble() {
   const auto complain = [](const std::string& why) {
     say("cannot compact the log, which keeps growing: " + why);
   };
-  leadership_ = std::make_unique<Leadership>(*loop_, *store_, *log_,
-                                             Leadership::Window{config_.log_window, config_.log_bytes},
-                                             Leadership::Aids{thread_.get(), complain});
-  bootstrap_ = std::make_unique<Bootstrap>(*loop_, *log_, *leadership_, config_.data_folder + "/admin.token");
+  leadership_ = std::make_unique<LeaderElection>(
+      *loop_, *store_, *log_, LeaderElection::RetentionWindow{config_.log_window, config_.log_bytes},
+      LeaderElection::Options{thread_.get(), complain});
+  bootstrap_ = std::make_unique<AdminTokenBootstrap>(*loop_, *log_, *leadership_,
+                                                     config_.data_folder + "/admin.token");
   streams_ = std::make_unique<EdgeStreams>(*loop_, *log_, stream_limits(config_));
   rollout_ = std::make_unique<RolloutController>(*loop_, *log_, *leadership_, config_.edge_silence_ms,
                                                  [this] { return observed_edges(); });
-  rates_ = std::make_unique<RateLimits>(rate_limits(config_.rates));
-  if (authority_ != nullptr) {
-    keeper_ = std::make_unique<AuthorityKeeper>(*loop_, *log_, *leadership_, *authority_,
-                                                config_.certificate_life_ms);
+  rates_ = std::make_unique<ApiRateLimiter>(rate_limits(config_.rates));
+  if (cluster_ca_ != nullptr) {
+    ca_controller_ = std::make_unique<CaRotationController>(*loop_, *log_, *leadership_, *cluster_ca_,
+                                                            config_.certificate_life_ms);
   }
   reports_ =
       std::make_unique<EdgeReports>(EdgeReports::Limits{config_.edge_silence_ms, config_.edge_late_ms});
-  stats::Sheet& sheet = registry_->add_sheet();
-  log_->time_appends([&sheet](std::int64_t us) { sheet.observe(stats::kControlAppendTime, us); });
-  purge_times_ = std::make_unique<PurgeTimes>(*loop_, *log_, *reports_, sheet);
+  stats::ThreadCounters& sheet = registry_->add_thread_counters();
+  log_->set_append_latency_callback(
+      [&sheet](std::int64_t us) { sheet.observe(stats::kControlAppendTime, us); });
+  purge_times_ = std::make_unique<PurgeLatencyTracker>(*loop_, *log_, *reports_, sheet);
   health_ =
       std::make_unique<HealthController>(*loop_, *log_, *leadership_, *reports_, config_.edge_silence_ms);
-  load_ = std::make_unique<LoadKeeper>(*loop_, *log_, *leadership_, *reports_);
-  maps_ = std::make_unique<MapController>(*loop_, *log_, *leadership_, *load_, map_thread_.get());
-  assemble_certificates();
+  load_ = std::make_unique<ClientLoadAggregator>(*loop_, *log_, *leadership_, *reports_);
+  maps_ = std::make_unique<SteeringMapController>(*loop_, *log_, *leadership_, *load_, map_thread_.get());
+  create_acme_components();
   settings_ = std::make_unique<FleetSettingsReader>(*log_, *thread_, [this](const FleetSettings& settings) {
-    health_->use(settings.health ? std::optional(settings.health->rules) : std::nullopt);
-    if (node_votes_ != nullptr) node_votes_->use(settings.health);
-    observers_->allow(settings.name_servers);
-    maps_->use({settings.version, settings.steering, settings.health.has_value()});
-    certificates_->use(settings.acme);
-    if (certificate_keeper_ != nullptr) certificate_keeper_->use(settings.acme);
+    health_->set_rules(settings.health ? std::optional(settings.health->rules) : std::nullopt);
+    if (node_votes_ != nullptr) node_votes_->set_health_settings(settings.health);
+    observers_->set_allowed_name_servers(settings.name_servers);
+    maps_->set_fleet_inputs({settings.version, settings.steering, settings.health.has_value()});
+    certificates_->set_acme_settings(settings.acme);
+    if (certificate_controller_ != nullptr) certificate_controller_->set_settings(settings.acme);
   });
-  drains_ = std::make_unique<DrainKeeper>(*loop_, *log_, *leadership_);
+  drains_ = std::make_unique<DrainExpiryController>(*loop_, *log_, *leadership_);
   steering_ = std::make_unique<SteeringRoutes>(*log_, *maps_, thread_.get());
   regions_ = std::make_unique<RegionRoutes>(*loop_, *log_, *health_, *reports_);
-  targets_ = std::make_unique<TargetRoutes>(*loop_, *log_, *reports_, config_.edge_silence_ms);
-  const auto reach = config::origin_rules(config_.listen, config_.allow_origins);
+  targets_ = std::make_unique<PrometheusTargetRoutes>(*loop_, *log_, *reports_, config_.edge_silence_ms);
+  const auto reach = config::origin_address_rules(config_.listen, config_.allow_origins);
   live_ = std::make_unique<LiveRoutes>(*loop_, *log_, *reports_);
   edges_ = std::make_unique<EdgeRoutes>(
-      *loop_, *log_, *streams_, *reports_, authority_.get(),
-      EdgeRoutes::Limits{config_.certificate_life_ms, config_.join_token_life_ms, reach, say, thread_.get(),
-                         [this](const std::string& edge) { return live_->questions_for(edge); }});
-  receipts_ = std::make_unique<Receipts>(*loop_, *log_, *reports_);
+      *loop_, *log_, *streams_, *reports_, cluster_ca_.get(),
+      EdgeRoutes::Options{config_.certificate_life_ms, config_.join_token_life_ms, reach, say, thread_.get(),
+                          [this](const std::string& edge) { return live_->queries_for_edge(edge); }});
+  receipts_ = std::make_unique<PurgeReceiptRoutes>(*loop_, *log_, *reports_);
   console_ = std::make_unique<ConsoleRoutes>(*loop_, *log_, *sessions_, config_.nodes);
   site_history_ = std::make_unique<SiteHistory>(*loop_, *reports_);
   traffic_ = std::make_unique<TrafficRoutes>(*site_history_);
   overview_ = std::make_unique<OverviewRoutes>(*loop_, *log_, *reports_, *site_history_, *health_,
                                                thread_.get(), config_.edge_silence_ms);
-  RouteHandlers::Parts parts{*loop_,
-                             *store_,
-                             *log_,
-                             *streams_,
-                             *registry_,
-                             *rates_,
-                             *rollout_,
-                             thread_.get(),
-                             purge_thread_.get(),
-                             LogRoutes::Limits{config_.past_states, config_.log_reads},
-                             config_.config_checks,
-                             reach,
-                             say,
-                             edges_.get(),
-                             receipts_.get(),
-                             copier_,
-                             regions_.get(),
-                             steering_.get(),
-                             targets_.get(),
-                             live_.get()};
+  RouteHandlers::Dependencies parts{*loop_,
+                                    *store_,
+                                    *log_,
+                                    *streams_,
+                                    *registry_,
+                                    *rates_,
+                                    *rollout_,
+                                    thread_.get(),
+                                    purge_thread_.get(),
+                                    LogRoutes::Limits{config_.past_states, config_.log_reads},
+                                    config_.config_checks,
+                                    reach,
+                                    say,
+                                    edges_.get(),
+                                    receipts_.get(),
+                                    copier_,
+                                    regions_.get(),
+                                    steering_.get(),
+                                    targets_.get(),
+                                    live_.get()};
   parts.observers = observers_.get();
   parts.console = console_.get();
   parts.overview = overview_.get();
@@ -261,34 +263,36 @@ void Program::assemble() {
     return oldest_reported_node(*reports_, log_->state()->members().edges(), loop_->now_ms());
   };
   handlers_ = std::make_unique<RouteHandlers>(parts);
-  api_ = std::make_unique<Api>(*loop_, *log_, *rates_, handlers_->by_group(), sessions_.get());
+  api_ =
+      std::make_unique<ApiDispatcher>(*loop_, *log_, *rates_, handlers_->table_by_group(), sessions_.get());
 }
 
-void Program::assemble_certificates() {
+void Program::create_acme_components() {
   certificates_ = std::make_unique<CertificateRoutes>(*loop_, *log_, secrets_.get(), config_.heartbeat_ms);
   if (secrets_ == nullptr) return;
-  allowed_resolver_ = std::make_unique<probe::AllowedResolver>(
-      *resolver_, config::origin_rules(config_.listen, config_.allow_origins));
-  certificate_keeper_ = std::make_unique<CertificateKeeper>(CertificateKeeper::Parts{
-      *loop_, *allowed_resolver_, *log_, *leadership_, *secrets_, certificates_->edges(), say});
+  allowed_resolver_ = std::make_unique<probe::FilteringResolver>(
+      *resolver_, config::origin_address_rules(config_.listen, config_.allow_origins));
+  certificate_controller_ =
+      std::make_unique<FleetCertificateController>(FleetCertificateController::Dependencies{
+          *loop_, *allowed_resolver_, *log_, *leadership_, *secrets_, certificates_->edges(), say});
 }
 
-Result<void> Program::open_votes() {
+Result<void> Program::start_health_observer() {
   if (!config_.observe) return {};
-  auto votes =
-      NodeVotes::create(config_, {.loop = *loop_,
-                                  .log = *log_,
-                                  .reach = config::origin_rules(config_.listen, config_.allow_origins),
-                                  .news = [this] { health_->on_news(); },
-                                  .say = say});
+  auto votes = NodeHealthObserver::create(
+      config_, {.loop = *loop_,
+                .log = *log_,
+                .reach = config::origin_address_rules(config_.listen, config_.allow_origins),
+                .on_update = [this] { health_->on_probe_update(); },
+                .say = say});
   if (!votes) return Failure(votes.error());
   node_votes_ = *std::move(votes);
-  health_->use_nodes([this] { return node_votes_->witnesses(); });
+  health_->set_node_report_source([this] { return node_votes_->witnesses(); });
   return {};
 }
 
 // Edges identify themselves by certificates, so they can join only where there is TLS.
-Result<void> Program::open_keys() {
+Result<void> Program::load_cluster_key() {
   const Result<std::optional<Aes256Gcm::Key>> key = open_cluster_key(config_);
   if (!key && config_.tls) return Failure(key.error());
   // Without the cluster's key a node knows only its own sessions, until it restarts.
@@ -297,9 +301,9 @@ Result<void> Program::open_keys() {
   sessions_ = std::make_unique<ConsoleSessions>(key && *key ? **key : own, config_.tls.has_value());
   observers_ = std::make_unique<ObserverRoutes>(*loop_, key ? *key : std::nullopt);
   if (!config_.tls) return {};
-  if (*key) authority_ = std::make_unique<ClusterAuthority>(**key);
+  if (*key) cluster_ca_ = std::make_unique<ClusterCa>(**key);
   if (*key) secrets_ = std::make_unique<CertificateSecrets>(**key);
-  if (authority_ != nullptr || !config_.tls->own) return {};
+  if (cluster_ca_ != nullptr || !config_.tls->own) return {};
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "tls.own needs a cluster key: set cluster_key");
 }
 
@@ -310,7 +314,7 @@ TlsServerOptions Program::listener_options() const {
   return options;
 }
 
-std::vector<std::string> Program::own_names() const {
+std::vector<std::string> Program::certificate_names() const {
   std::vector<std::string> names = config_.tls->names;
   names.push_back(machine_name());
   names.push_back("localhost");
@@ -328,26 +332,26 @@ std::vector<ObservedEdge> Program::observed_edges() const {
     edge.name = name;
     edge.region = record.region;
     edge.labels.assign(record.labels.begin(), record.labels.end());
-    if (const EdgeReports::Known* const known = reports_->find(name)) {
-      const wire::Report& said = known->report;
+    if (const EdgeReports::EdgeStatus* const known = reports_->find(name)) {
+      const wire::EdgeStatusReport& said = known->report;
       edge.report = ObservedReport{said.started_ms, said.after_crash, said.draining, said.config_version,
                                    said.refused,    said.requests,    said.errors};
-      edge.heard_ms = known->heard_ms;
+      edge.last_report_ms = known->received_ms;
     }
   }
   return edges;
 }
 
 // Says on standard error what /readyz does not: why the log is not current, whenever that changes.
-void Program::tell_of_trouble() {
-  const std::string full = store_->full();
-  const std::string trouble =
-      !log_->is_current() ? "the log is not current: " + log_->why_not()
-      : !full.empty() ? "the log takes no commands: " + full + ". " + std::string(store_->no_room().remedy)
-                      : "";
-  if (trouble != last_trouble_) {
+void Program::log_store_problems() {
+  const std::string full = store_->full_reason();
+  const std::string trouble = !log_->is_current() ? "the log is not current: " + log_->not_current_reason()
+                              : !full.empty()     ? "the log takes no commands: " + full + ". " +
+                                                    std::string(store_->store_full_message().remedy)
+                                              : "";
+  if (trouble != last_problem_) {
     say(trouble.empty() ? "the log is current again" : trouble);
-    last_trouble_ = trouble;
+    last_problem_ = trouble;
   }
   watch_->arm(kTroubleMs);
 }
@@ -357,21 +361,21 @@ Result<void> Program::open_listener() {
     auto made = TlsServerContext::create(listener_options());
     if (!made) return Failure(made.error());
     tls_ = *std::move(made);
-    std::optional<NodeIdentity::Own> own;
-    if (config_.tls->own) own.emplace(*authority_, own_names(), config_.certificate_life_ms);
-    identity_ = std::make_unique<NodeIdentity>(*loop_, *log_, tls_, listener_options(),
-                                               config_.data_folder + "/ca.pem", std::move(own));
+    std::optional<NodeTlsIdentity::ClusterCertOptions> own;
+    if (config_.tls->own) own.emplace(*cluster_ca_, certificate_names(), config_.certificate_life_ms);
+    identity_ = std::make_unique<NodeTlsIdentity>(*loop_, *log_, tls_, listener_options(),
+                                                  config_.data_folder + "/ca.pem", std::move(own));
   }
   Result<ListenSocket> socket = ListenSocket::open(config_.listen);
   if (!socket) return Failure(socket.error());
   server_ = std::make_unique<ApiServer>(*loop_, *api_, server_limits(config_));
   server_->listen(*std::move(socket), tls_);
-  source_ = registry_->add_source([this](stats::Scrape& scrape) { report(scrape); });
+  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report(scrape); });
   return {};
 }
 
 void Program::run() {
-  const Heartbeat heartbeat(*loop_, {}, watchdog_interval_ms());
+  const SystemdWatchdog heartbeat(*loop_, {}, watchdog_interval_ms());
   loop_->run();
 }
 
@@ -380,12 +384,12 @@ void Program::reload() {
     if (!reloaded)
       say("cannot reload the certificate, so the old one stays in use: " + reloaded.error().context);
   };
-  if (etcd_tls_ != nullptr) complain(etcd_tls_->replace(etcd_tls_options(*config_.etcd)));
+  if (etcd_tls_ != nullptr) complain(etcd_tls_->replace_options(etcd_tls_options(*config_.etcd)));
   // The cluster's own certificate is not read from a file.
   if (tls_ != nullptr && !config_.tls->own) complain(tls_->reload());
 }
 
-void Program::end() {
+void Program::begin_shutdown() {
   if (drain_ != nullptr) return;
   drain_ = std::make_unique<Timer>(*loop_, [this] { loop_->stop(); });
   drain_->arm(config_.drain_timeout_ms);
@@ -394,8 +398,8 @@ void Program::end() {
     if (--parts_to_end_ == 0) loop_->stop();
   };
   api_->begin_drain();
-  streams_->end_all();
-  receipts_->end_all();
+  streams_->end_all_streams();
+  receipts_->end_all_streams();
   server_->drain(ended);
   leadership_->resign(ended);
 }

@@ -43,13 +43,13 @@ class Program {
 
   const SocketAddress& address() const { return server_->address(); }
   EventLoop& loop() { return *loop_; }
-  std::string store() const { return store_->description(); }
+  std::string store_description() const { return store_->description(); }
 
   // Serves until end().
   void run();
   // On the loop: gives the lease back, ends streams, and lets running requests finish, for at most
   // `drain_timeout`.
-  void end();
+  void begin_shutdown();
   // Reloads the certificates. On failure the old ones stay in use, and standard error says why.
   void reload();
 
@@ -58,17 +58,17 @@ class Program {
   [[nodiscard]] Result<void> open_store();
   [[nodiscard]] Result<void> open_etcd(const config::ControlEtcdConfig& etcd);
   // In a log that was put in the place of another one.
-  void begin_era(SqliteFile& file) const;
+  void begin_era(SqliteLogFile& file) const;
   [[nodiscard]] Result<void> open_listener();
-  [[nodiscard]] Result<void> open_keys();
-  void assemble();
-  void assemble_certificates();
-  [[nodiscard]] Result<void> open_votes();
-  void tell_of_trouble();
+  [[nodiscard]] Result<void> load_cluster_key();
+  void create_components();
+  void create_acme_components();
+  [[nodiscard]] Result<void> start_health_observer();
+  void log_store_problems();
   std::vector<ObservedEdge> observed_edges() const;
   TlsServerOptions listener_options() const;
-  std::vector<std::string> own_names() const;
-  void report(stats::Scrape& scrape) const;
+  std::vector<std::string> certificate_names() const;
+  void report(stats::MetricSink& scrape) const;
 
   // In the order of use: each member may use those before it.
   const config::ControlConfig config_;
@@ -76,51 +76,51 @@ class Program {
   std::unique_ptr<stats::Registry> registry_;
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
-  std::unique_ptr<Store> store_;
+  std::unique_ptr<LogStore> store_;
   LogCopier* copier_ = nullptr;                   // the store, if it can copy its log
   std::unique_ptr<BlockingThread> thread_;        // for long computations
   std::unique_ptr<BlockingThread> purge_thread_;  // for large purges alone
   std::unique_ptr<BlockingThread> map_thread_;    // for the map of who serves whom alone
   std::unique_ptr<ClusterLog> log_;
-  std::unique_ptr<Leadership> leadership_;
-  std::unique_ptr<Bootstrap> bootstrap_;
+  std::unique_ptr<LeaderElection> leadership_;
+  std::unique_ptr<AdminTokenBootstrap> bootstrap_;
   std::unique_ptr<EdgeStreams> streams_;
-  std::unique_ptr<RateLimits> rates_;
-  std::unique_ptr<ClusterAuthority> authority_;  // nullptr: edges cannot join
-  std::unique_ptr<AuthorityKeeper> keeper_;
+  std::unique_ptr<ApiRateLimiter> rates_;
+  std::unique_ptr<ClusterCa> cluster_ca_;  // nullptr: edges cannot join
+  std::unique_ptr<CaRotationController> ca_controller_;
   std::unique_ptr<CertificateSecrets> secrets_;  // nullptr: the same
   std::unique_ptr<Resolver> allowed_resolver_;   // for the urls of the fleet's document
-  std::unique_ptr<CertificateKeeper> certificate_keeper_;
+  std::unique_ptr<FleetCertificateController> certificate_controller_;
   std::unique_ptr<CertificateRoutes> certificates_;
   std::unique_ptr<EdgeReports> reports_;
-  std::unique_ptr<PurgeTimes> purge_times_;
+  std::unique_ptr<PurgeLatencyTracker> purge_times_;
   std::unique_ptr<RolloutController> rollout_;
   std::unique_ptr<HealthController> health_;
-  std::unique_ptr<LoadKeeper> load_;
-  std::unique_ptr<MapController> maps_;
-  std::unique_ptr<NodeVotes> node_votes_;  // nullptr: this node does not observe
+  std::unique_ptr<ClientLoadAggregator> load_;
+  std::unique_ptr<SteeringMapController> maps_;
+  std::unique_ptr<NodeHealthObserver> node_votes_;  // nullptr: this node does not observe
   std::unique_ptr<ObserverRoutes> observers_;
   std::unique_ptr<FleetSettingsReader> settings_;
-  std::unique_ptr<DrainKeeper> drains_;
+  std::unique_ptr<DrainExpiryController> drains_;
   std::unique_ptr<LiveRoutes> live_;
   std::unique_ptr<EdgeRoutes> edges_;
-  std::unique_ptr<Receipts> receipts_;
+  std::unique_ptr<PurgeReceiptRoutes> receipts_;
   std::unique_ptr<RegionRoutes> regions_;
   std::unique_ptr<SteeringRoutes> steering_;
-  std::unique_ptr<TargetRoutes> targets_;
+  std::unique_ptr<PrometheusTargetRoutes> targets_;
   std::unique_ptr<ConsoleSessions> sessions_;
   std::unique_ptr<ConsoleRoutes> console_;
   std::unique_ptr<SiteHistory> site_history_;
   std::unique_ptr<TrafficRoutes> traffic_;
   std::unique_ptr<OverviewRoutes> overview_;
   std::unique_ptr<RouteHandlers> handlers_;
-  std::unique_ptr<Api> api_;
+  std::unique_ptr<ApiDispatcher> api_;
   std::shared_ptr<TlsServerContext> tls_;
-  std::unique_ptr<NodeIdentity> identity_;
+  std::unique_ptr<NodeTlsIdentity> identity_;
   std::unique_ptr<ApiServer> server_;
-  std::unique_ptr<stats::Registry::Source> source_;
+  std::unique_ptr<stats::Registry::SourceHandle> source_;
   std::unique_ptr<Timer> watch_;
-  std::string last_trouble_;  // the last trouble that was reported on standard error
+  std::string last_problem_;  // the last trouble that was reported on standard error
   std::unique_ptr<Timer> drain_;
   int parts_to_end_ = 0;
 };

@@ -4,19 +4,19 @@
 
 namespace meridian::control {
 
-std::string log_file(const config::ControlConfig& config) { return config.data_folder + "/log.db"; }
+std::string sqlite_log_path(const config::ControlConfig& config) { return config.data_folder + "/log.db"; }
 
-Result<std::string> restore(const config::ControlConfig& config, const std::string& backup) {
+Result<std::string> restore_node_log(const config::ControlConfig& config, const std::string& backup) {
   if (config.etcd) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "the log is in etcd, so restore it with the tools of etcd: stop all nodes and etcd servers, "
                 "and run for each server: etcdctl snapshot restore " +
                     backup + " --data-dir FOLDER (from etcd 3.6 on: etcdutl snapshot restore)");
   }
-  const Result<RestoredLog> restored = restore_backup(backup, log_file(config));
+  const Result<RestoredLog> restored = restore_backup(backup, sqlite_log_path(config));
   if (!restored) return Failure(restored.error());
   std::string said = "restored the log up to entry " + std::to_string(restored->seq);
-  if (!restored->kept.empty()) said += "; the log that was there is now " + restored->kept;
+  if (!restored->old_log_path.empty()) said += "; the log that was there is now " + restored->old_log_path;
   return said + "; start the node";
 }
 

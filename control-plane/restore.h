@@ -8,10 +8,11 @@
 namespace meridian::control {
 
 // Where a node without etcd has its log.
-std::string log_file(const config::ControlConfig& config);
+std::string sqlite_log_path(const config::ControlConfig& config);
 
 // Puts a backup in the place of the log of this node, which must be stopped. Returns a sentence for the
 // operator.
-[[nodiscard]] Result<std::string> restore(const config::ControlConfig& config, const std::string& backup);
+[[nodiscard]] Result<std::string> restore_node_log(const config::ControlConfig& config,
+                                                   const std::string& backup);
 
 }  // namespace meridian::control

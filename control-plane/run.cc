@@ -21,19 +21,19 @@ int serve(const config::ControlConfig& config) {
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
     if (signal == SIGHUP) return (*program)->reload();
-    tell_systemd("STOPPING=1");
-    (*program)->end();
+    notify_systemd("STOPPING=1");
+    (*program)->begin_shutdown();
   });
-  std::fprintf(stderr, "meridian-control: the log is in %s\n", (*program)->store().c_str());
+  std::fprintf(stderr, "meridian-control: the log is in %s\n", (*program)->store_description().c_str());
   std::printf("listening on %s\n", (*program)->address().to_string().c_str());
   std::fflush(stdout);
-  tell_systemd("READY=1");
+  notify_systemd("READY=1");
   (*program)->run();
   return 0;
 }
 
 int restore_and_report(const config::ControlConfig& config, const std::string& backup) {
-  const auto restored = restore(config, backup);
+  const auto restored = restore_node_log(config, backup);
   if (restored) {
     std::printf("%s\n", restored->c_str());
     return 0;

@@ -43,11 +43,11 @@ config::CommandLine<Flags> parse_command_line(int argc, const char* const* argv)
   add_options(app, flags);
   if (const auto end = config::read_command_line(app, argc, argv)) return *end;
   if (flags.config.empty() && flags.origin.empty())
-    return config::refused_command_line("meridian-edge", "set --config FILE or --origin URL; see --help");
+    return config::usage_error("meridian-edge", "set --config FILE or --origin URL; see --help");
   return {flags, "", 0};
 }
 
-config::CommandText command_text() {
+config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-edge"};
   add_options(app, flags);

@@ -18,6 +18,6 @@ struct Flags {
 
 config::CommandLine<Flags> parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription command_text();
 
 }  // namespace meridian::edge

@@ -33,11 +33,11 @@ void say(const std::string& line) { std::fprintf(stderr, "meridian-edge: %s\n", 
 Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
   if (!flags.config.empty()) {
     config::Warnings warnings = logged;
-    auto loaded = config::load_edge(flags.config, warnings);
+    auto loaded = config::load_edge_config(flags.config, warnings);
     if (std::exchange(logged, warnings) != warnings) std::for_each(warnings.begin(), warnings.end(), say);
     return loaded;
   }
-  auto made = config::edge_from_flags(flags.listen, flags.origin);
+  auto made = config::edge_config_from_flags(flags.listen, flags.origin);
   if (!made || flags.admin.empty()) return made;
   auto address = SocketAddress::parse(flags.admin);
   if (!address) return Failure(address.error());
@@ -46,16 +46,16 @@ Result<config::EdgeConfig> load(const Flags& flags, config::Warnings& logged) {
 }
 
 // Logs the line, and shows it in `systemctl status` until the next one.
-void say_status(const std::string& line) {
+void log_status(const std::string& line) {
   say(line);
-  tell_systemd("STATUS=" + line);
+  notify_systemd("STATUS=" + line);
 }
 
 // SIGHUP reloads, SIGTERM and SIGINT drain (a second one exits at once), and SIGUSR2
 // upgrades.
 class SignalHandler {
  public:
-  SignalHandler(EventLoop& loop, Server& server, Admin* admin, Upgrade& upgrade)
+  SignalHandler(EventLoop& loop, Server& server, AdminApi* admin, Upgrade& upgrade)
       : loop_(loop), server_(server), admin_(admin), upgrade_(upgrade) {}
 
   void on_signal(int signal) {
@@ -77,7 +77,7 @@ class SignalHandler {
   }
 
   void upgrade() {
-    if (server_.draining()) return say_status("upgrade refused: this process is draining");
+    if (server_.draining()) return log_status("upgrade refused: this process is draining");
     // The successor claims the sockets in this order, beginning with the admin listener.
     std::vector<const ListenSocket*> sockets;
     if (admin_ != nullptr) sockets.push_back(&admin_->socket());
@@ -86,8 +86,8 @@ class SignalHandler {
     auto started = upgrade_.start(sockets, ssd_copy_limit_ms(server_.config()), [this](bool serves) {
       if (!serves) {
         server_.set_successor_may_serve(false);
-        if (const auto announced = server_.announce(); !announced) say(announced.error().context);
-        return say_status("upgrade failed: the new process " + std::to_string(upgrade_.successor()) +
+        if (const auto announced = server_.announce_addresses(); !announced) say(announced.error().context);
+        return log_status("upgrade failed: the new process " + std::to_string(upgrade_.successor_pid()) +
                           " exited before it was ready, so this one continues to serve");
       }
       // Listening stops first: after the handover this process may miss purges, and revalidates every
@@ -96,19 +96,19 @@ class SignalHandler {
     });
     if (started) return;
     server_.set_successor_may_serve(upgrade_.running());
-    say_status("upgrade refused: " + started.error().context);
+    log_status("upgrade refused: " + started.error().context);
   }
 
   void hand_over() {
     say("upgraded: the new process serves, and this one drains");
-    server_.hand_over();
-    if (admin_ != nullptr) admin_->hand_over();
+    server_.hand_over_to_successor();
+    if (admin_ != nullptr) admin_->hand_over_socket();
     finish();
   }
 
   void drain() {
     if (server_.draining()) return loop_.stop();
-    tell_systemd("STOPPING=1");
+    notify_systemd("STOPPING=1");
     if (upgrade_.running()) say("upgrade cancelled: this process was asked to shut down");
     upgrade_.abandon();
     finish();
@@ -122,7 +122,7 @@ class SignalHandler {
 
   EventLoop& loop_;
   Server& server_;
-  Admin* admin_;
+  AdminApi* admin_;
   Upgrade& upgrade_;
 };
 
@@ -148,7 +148,7 @@ int check(const Flags& flags) {
   for (const std::string& warning : *warnings) say(warning);
   for (const std::string& warning : client_certificate_warnings(**table, system_clock().wall_ms()))
     say(warning);
-  if (const std::string warning = config::warning_about_weights(*config); !warning.empty()) say(warning);
+  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty()) say(warning);
   for (const std::string& warning : geo_warnings(*config)) say(warning);
   std::printf("%s is valid\n", config->source.c_str());
   return 0;
@@ -162,12 +162,12 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
   };
   auto loop = EventLoop::create();
   if (!loop) return give_up(loop.error());
-  Predecessor predecessor;
+  PredecessorProcess predecessor;
   InheritedSockets inherited = predecessor.sockets();
   config::Warnings logged;
   auto first = load(flags, logged);
   if (!first) return give_up(first.error());
-  std::unique_ptr<Admin> admin;
+  std::unique_ptr<AdminApi> admin;
   std::optional<ListenSocket> admin_socket;
   if (first->admin.address.valid()) {
     auto socket = inherited.take_or_open(first->admin.address, 128);
@@ -179,11 +179,11 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
       &predecessor);
   if (!server) return give_up(server.error());
   if (admin_socket) {
-    auto opened = Admin::open(**loop, **server, *std::move(admin_socket));
+    auto opened = AdminApi::open(**loop, **server, *std::move(admin_socket));
     if (!opened) return give_up(opened.error());
     admin = *std::move(opened);
   }
-  if (SsdKeeper* ssd = (*server)->cache().ssd()) ssd->tell(say);
+  if (SsdTierController* ssd = (*server)->cache().ssd()) ssd->set_log_callback(say);
   Upgrade upgrade(**loop, program, arguments, (*server)->cache().ssd_handover());
   SignalHandler handler(**loop, **server, admin.get(), upgrade);
   SignalWatch signals(**loop, kSignals, [&handler](int signal) { handler.on_signal(signal); });
@@ -191,12 +191,12 @@ int serve(const Flags& flags, const std::string& program, const std::vector<std:
     std::printf("listening on %s\n", address.to_string().c_str());
   if (admin) std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
-  if (auto announced = (*server)->announce(); !announced) return give_up(announced.error());
-  (*server)->take_over();
+  if (auto announced = (*server)->announce_addresses(); !announced) return give_up(announced.error());
+  (*server)->take_over_from_predecessor();
   predecessor.announce_ready();
-  (*server)->follow(predecessor);
-  tell_systemd("READY=1");
-  const Heartbeat heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
+  (*server)->follow_predecessor(predecessor);
+  notify_systemd("READY=1");
+  const SystemdWatchdog heartbeat(**loop, (*server)->workers().loops(), watchdog_interval_ms());
   (*loop)->run();
   admin.reset();
   return 0;

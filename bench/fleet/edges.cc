@@ -16,7 +16,7 @@ void give_up(const std::string& why) {
   std::exit(1);
 }
 
-http::ClientServer server_of(const Target& target) {
+http::ServerEndpoint server_of(const Target& target) {
   std::shared_ptr<TlsClientContext> tls;
   if (target.url.starts_with("https://")) {
     TlsClientOptions options;
@@ -25,7 +25,7 @@ http::ClientServer server_of(const Target& target) {
     if (!made) give_up(made.error().context);
     tls = *std::move(made);
   }
-  auto server = http::parse_server(target.url, std::move(tls));
+  auto server = http::parse_server_url(target.url, std::move(tls));
   if (!server) give_up(server.error().context);
   return *std::move(server);
 }
@@ -57,7 +57,7 @@ void Edges::start(Edge& edge) {
   handlers.on_end = [](const Result<void>& end) {
     give_up("a stream ended: " + (end ? std::string("by the server") : end.error().context));
   };
-  edge.operation = edge.client->stream(request_of(target_, "GET", "/v1/stream"), std::move(handlers));
+  edge.operation = edge.client->send_streaming(request_of(target_, "GET", "/v1/stream"), std::move(handlers));
 }
 
 void Edges::take(Edge& edge, std::string_view bytes) {

@@ -17,7 +17,7 @@ struct Target {
   std::string token;
   std::string ca_file;
 };
-http::ClientServer server_of(const Target& target);
+http::ServerEndpoint server_of(const Target& target);
 // The same for requests of both sides.
 http::ClientRequest request_of(const Target& target, std::string method, std::string path);
 
@@ -53,7 +53,7 @@ class Edges {
 
   EventLoop& loop_;
   const Target target_;
-  const http::ClientServer server_;
+  const http::ServerEndpoint server_;
   const std::unique_ptr<Resolver> resolver_;
   Ledger ledger_;
   std::vector<Edge> edges_;

@@ -66,18 +66,18 @@ class JoinedEdge {
            // All of them have the same address.
            if (answer.status == 429) return join_again_.arm(1000);
            if (answer.status != 201) give_up(token_.edge + " may not join: " + answer.body);
-           joined_ = must(wire::parse_join_answer(answer.body), "the answer to an edge that joins");
+           joined_ = must(wire::parse_join_response(answer.body), "the answer to an edge that joins");
            // Not inside a call of the client that this replaces.
            loop_.post([this] { follow(); });
          });
   }
 
-  http::ClientServer server(const std::string& certificate) const {
+  http::ServerEndpoint server(const std::string& certificate) const {
     TlsClientOptions options;
     options.ca_file = plan_.ca_file;
     options.certificate_pem = certificate;
     if (!certificate.empty()) options.key_pem = key_;
-    return must(http::parse_server(plan_.url, must(TlsClientContext::create(options), "TLS")), plan_.url);
+    return must(http::parse_server_url(plan_.url, must(TlsClientContext::create(options), "TLS")), plan_.url);
   }
 
   void send(const std::string& path, std::string body,
@@ -107,7 +107,7 @@ class JoinedEdge {
     };
     handlers.on_bytes = [this](std::string_view bytes) { take(bytes); };
     handlers.on_end = [this](const Result<void>&) { give_up("the stream of " + token_.edge + " ended"); };
-    stream_ = client_->stream(std::move(request), std::move(handlers));
+    stream_ = client_->send_streaming(std::move(request), std::move(handlers));
   }
 
   void take(std::string_view bytes) {
@@ -125,14 +125,14 @@ class JoinedEdge {
 
   std::vector<wire::SiteTraffic> sites() const {
     std::vector<wire::SiteTraffic> sites;
-    for (std::size_t i = 0; i < std::min(plan_.sites, wire::kMostReportedSites); ++i) {
+    for (std::size_t i = 0; i < std::min(plan_.sites, wire::kMaxReportedSites); ++i) {
       wire::SiteCounts counts;
       counts.requests = 100 + (index_ + i) % 50;
       counts.hits = counts.requests * 9 / 10;
       counts.client_errors = i % 3;
       counts.from_cache = {counts.hits};
       counts.from_origin = {0, 0, counts.requests - counts.hits};
-      const std::size_t site = (index_ * wire::kMostReportedSites + i) % plan_.sites;
+      const std::size_t site = (index_ * wire::kMaxReportedSites + i) % plan_.sites;
       sites.push_back({"site-" + std::to_string(site), kReportsWithSites * kReportMs, counts});
     }
     return sites;
@@ -142,7 +142,7 @@ class JoinedEdge {
     timer_.arm(kReportMs);
     if (std::exchange(is_reporting_, true)) return;
     ++reports_;
-    wire::Report report;
+    wire::EdgeStatusReport report;
     report.edge = token_.edge;
     report.region = joined_.region;
     report.version = "0.1.0";
@@ -167,7 +167,7 @@ class JoinedEdge {
   const std::size_t index_;
   std::function<void()> follows_;
   std::string key_;
-  wire::JoinAnswer joined_;
+  wire::JoinResponse joined_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> operation_;
   std::unique_ptr<Operation> stream_;

@@ -49,7 +49,7 @@ bool Ledger::take_new(std::string_view line, Position& position) {
       break;
   }
   const std::uint64_t chain =
-      wire::next_chain(position.chain, event->seq, event->time_ms, event->kind, event->body);
+      wire::next_chain_checksum(position.chain, event->seq, event->time_ms, event->kind, event->body);
   if (!position.has_snapshot || event->prev != position.seq || event->chain != chain) return false;
   Row row{event->seq, event->prev, position.chain, chain, 0, 0, std::string(line)};
   position.seq = event->seq;

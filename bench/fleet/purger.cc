@@ -26,7 +26,7 @@ Purger::Purger(EventLoop& loop, const Target& target, const Plan& plan)
 }
 
 Purger::~Purger() {
-  watch_.want(false, false);
+  watch_.set_interest(false, false);
   ::close(timer_fd_);
 }
 
@@ -36,12 +36,12 @@ void Purger::run() {
   const auto interval_ns = static_cast<long>(std::max(1e9 / plan_.requests_per_s, 1e6));
   const itimerspec every{{interval_ns / 1'000'000'000, interval_ns % 1'000'000'000}, {0, 1}};
   ::timerfd_settime(timer_fd_, 0, &every, nullptr);
-  watch_.want(true, false);
+  watch_.set_interest(true, false);
   while (receipts_.size() < plan_.requests) loop_.run();
-  watch_.want(false, false);
+  watch_.set_interest(false, false);
 }
 
-void Purger::on_fd(bool, bool) {
+void Purger::on_fd_ready(bool, bool) {
   std::uint64_t passed = 0;
   while (::read(timer_fd_, &passed, sizeof passed) > 0) continue;
   pump();

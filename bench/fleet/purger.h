@@ -40,7 +40,7 @@ class Purger final : private FdHandler {
     std::unique_ptr<Operation> operation;
     std::int64_t due_ns = 0;
   };
-  void on_fd(bool readable, bool writable) override;
+  void on_fd_ready(bool readable, bool writable) override;
   void pump();
   void send(Connection& connection, std::int64_t due_ns);
   void on_answer(Connection& connection, const Result<http::ClientResponse>& answer);
@@ -49,7 +49,7 @@ class Purger final : private FdHandler {
   EventLoop& loop_;
   const Target target_;
   const Plan plan_;
-  const http::ClientServer server_;
+  const http::ServerEndpoint server_;
   const std::unique_ptr<Resolver> resolver_;
   std::vector<Connection> connections_;
   std::vector<Connection*> free_;

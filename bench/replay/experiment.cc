@@ -55,7 +55,7 @@ SsdRow play_two_levels(const Trace& trace, const SsdSettings& settings, Admissio
   const auto footprint = trace.footprint_bytes();
   const std::uint64_t ssd_bytes = settings.ssd.bytes_for(footprint);
   const std::uint64_t mean_bytes = std::max<std::uint64_t>(footprint / trace.object_bytes.size(), 1);
-  ssd::KeepWhatIsUsed keep;
+  ssd::HitCountReinsertion keep;
   TwoLevel::Options options;
   options.ram_bytes = settings.ram.bytes_for(footprint);
   options.max_ram_share = settings.max_object_share;
@@ -65,7 +65,7 @@ SsdRow play_two_levels(const Trace& trace, const SsdSettings& settings, Admissio
   options.write_budget = budget;
   options.promotion_window = promotion_window;
   options.keep = [&](unsigned uses, std::uint64_t bytes, double share, double scarcity) {
-    return keep.keep(uses, bytes, share, scarcity);
+    return keep.should_reinsert(uses, bytes, share, scarcity);
   };
   SsdRow row;
   row.trace = trace.name;

@@ -9,7 +9,7 @@ namespace meridian::replay {
 
 // The RAM tier without its bytes: the tier's own EvictionPolicy behind what the tier tells it, and nothing
 // that decides here. Ids of the trace serve as entry ids.
-class TierCache final : public Cache, EvictionPolicy::Entries {
+class TierCache final : public Cache, EvictionPolicy::EntryAccessor {
  public:
   using OnEvict = std::function<void(ObjectId id, bool reused)>;
   TierCache(std::unique_ptr<EvictionPolicy> policy, const Sizes& sizes, std::uint64_t capacity,

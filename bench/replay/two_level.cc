@@ -67,7 +67,7 @@ TwoLevel::Found TwoLevel::request(ObjectId id) {
   const std::uint64_t bytes = trace_.object_bytes[id];
   const auto window =
       static_cast<std::uint64_t>(options_.promotion_window * static_cast<double>(options_.ram_bytes));
-  if (bytes <= max_ram_object_ && served_.hit(hash_of(id), bytes, window)) {
+  if (bytes <= max_ram_object_ && served_.record_hit(hash_of(id), bytes, window)) {
     ram_.put(id);
     counts_.promotions += 1;
   }
@@ -113,7 +113,7 @@ void TwoLevel::give_up_oldest() {
     const double share = static_cast<double>(kept) / static_cast<double>(options_.segment_bytes);
     const unsigned uses = stored.uses;
     stored = {};
-    if (!options_.keep(uses, bytes, share, admission_.scarcity(now_ms_))) continue;
+    if (!options_.keep(uses, bytes, share, admission_.budget_pressure(now_ms_))) continue;
     kept += bytes;
     append(id);
   }

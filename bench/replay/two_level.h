@@ -65,7 +65,7 @@ class TwoLevel {
   const Trace& trace_;
   Options options_;
   std::uint64_t max_ram_object_;
-  Admission admission_;
+  WriteAdmission admission_;
   TierCache ram_;
   edge::ReuseDistanceFilter served_;  // from SSD
   std::deque<Segment> log_;           // newest last, which is being filled

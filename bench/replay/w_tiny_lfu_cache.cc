@@ -15,7 +15,7 @@ class WTinyLfuCache final : public Cache {
         place_(sizes.size(), Place::kNowhere) {}
 
   bool request(ObjectId id) override {
-    sketch_.set_limit(kSketched * (window_.count() + probation_.count() + protected_.count()));
+    sketch_.reserve_objects(kSketched * (window_.count() + probation_.count() + protected_.count()));
     sketch_.add(hash_of(id));
     switch (place_[id]) {
       case Place::kWindow:

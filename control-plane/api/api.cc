@@ -15,32 +15,35 @@ std::string_view query_of(std::string_view target) {
 
 }  // namespace
 
-void Api::begin_drain() {
+void ApiDispatcher::begin_drain() {
   for (RouteHandler* const handler : handlers_) {
     if (handler != nullptr) handler->begin_drain();
   }
 }
 
-void Api::handle(const std::shared_ptr<ApiCall>& call, bool refreshed) {
+void ApiDispatcher::handle(const std::shared_ptr<ApiCall>& call, bool refreshed) {
   const http::RequestHead& head = call->request();
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   RouteMatch match = find_route(head.method, path);
   if (match.route == nullptr) {
-    if (match.allowed.empty()) return call->answer(problem(404, "no-such-path", "The API has no such path."));
-    ApiAnswer answer = problem(405, "method", "This path allows only " + match.allowed + ".");
+    if (match.allowed.empty())
+      return call->respond(problem_response(404, "no-such-path", "The API has no such path."));
+    ApiResponse answer = problem_response(405, "method", "This path allows only " + match.allowed + ".");
     http::append_field(answer.fields, "Allow", match.allowed);
-    return call->answer(answer);
+    return call->respond(answer);
   }
   // Without the state no caller can be known, and none should count as a stranger who asks too much.
-  if (!match.route->access.is_open() && !log_.has_state())
-    return call->answer(problem(503, "store-unavailable",
-                                "This node cannot check tokens and certificates yet: " +
-                                    std::string(trouble_of(log_)) + ". Try again soon."));
+  if (!match.route->access.is_public() && !log_.has_state())
+    return call->respond(problem_response(
+        503, "store-unavailable",
+        "This node cannot check tokens and certificates yet: " + std::string(unavailability_reason(log_)) +
+            ". Try again soon."));
   ApiRequest request{call, {}, {}, std::string(query_of(head.path)), std::move(match.id)};
-  const Verdict verdict = match.route->access.is_open() ? Verdict() : authorise(*match.route, request);
+  const AuthResult verdict =
+      match.route->access.is_public() ? AuthResult() : authorise(*match.route, request);
   // Health probes share their address with other clients, whose limit must not make the node look ill.
   const bool is_probe = match.route->id == RouteId::kHealth || match.route->id == RouteId::kReady;
-  if (!refreshed && !is_probe && !is_within_limits(request)) return;
+  if (!refreshed && !is_probe && !check_rate_limits(request)) return;
   if (verdict.is_unknown && !refreshed) {
     // Another node may have made it a moment ago. Requests that arrive meanwhile share one look at the log.
     return log_.refresh([this, call] {
@@ -49,48 +52,51 @@ void Api::handle(const std::shared_ptr<ApiCall>& call, bool refreshed) {
   }
   // Other nodes may know a token that this one could not look for.
   if (verdict.is_unknown && !log_.is_current())
-    return call->answer(problem(503, "store-unavailable",
-                                "This node cannot check the token or certificate, because the store does not "
-                                "answer. Try again soon."));
-  if (verdict.refusal) return call->answer(*verdict.refusal);
-  call->read_body(match.route->most_body_bytes,
-                  [this, route = match.route, request = std::move(request)] { go_on(*route, request); });
+    return call->respond(
+        problem_response(503, "store-unavailable",
+                         "This node cannot check the token or certificate, because the store does not "
+                         "answer. Try again soon."));
+  if (verdict.refusal) return call->respond(*verdict.refusal);
+  call->read_body(match.route->max_body_bytes, [this, route = match.route, request = std::move(request)] {
+    dispatch_to_handler(*route, request);
+  });
 }
 
-bool Api::has_lost_session(const ApiCall& call) const {
-  return sessions_ != nullptr && call.session() && !sessions_->goes_on(*call.session(), loop_.wall_ms());
+bool ApiDispatcher::has_session_ended(const ApiCall& call) const {
+  return sessions_ != nullptr && call.session() && !sessions_->is_active(*call.session(), loop_.wall_ms());
 }
 
-bool Api::is_within_limits(const ApiRequest& request) {
+bool ApiDispatcher::check_rate_limits(const ApiRequest& request) {
   const std::int64_t now_ms = loop_.now_ms();
-  RateLimits::Verdict verdict = request.token.id.empty() ? rates_.on_stranger(request.call->peer(), now_ms)
-                                                         : rates_.on_request(request.token.id, now_ms);
-  request.call->add_fields(verdict.fields);
-  if (verdict.refusal) request.answer(*verdict.refusal);
+  ApiRateLimiter::Decision verdict = request.token.id.empty()
+                                         ? rates_.charge_anonymous_request(request.call->peer(), now_ms)
+                                         : rates_.charge_request(request.token.id, now_ms);
+  request.call->add_response_headers(verdict.fields);
+  if (verdict.refusal) request.respond(*verdict.refusal);
   return !verdict.refusal;
 }
 
-void Api::go_on(const Route& route, const ApiRequest& request) {
+void ApiDispatcher::dispatch_to_handler(const Route& route, const ApiRequest& request) {
   // A token or an edge may have been revoked while the body was on its way.
-  const State& state = *log_.state();
+  const ClusterState& state = *log_.state();
   const bool is_revoked = request.edge
-                              ? !is_admitted(*request.edge, state.members(), loop_.wall_ms())
+                              ? !is_edge_authorized(*request.edge, state.members(), loop_.wall_ms())
                               : !request.token.id.empty() && state.token(request.token.id) == nullptr;
   if (is_revoked)
-    return request.answer(
-        problem(401, "token", "The token or certificate of this request has been revoked."));
+    return request.respond(
+        problem_response(401, "token", "The token or certificate of this request has been revoked."));
   RouteHandler* const handler = handlers_[static_cast<std::size_t>(route.group)];
   if (handler != nullptr) return handler->handle(route.id, request);
-  request.answer(problem(404, "no-such-path", "The API has no such path."));
+  request.respond(problem_response(404, "no-such-path", "The API has no such path."));
 }
 
 // An edge is known by the certificate of its connection.
-Api::Verdict Api::authorise_edge(ApiRequest& request) const {
+ApiDispatcher::AuthResult ApiDispatcher::authorise_edge(ApiRequest& request) const {
   const TlsInfo& tls = *request.call->tls();
   EdgePrincipal edge{std::string(tls.client_name), std::string(tls.client_serial), tls.client_until_ms};
   const Membership& members = log_.state()->members();
-  if (!is_admitted(edge, members, loop_.wall_ms()))
-    return {true, problem(403, "edge-unknown", why_not_admitted(edge, members))};
+  if (!is_edge_authorized(edge, members, loop_.wall_ms()))
+    return {true, problem_response(403, "edge-unknown", edge_rejection_message(edge, members))};
   request.token.id = "edge " + edge.name;
   request.token.name = request.token.id;
   request.token.role = Role::kPurger;
@@ -98,7 +104,7 @@ Api::Verdict Api::authorise_edge(ApiRequest& request) const {
   return {};
 }
 
-Api::Verdict Api::identify(ApiRequest& request) const {
+ApiDispatcher::AuthResult ApiDispatcher::authenticate(ApiRequest& request) const {
   constexpr std::string_view kNoToken = "This route needs a token: send Authorization: Bearer mer_...";
   constexpr std::string_view kUnknown =
       "The cluster does not know this token: it was revoked, or belongs to another cluster.";
@@ -107,19 +113,19 @@ Api::Verdict Api::identify(ApiRequest& request) const {
   const auto session =
       sessions_ == nullptr || !text.empty() ? std::nullopt : sessions_->find(fields, loop_.wall_ms());
   const std::string_view id = session ? std::string_view(session->token) : token_id(text);
-  const Token* const token = log_.state()->token(id);
-  if (token == nullptr && !id.empty()) return {true, problem(401, "token", kUnknown)};
-  if (token == nullptr || !(session || is_text_of(*token, text)))
-    return {false, problem(401, "token", text.empty() ? kNoToken : kUnknown)};
-  request.token = session ? in_session(*token) : *token;
+  const ApiToken* const token = log_.state()->token(id);
+  if (token == nullptr && !id.empty()) return {true, problem_response(401, "token", kUnknown)};
+  if (token == nullptr || !(session || verify_token_text(*token, text)))
+    return {false, problem_response(401, "token", text.empty() ? kNoToken : kUnknown)};
+  request.token = session ? with_session_rights(*token) : *token;
   request.session_until_ms = session ? session->until_ms : 0;
-  if (session) request.call->use_session(*session);
+  if (session) request.call->set_session(*session);
   return {};
 }
 
-Api::Verdict Api::authorise(const Route& route, ApiRequest& request) const {
+ApiDispatcher::AuthResult ApiDispatcher::authorise(const Route& route, ApiRequest& request) const {
   const auto refuse = [](int status, std::string_view code, std::string_view detail) {
-    return Verdict{false, problem(status, code, detail)};
+    return AuthResult{false, problem_response(status, code, detail)};
   };
   const http::FieldList& fields = request.call->request().fields;
   if (fields.count(http::FieldId::kAuthorization) > 1)
@@ -130,7 +136,7 @@ Api::Verdict Api::authorise(const Route& route, ApiRequest& request) const {
   if (is_edge) return refuse(403, "role", "An edge may not use this route.");
   if (!route.access.role)
     return refuse(401, "certificate", "This route needs the certificate of an edge, on a TLS connection.");
-  if (Verdict unknown = identify(request); unknown.refusal) return unknown;
+  if (AuthResult unknown = authenticate(request); unknown.refusal) return unknown;
   if (request.token.role < *route.access.role) {
     return refuse(403, "role",
                   "This route needs the role " + std::string(name_of(*route.access.role)) + "; the " +

@@ -6,19 +6,19 @@
 
 namespace meridian::control {
 
-ApiCall::ApiCall(http::Exchange& exchange, std::shared_ptr<BodyBudget> bodies,
+ApiCall::ApiCall(http::Exchange& exchange, std::shared_ptr<RequestBodyBudget> bodies,
                  std::function<void(ApiCall&)> over)
-    : exchange_(&exchange), bodies_(std::move(bodies)), over_(std::move(over)) {
+    : exchange_(&exchange), bodies_(std::move(bodies)), on_finished_(std::move(over)) {
   exchange.set_handler(this);
 }
 
 ApiCall::~ApiCall() { bodies_->used -= body_->size(); }
 
-void ApiCall::read_body(std::size_t most, std::function<void()> ready) {
+void ApiCall::read_body(std::size_t max_bytes, std::function<void()> ready) {
   if (exchange_ == nullptr) return;
-  if (most == 0 || !exchange_->has_request_body()) return ready();
-  most_body_bytes_ = most;
-  if (exchange_->request_length().value_or(0) > most) return refuse_too_large();
+  if (max_bytes == 0 || !exchange_->has_request_body()) return ready();
+  max_body_bytes_ = max_bytes;
+  if (exchange_->request_length().value_or(0) > max_bytes) return refuse_too_large();
   ready_ = std::move(ready);
   exchange_->read_body();
 }
@@ -26,13 +26,14 @@ void ApiCall::read_body(std::size_t most, std::function<void()> ready) {
 void ApiCall::on_request_body(std::string_view bytes, bool last, const http::FieldList&) {
   if (status_ != 0) return;
   const std::size_t size = body_->size() + bytes.size();
-  if (size > most_body_bytes_) return refuse_too_large();
-  const std::size_t most = size > BodyBudget::kLarge ? bodies_->most / 2 : bodies_->most;
-  if (bodies_->used + bytes.size() > most) {
+  if (size > max_body_bytes_) return refuse_too_large();
+  const std::size_t max_bytes =
+      size > RequestBodyBudget::kLarge ? bodies_->max_bytes / 2 : bodies_->max_bytes;
+  if (bodies_->used + bytes.size() > max_bytes) {
     ++bodies_->refused;
     return refuse_body(
-        problem(503, "overloaded",
-                "This node is receiving too many bytes of request bodies at once. Try again soon."));
+        problem_response(503, "overloaded",
+                         "This node is receiving too many bytes of request bodies at once. Try again soon."));
   }
   body_->append(bytes);
   bodies_->used += bytes.size();
@@ -42,14 +43,14 @@ void ApiCall::on_request_body(std::string_view bytes, bool last, const http::Fie
 }
 
 void ApiCall::refuse_too_large() {
-  refuse_body(
-      problem(413, "too-large",
-              "This route accepts a body of at most " + std::to_string(most_body_bytes_) + " bytes."));
+  refuse_body(problem_response(
+      413, "too-large",
+      "This route accepts a body of at most " + std::to_string(max_body_bytes_) + " bytes."));
 }
 
-void ApiCall::refuse_body(const ApiAnswer& why) {
-  exchange_->close_after();
-  answer(why);
+void ApiCall::refuse_body(const ApiResponse& why) {
+  exchange_->close_after_response();
+  respond(why);
 }
 
 void ApiCall::send_head(int status, std::string_view content_type, std::string_view fields,
@@ -67,54 +68,54 @@ void ApiCall::send_head(int status, std::string_view content_type, std::string_v
   exchange_->send_head(start);
 }
 
-void ApiCall::answer(const ApiAnswer& answer) {
+void ApiCall::respond(const ApiResponse& answer) {
   if (exchange_ == nullptr || status_ != 0) return;
   const bool has_body = answer.status != 204 && answer.status != 304;
   send_head(answer.status, answer.body.empty() ? "" : std::string_view(answer.content_type), answer.fields,
             has_body ? std::optional<std::uint64_t>(answer.body.size()) : std::nullopt, answer.cache_control);
   if (exchange_->request().method != http::Method::kHead && !answer.body.empty())
-    exchange_->send_body(Slice::copy_of(answer.body));
+    exchange_->send_body(SharedBytes::copy_of(answer.body));
   exchange_->finish();
 }
 
-void ApiCall::answer(const http::MetricsPage& page) {
+void ApiCall::respond(const http::MetricsPage& page) {
   if (exchange_ == nullptr || status_ != 0) return;
   send_head(200, page.type, page.fields, page.text.size);
   if (exchange_->request().method != http::Method::kHead) exchange_->send_body(page.text);
   exchange_->finish();
 }
 
-void ApiCall::begin_lines() {
+void ApiCall::begin_ndjson_stream() {
   if (exchange_ == nullptr) return;
   is_lines_ = true;
   send_head(200, "application/x-ndjson", "", std::nullopt);
-  if (exchange_->request().method == http::Method::kHead) end_lines();
+  if (exchange_->request().method == http::Method::kHead) end_ndjson_stream();
 }
 
-void ApiCall::send_line(const Slice& line) {
+void ApiCall::send_line(const SharedBytes& line) {
   if (exchange_ != nullptr && is_lines_) exchange_->send_body(line);
 }
 
-void ApiCall::end_lines() {
+void ApiCall::end_ndjson_stream() {
   if (exchange_ != nullptr && is_lines_) exchange_->finish();
   is_lines_ = false;
 }
 
-void ApiCall::begin_bytes(std::uint64_t length, std::string_view content_type) {
+void ApiCall::begin_sized_body(std::uint64_t length, std::string_view content_type) {
   if (exchange_ != nullptr && status_ == 0) send_head(200, content_type, "", length);
 }
 
-void ApiCall::send_bytes(const Slice& piece) {
+void ApiCall::send_body_piece(const SharedBytes& piece) {
   if (exchange_ != nullptr) exchange_->send_body(piece);
 }
 
-void ApiCall::end_bytes() {
+void ApiCall::end_sized_body() {
   if (exchange_ != nullptr) exchange_->finish();
 }
 
-void ApiCall::follow(std::function<void()> drained, std::function<void()> gone) {
+void ApiCall::set_stream_callbacks(std::function<void()> drained, std::function<void()> gone) {
   drained_ = std::move(drained);
-  gone_ = std::move(gone);
+  on_stream_closed_ = std::move(gone);
 }
 
 void ApiCall::on_drained() {
@@ -125,9 +126,9 @@ void ApiCall::on_closed(bool) {
   exchange_ = nullptr;
   drained_ = nullptr;
   ready_ = nullptr;
-  const auto gone = std::exchange(gone_, nullptr);
+  const auto gone = std::exchange(on_stream_closed_, nullptr);
   if (gone) gone();
-  over_(*this);
+  on_finished_(*this);
 }
 
 }  // namespace meridian::control

@@ -21,11 +21,11 @@ namespace meridian::control {
 
 // The memory limit for the bodies of all calls together. Shared by the calls, some of which outlive the
 // listener.
-struct BodyBudget {
+struct RequestBodyBudget {
   // Larger bodies may take half of the memory, so that a few slow ones leave room for reports and most
   // purges.
   static constexpr std::size_t kLarge = std::size_t{256} * 1024;
-  std::size_t most = 256 * 1024 * 1024;
+  std::size_t max_bytes = 256 * 1024 * 1024;
   std::size_t used = 0;
   std::uint64_t refused = 0;  // calls
 };
@@ -35,12 +35,13 @@ struct BodyBudget {
 class ApiCall final : public http::ExchangeHandler, public std::enable_shared_from_this<ApiCall> {
  public:
   // Calls `over` when the exchange has ended.
-  ApiCall(http::Exchange& exchange, std::shared_ptr<BodyBudget> bodies, std::function<void(ApiCall&)> over);
+  ApiCall(http::Exchange& exchange, std::shared_ptr<RequestBodyBudget> bodies,
+          std::function<void(ApiCall&)> over);
   ~ApiCall();
 
   // Reads a body of at most `most` bytes, and then calls `ready` once, perhaps inside. With 0 no body is
   // read. Answers a larger body with 413.
-  void read_body(std::size_t most, std::function<void()> ready);
+  void read_body(std::size_t max_bytes, std::function<void()> ready);
 
   // Whether the client is still there, and its request.
   bool is_open() const { return exchange_ != nullptr; }
@@ -51,37 +52,37 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   // Returns nullptr if the connection is plain.
   const TlsInfo* tls() const { return exchange_->tls(); }
   const SocketAddress& peer() const { return exchange_->peer(); }
-  std::string from() const { return exchange_->peer().ip(); }
+  std::string peer_ip() const { return exchange_->peer().ip(); }
 
   // Adds header fields to the answer, whatever it will be.
-  void add_fields(std::string_view block) { fields_.append(block); }
-  void answer(const ApiAnswer& answer);
-  void answer(const http::MetricsPage& page);
+  void add_response_headers(std::string_view block) { fields_.append(block); }
+  void respond(const ApiResponse& answer);
+  void respond(const http::MetricsPage& page);
 
   // The other kind of answer: lines of JSON, until one side ends them.
-  void begin_lines();
-  void send_line(const Slice& line);
-  void end_lines();
+  void begin_ndjson_stream();
+  void send_line(const SharedBytes& line);
+  void end_ndjson_stream();
   // A third kind: `length` bytes in pieces.
-  void begin_bytes(std::uint64_t length, std::string_view content_type);
-  void send_bytes(const Slice& piece);
-  void end_bytes();
+  void begin_sized_body(std::uint64_t length, std::string_view content_type);
+  void send_body_piece(const SharedBytes& piece);
+  void end_sized_body();
   // Closes the connection at once, and drops what waits for the client.
-  void cut() {
+  void abort_connection() {
     if (exchange_ != nullptr) exchange_->abort();
   }
   // Ends an answer of lines, because the program or the caller's session ends. Other answers continue.
   void drain() {
-    if (is_lines_) end_lines();
+    if (is_lines_) end_ndjson_stream();
   }
   // The session in which a browser has made the call; nothing: the call has a token of its own.
-  void use_session(ConsoleSessions::Session session) { session_ = std::move(session); }
+  void set_session(ConsoleSessions::Session session) { session_ = std::move(session); }
   const std::optional<ConsoleSessions::Session>& session() const { return session_; }
   // Bytes that wait for the client.
   std::size_t queued_bytes() const { return exchange_ == nullptr ? 0 : exchange_->queued_bytes(); }
   // Calls `drained` whenever much less waits for the client than before, and `gone` once when the call is
   // over.
-  void follow(std::function<void()> drained, std::function<void()> gone);
+  void set_stream_callbacks(std::function<void()> drained, std::function<void()> gone);
 
   int status() const { return status_; }
 
@@ -93,19 +94,19 @@ class ApiCall final : public http::ExchangeHandler, public std::enable_shared_fr
   void send_head(int status, std::string_view content_type, std::string_view fields,
                  std::optional<std::uint64_t> length, std::string_view cache_control = "no-store");
   // Answers without reading the rest of the body.
-  void refuse_body(const ApiAnswer& why);
+  void refuse_body(const ApiResponse& why);
   void refuse_too_large();
 
   http::Exchange* exchange_;
-  const std::shared_ptr<BodyBudget> bodies_;
+  const std::shared_ptr<RequestBodyBudget> bodies_;
   std::function<void()> ready_;
-  const std::function<void(ApiCall&)> over_;
+  const std::function<void(ApiCall&)> on_finished_;
   std::function<void()> drained_;
-  std::function<void()> gone_;
+  std::function<void()> on_stream_closed_;
   std::string fields_;
   std::optional<ConsoleSessions::Session> session_;
   const std::shared_ptr<std::string> body_ = std::make_shared<std::string>();
-  std::size_t most_body_bytes_ = 0;
+  std::size_t max_body_bytes_ = 0;
   bool is_lines_ = false;  // the answer is lines, and has not ended
   int status_ = 0;         // 0: not answered
 };

@@ -5,33 +5,34 @@
 
 namespace meridian::control {
 
-bool is_admitted(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms) {
+bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms) {
   const EdgeRecord* const known = members.edge(edge.name);
-  return known != nullptr && known->may_show(edge.serial) && edge.until_ms > wall_ms;
+  return known != nullptr && known->has_certificate_serial(edge.serial) && edge.until_ms > wall_ms;
 }
 
-std::string why_not_admitted(const EdgePrincipal& edge, const Membership& members) {
+std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& members) {
   const EdgeRecord* const known = members.edge(edge.name);
   if (known == nullptr) {
     return "Edge " + edge.name + " was removed from the cluster. To use it again, run `meridian edge add " +
            edge.name + "` and put the new token into the edge's file control.join_token.";
   }
-  const std::string what = known->may_show(edge.serial) ? " has expired" : " was revoked or replaced";
+  const std::string what =
+      known->has_certificate_serial(edge.serial) ? " has expired" : " was revoked or replaced";
   return "The certificate of edge " + edge.name + what + ". Run `meridian edge token " + edge.name +
          "` and put the new token into the edge's file control.join_token.";
 }
 
-Token in_session(Token token) {
+ApiToken with_session_rights(ApiToken token) {
   token.role = std::min(token.role, Role::kOperator);
   return token;
 }
 
-Command command_for(const ApiRequest& request, std::string kind, std::string payload) {
-  Command command;
+LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload) {
+  LogCommand command;
   command.kind = std::move(kind);
   command.payload = std::move(payload);
   command.author = request.token.name;
-  command.from = request.call->from();
+  command.from = request.call->peer_ip();
   if (request.edge) {
     command.edge = request.edge->name;
     command.serial = request.edge->serial;
@@ -41,14 +42,15 @@ Command command_for(const ApiRequest& request, std::string kind, std::string pay
   return command;
 }
 
-void answer_failed(ClusterLog& log, const ApiRequest& request, const Error& error, const Refusal& refusal) {
-  if (error.code != ErrorCode::kInvalid) return request.answer(problem_of(error));
+void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
+                               const RejectionExplainer& refusal) {
+  if (error.code != ErrorCode::kInvalid) return request.respond(response_for_error(error));
   log.refresh([&log, request, error, refusal] {
     // The state may have changed all the same, unseen by this node.
     if (!log.is_current())
-      return request.answer(problem_of({ErrorCode::kUnavailable, ErrorSource::kOperator, true, ""}));
-    const std::optional<ApiAnswer> why = refusal(*log.state());
-    request.answer(why ? *why : problem_of(error));
+      return request.respond(response_for_error({ErrorCode::kUnavailable, ErrorSource::kOperator, true, ""}));
+    const std::optional<ApiResponse> why = refusal(*log.state());
+    request.respond(why ? *why : response_for_error(error));
   });
 }
 

@@ -22,33 +22,34 @@ struct EdgePrincipal {
   std::int64_t until_ms = 0;
 };
 // Whether the cluster has this edge and accepts its certificate, which has not expired.
-bool is_admitted(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms);
+bool is_edge_authorized(const EdgePrincipal& edge, const Membership& members, std::int64_t wall_ms);
 // The reason why the edge is not admitted, and what an operator can do.
-std::string why_not_admitted(const EdgePrincipal& edge, const Membership& members);
+std::string edge_rejection_message(const EdgePrincipal& edge, const Membership& members);
 
 // A call whose caller is known and may use the route.
 struct ApiRequest {
   std::shared_ptr<ApiCall> call;
-  Token token;                        // for an edge: one made up in its name
+  ApiToken token;                     // for an edge: one made up in its name
   std::optional<EdgePrincipal> edge;  // for a caller with a certificate in place of a token
   std::string query;
   std::string id;                     // the {id} of the path
   std::int64_t session_until_ms = 0;  // for a browser that has signed in; 0: the caller has sent its token
 
-  void answer(const ApiAnswer& answer) const { call->answer(answer); }
+  void respond(const ApiResponse& answer) const { call->respond(answer); }
 };
 
 // The rights of a token in a browser that has signed in with it: no more than an operator's. So a stolen
 // session cannot make a token that outlives it.
-Token in_session(Token token);
+ApiToken with_session_rights(ApiToken token);
 
 // A command in the caller's name. The log refuses it when the caller's token or certificate has been revoked.
-Command command_for(const ApiRequest& request, std::string kind, std::string payload);
+LogCommand make_caller_command(const ApiRequest& request, std::string kind, std::string payload);
 
 // Answers a command that has failed. If the log has refused the command, an earlier entry has made it
 // invalid. This node may not have read that entry yet. Once it has, `refusal` gives the reason.
-using Refusal = std::function<std::optional<ApiAnswer>(const State&)>;
-void answer_failed(ClusterLog& log, const ApiRequest& request, const Error& error, const Refusal& refusal);
+using RejectionExplainer = std::function<std::optional<ApiResponse>(const ClusterState&)>;
+void respond_to_failed_command(ClusterLog& log, const ApiRequest& request, const Error& error,
+                               const RejectionExplainer& refusal);
 
 // Answers the routes of one group. On the log's loop.
 class RouteHandler {

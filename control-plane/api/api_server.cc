@@ -7,13 +7,13 @@
 
 namespace meridian::control {
 
-ApiServer::ApiServer(EventLoop& loop, Api& api, const Limits& limits)
+ApiServer::ApiServer(EventLoop& loop, ApiDispatcher& api, const Limits& limits)
     : loop_(loop),
       api_(api),
       limits_(limits),
-      bodies_(std::make_shared<BodyBudget>(BodyBudget{limits.bodies})),
-      session_look_(loop, [this] { end_streams_without_session(); }) {
-  session_look_.arm(kSessionLookMs);
+      bodies_(std::make_shared<RequestBodyBudget>(RequestBodyBudget{limits.bodies})),
+      session_check_timer_(loop, [this] { end_streams_without_session(); }) {
+  session_check_timer_.arm(kSessionCheckMs);
 }
 
 void ApiServer::listen(ListenSocket socket, std::shared_ptr<TlsServerContext> tls) {
@@ -34,7 +34,7 @@ void ApiServer::accept(std::unique_ptr<Stream> stream) {
     ++refused_;
     return;
   }
-  std::string caller = caller_of(stream->peer());
+  std::string caller = address_limit_key(stream->peer());
   std::size_t& held = by_address_[caller];
   if (held >= limits_.connections_per_address) {
     ++refused_of_address_;
@@ -48,11 +48,11 @@ void ApiServer::accept(std::unique_ptr<Stream> stream) {
 
 void ApiServer::on_request(http::Exchange& exchange) {
   auto call = std::make_shared<ApiCall>(exchange, bodies_, [this](ApiCall& over) {
-    api_.count_answer(over.status());
+    api_.count_response(over.status());
     const auto found = calls_.find(&over);
     // The call may be on the stack: it is destroyed at the end of the turn.
     if (found == calls_.end()) return;
-    loop_.at_end_of_turn([last = std::move(found->second)] {});
+    loop_.at_end_of_iteration([last = std::move(found->second)] {});
     calls_.erase(found);
   });
   calls_.emplace(call.get(), call);
@@ -61,17 +61,17 @@ void ApiServer::on_request(http::Exchange& exchange) {
   http::format_http_date(loop_.wall_ms() / 1000, date);
   std::string field;
   http::append_field(field, "Date", std::string_view(date, sizeof date));
-  call->add_fields(field);
+  call->add_response_headers(field);
   api_.handle(call);
 }
 
 void ApiServer::end_streams_without_session() {
   std::vector<std::shared_ptr<ApiCall>> over;
   for (const auto& [key, call] : calls_) {
-    if (api_.has_lost_session(*call)) over.push_back(call);
+    if (api_.has_session_ended(*call)) over.push_back(call);
   }
   for (const auto& call : over) call->drain();
-  session_look_.arm(kSessionLookMs);
+  session_check_timer_.arm(kSessionCheckMs);
 }
 
 std::string_view ApiServer::on_bad_request(const http::BadRequest&, const SocketAddress&) {

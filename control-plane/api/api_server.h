@@ -22,7 +22,7 @@ class ApiServer final : private http::ConnectionHost {
     std::size_t connections_per_address = 1024;
     std::size_t bodies = 256 * 1024 * 1024;  // bytes of all that is being read
   };
-  ApiServer(EventLoop& loop, Api& api, const Limits& limits);
+  ApiServer(EventLoop& loop, ApiDispatcher& api, const Limits& limits);
   ~ApiServer();
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
@@ -35,11 +35,11 @@ class ApiServer final : private http::ConnectionHost {
   const SocketAddress& address() const { return socket_->address(); }
   std::size_t connections() const { return connections_.size(); }
   std::uint64_t refused_connections() const { return refused_; }
-  std::uint64_t refused_connections_of_address() const { return refused_of_address_; }
+  std::uint64_t refused_by_address_limit() const { return refused_of_address_; }
   std::uint64_t refused_bodies() const { return bodies_->refused; }
   std::uint64_t bad_requests() const { return bad_requests_; }
   // Connections that were closed at a deadline.
-  std::uint64_t timed_out() const { return timed_out_; }
+  std::uint64_t timed_out_connections() const { return timed_out_connections_; }
 
   // Accepts no more connections, and lets running requests finish. Calls `empty` when no connection is left,
   // perhaps inside.
@@ -47,12 +47,12 @@ class ApiServer final : private http::ConnectionHost {
 
  private:
   // How long a stream may outlast the session in which it began.
-  static constexpr std::int64_t kSessionLookMs = 1000;
+  static constexpr std::int64_t kSessionCheckMs = 1000;
 
   void end_streams_without_session();
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
-  void on_silent_timeout(SilentTimeout) override { ++timed_out_; }
+  void on_silent_timeout(SilentTimeout) override { ++timed_out_connections_; }
   void on_connection_closed(http::ServerConnection& connection) override;
 
   struct Connection {
@@ -61,9 +61,9 @@ class ApiServer final : private http::ConnectionHost {
   };
 
   EventLoop& loop_;
-  Api& api_;
+  ApiDispatcher& api_;
   const Limits limits_;
-  const std::shared_ptr<BodyBudget> bodies_;
+  const std::shared_ptr<RequestBodyBudget> bodies_;
   std::unordered_map<ApiCall*, std::shared_ptr<ApiCall>> calls_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
   std::unordered_map<std::string, std::size_t> by_address_;  // how many each has
@@ -72,9 +72,9 @@ class ApiServer final : private http::ConnectionHost {
   std::function<void()> empty_;
   std::uint64_t refused_ = 0;
   std::uint64_t refused_of_address_ = 0;
-  std::uint64_t timed_out_ = 0;
+  std::uint64_t timed_out_connections_ = 0;
   std::uint64_t bad_requests_ = 0;
-  Timer session_look_;
+  Timer session_check_timer_;
 };
 
 }  // namespace meridian::control

@@ -8,14 +8,14 @@ namespace {
 constexpr std::size_t kBackupPieceBytes = std::size_t{128} * 1024;
 
 // Sends a copy to one client, as fast as the client takes it. Owned by the call's handlers.
-class CopySending final : public std::enable_shared_from_this<CopySending> {
+class BackupSender final : public std::enable_shared_from_this<BackupSender> {
  public:
-  CopySending(std::shared_ptr<ApiCall> call, std::shared_ptr<const LogCopy> copy, BlockingThread* thread)
+  BackupSender(std::shared_ptr<ApiCall> call, std::shared_ptr<const LogCopy> copy, BlockingThread* thread)
       : call_(std::move(call)), copy_(std::move(copy)), thread_(thread) {}
 
-  static void begin(const std::shared_ptr<CopySending>& self) {
-    self->call_->follow([self] { self->pump(); }, nullptr);
-    self->call_->begin_bytes(self->copy_->bytes(), "application/vnd.sqlite3");
+  static void begin(const std::shared_ptr<BackupSender>& self) {
+    self->call_->set_stream_callbacks([self] { self->pump(); }, nullptr);
+    self->call_->begin_sized_body(self->copy_->bytes(), "application/vnd.sqlite3");
     self->pump();
   }
 
@@ -25,20 +25,20 @@ class CopySending final : public std::enable_shared_from_this<CopySending> {
       return;
     if (sent_ == copy_->bytes()) {
       is_over_ = true;
-      return call_->end_bytes();
+      return call_->end_sized_body();
     }
     reading_ = true;
     const auto read = [copy = copy_, at = sent_] { return copy->read(at, kBackupPieceBytes); };
     const auto send = [self = shared_from_this()](const Result<std::string>& piece) { self->send(piece); };
     if (thread_ == nullptr) return send(read());
-    thread_->ask(read, send);
+    thread_->submit_job(read, send);
   }
   void send(const Result<std::string>& piece) {
     reading_ = false;
     // The client must not take a part for the whole.
-    if (!piece) return call_->cut();
+    if (!piece) return call_->abort_connection();
     sent_ += piece->size();
-    call_->send_bytes(Slice::copy_of(*piece));
+    call_->send_body_piece(SharedBytes::copy_of(*piece));
     pump();
   }
 
@@ -54,23 +54,24 @@ class CopySending final : public std::enable_shared_from_this<CopySending> {
 
 void BackupRoutes::handle(RouteId, const ApiRequest& request) {
   if (copier_ == nullptr) {
-    return request.answer(problem(501, "own-tools",
-                                  "The log is in etcd, which makes backups itself. Run: etcdctl "
-                                  "--endpoints=http://ETCD-SERVER:2379 snapshot save FILE"));
+    return request.respond(problem_response(501, "own-tools",
+                                            "The log is in etcd, which makes backups itself. Run: etcdctl "
+                                            "--endpoints=http://ETCD-SERVER:2379 snapshot save FILE"));
   }
-  if (request.call->request().method == http::Method::kHead) return request.answer({});
+  if (request.call->request().method == http::Method::kHead) return request.respond({});
   copier_->copy([this, request](Result<std::shared_ptr<const LogCopy>> copy) {
     if (copy) {
       if (!request.call->is_open()) return;
-      return CopySending::begin(std::make_shared<CopySending>(request.call, *std::move(copy), thread_));
+      return BackupSender::begin(std::make_shared<BackupSender>(request.call, *std::move(copy), thread_));
     }
     if (copy.error().code == ErrorCode::kRefused)
-      return request.answer(
-          problem(503, "overloaded", "This node is making another backup. Try again when that is done."));
+      return request.respond(problem_response(
+          503, "overloaded", "This node is making another backup. Try again when that is done."));
     if (say_) say_("cannot make a backup: " + copy.error().context);
-    request.answer(problem(503, "no-copy",
-                           "The node cannot copy its log, and its standard error says why. The copy needs as "
-                           "much room on the node's disk as the log."));
+    request.respond(
+        problem_response(503, "no-copy",
+                         "The node cannot copy its log, and its standard error says why. The copy needs as "
+                         "much room on the node's disk as the log."));
   });
 }
 

@@ -32,39 +32,39 @@ class CertificateRoutes final : public RouteHandler, private LogObserver {
   CertificateRoutes& operator=(const CertificateRoutes&) = delete;
 
   // `settings` is nullptr if the fleet's document has no `acme`.
-  void use(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
+  void set_acme_settings(std::shared_ptr<const acme::Settings> settings) { settings_ = std::move(settings); }
   void handle(RouteId route, const ApiRequest& request) override;
   void begin_drain() override;
-  const CertificateFollowers& edges() const { return edges_; }
+  const CertificateSyncTracker& edges() const { return edges_; }
 
  private:
-  struct Follower {
+  struct Subscriber {
     std::shared_ptr<ApiCall> call;
     EdgePrincipal edge;
     std::uint64_t era = 0;
     std::uint64_t revision = 0;
-    std::string told = {};  // the last line of the event "fleet"
+    std::string last_fleet_event = {};  // the last line of the event "fleet"
   };
-  void on_entries(const std::shared_ptr<const State>&, std::span<const Entry> entries) override;
-  void on_reset(const std::shared_ptr<const State>&) override;
-  void list(const ApiRequest& request);
-  void take_wish(const ApiRequest& request);
-  void follow(const ApiRequest& request);
+  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry> entries) override;
+  void on_reset(const std::shared_ptr<const ClusterState>&) override;
+  void list_certificates(const ApiRequest& request);
+  void handle_certificate_request(const ApiRequest& request);
+  void start_stream(const ApiRequest& request);
   // False: the stream has to end.
-  [[nodiscard]] bool pump(Follower& follower);
-  void pump_all();
-  void beat();
-  void end(ApiCall* call);
+  [[nodiscard]] bool send_pending_events(Subscriber& subscriber);
+  void update_all_subscribers();
+  void send_heartbeats();
+  void end_stream(ApiCall* call);
 
   EventLoop& loop_;
   ClusterLog& log_;
   const CertificateSecrets* const secrets_;
   const std::int64_t heartbeat_ms_;
   std::shared_ptr<const acme::Settings> settings_;
-  std::unordered_map<ApiCall*, Follower> followers_;
-  CertificateFollowers edges_;
+  std::unordered_map<ApiCall*, Subscriber> subscribers_;
+  CertificateSyncTracker edges_;
   std::string members_;  // CertificateSecrets::digest_of(); empty: it has to be made
-  Soon pump_soon_;
+  DeferredCall pump_soon_;
   Timer heartbeat_;
 };
 

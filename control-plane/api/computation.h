@@ -11,14 +11,15 @@ namespace meridian::control {
 // loop), and then `done` with its result on the loop, if the client is still there. Answers 503 when too many
 // wait.
 template <class Work, class Done>
-void compute(WorkQueue& queue, BlockingThread* thread, const ApiRequest& request, Work work, Done done) {
+void run_in_background(WorkQueue& queue, BlockingThread* thread, const ApiRequest& request, Work work,
+                       Done done) {
   const auto is_wanted = [call = request.call] { return call->is_open(); };
   const auto go_on = [call = request.call, done = std::move(done)](auto result) {
     if (call->is_open()) done(std::move(result));
   };
-  if (!queue.compute(thread, is_wanted, std::move(work), go_on))
-    request.answer(
-        problem(503, "overloaded", "Too many requests wait to be checked on this node. Try again soon."));
+  if (!queue.submit_to_thread(thread, is_wanted, std::move(work), go_on))
+    request.respond(problem_response(503, "overloaded",
+                                     "Too many requests wait to be checked on this node. Try again soon."));
 }
 
 }  // namespace meridian::control

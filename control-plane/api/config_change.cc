@@ -11,11 +11,11 @@ namespace meridian::control {
 namespace {
 
 // As JSON. The plan shares one entry with a piece of the document.
-constexpr std::size_t kMostPlanBytes = std::size_t{16} * 1024;
+constexpr std::size_t kMaxPlanBytes = std::size_t{16} * 1024;
 
 wire::JsonLimits body_limits() {
   wire::JsonLimits limits;
-  limits.bytes = 8 * wire::kMostDocumentBytes;
+  limits.bytes = 8 * wire::kMaxDocumentBytes;
   return limits;
 }
 
@@ -25,10 +25,10 @@ Result<void> check_plan(const wire::RolloutPlan& plan) {
   std::string text;
   wire::JsonWriter writer(text);
   write(plan, writer);
-  if (text.size() > kMostPlanBytes)
+  if (text.size() > kMaxPlanBytes)
     return fail(ErrorCode::kInvalid, ErrorSource::kClient,
                 "the stages are too large: " + std::to_string(text.size()) + " bytes as JSON, of at most " +
-                    std::to_string(kMostPlanBytes));
+                    std::to_string(kMaxPlanBytes));
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
   const Result<wire::RolloutPlan> read = wire::parse_rollout_plan(*json, "");
@@ -60,21 +60,21 @@ void write_change(const config::FleetChange& change, std::size_t& budget, wire::
 
 }  // namespace
 
-config::FleetConfig document_of(const ConfigVersion* version) {
+config::FleetConfig parse_version_config(const ConfigVersion* version) {
   if (version == nullptr || version->text == nullptr) return {};
   Result<config::FleetConfig> read =
-      config::load_fleet_text(*version->text, "version " + std::to_string(version->number));
+      config::parse_fleet_config(*version->text, "version " + std::to_string(version->number));
   return read ? *std::move(read) : config::FleetConfig();
 }
 
-Failure unknown_name(const std::string& sentence, const std::set<std::string>& known) {
-  constexpr std::size_t kMostShown = 20;
+Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known) {
+  constexpr std::size_t kMaxShown = 20;
   std::string all;
   std::size_t count = 0;
   for (const std::string& each : known) {
-    if (++count <= kMostShown) all.append(all.empty() ? "" : ", ").append(each);
+    if (++count <= kMaxShown) all.append(all.empty() ? "" : ", ").append(each);
   }
-  if (count > kMostShown) all += " and " + std::to_string(count - kMostShown) + " more";
+  if (count > kMaxShown) all += " and " + std::to_string(count - kMaxShown) + " more";
   return fail(ErrorCode::kInvalid, ErrorSource::kClient,
               sentence + "; there are: " + (all.empty() ? "none" : all));
 }
@@ -82,15 +82,16 @@ Failure unknown_name(const std::string& sentence, const std::set<std::string>& k
 Result<ConfigRequest> parse_config_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body, body_limits());
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   ConfigRequest request;
-  request.document = fields.text("document", 1, wire::kMostDocumentBytes);
-  request.message = fields.text_or("message", "", wire::kMostMessageBytes);
+  request.document = fields.text("document", 1, wire::kMaxDocumentBytes);
+  request.message = fields.text_or("message", "", wire::kMaxMessageBytes);
   if (fields.has("error_budget_ppm")) request.error_budget_ppm = fields.number("error_budget_ppm", 1'000'000);
   const wire::Json* const stages =
-      fields.has("stages") ? fields.array("stages", wire::kMostStages - 1) : nullptr;
+      fields.has("stages") ? fields.array("stages", wire::kMaxStages - 1) : nullptr;
   for (std::size_t i = 0; stages != nullptr && i < stages->items().size(); ++i) {
-    Result<wire::Stage> stage = wire::parse_stage(stages->items()[i], "stages[" + std::to_string(i) + "]");
+    Result<wire::RolloutStage> stage =
+        wire::parse_stage(stages->items()[i], "stages[" + std::to_string(i) + "]");
     if (!stage) return Failure(stage.error());
     request.stages.push_back(*std::move(stage));
   }
@@ -103,24 +104,25 @@ Result<RollbackRequest> parse_rollback_request(std::string_view body) {
   if (body.empty()) return request;
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   request.to = fields.number_or("to", 0);
-  request.message = fields.text_or("message", "", wire::kMostMessageBytes);
+  request.message = fields.text_or("message", "", wire::kMaxMessageBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
 
-Result<wire::RolloutPlan> plan_of(const ConfigRequest& request, const config::FleetConfig& document) {
+Result<wire::RolloutPlan> build_rollout_plan(const ConfigRequest& request,
+                                             const config::FleetConfig& document) {
   const config::RolloutConfig& rollout = document.rollout;
   wire::RolloutPlan plan;
   plan.error_budget_ppm = request.error_budget_ppm.value_or(
       static_cast<std::uint64_t>(std::llround(rollout.error_budget * 1'000'000)));
-  plan.least_requests = rollout.least_requests;
+  plan.min_requests = rollout.least_requests;
   plan.apply_timeout_ms = rollout.apply_timeout_ms;
   plan.stages = request.stages;
   for (std::size_t i = 0; request.stages.empty() && i < rollout.stages.size(); ++i) {
     const config::RolloutStageConfig& from = rollout.stages[i];
-    wire::Stage& stage = plan.stages.emplace_back();
+    wire::RolloutStage& stage = plan.stages.emplace_back();
     stage.regions = from.regions;
     stage.wait_ms = from.wait_ms;
     for (const std::string& label : from.labels) {
@@ -128,9 +130,10 @@ Result<wire::RolloutPlan> plan_of(const ConfigRequest& request, const config::Fl
       stage.labels.emplace_back(label.substr(0, equals), label.substr(equals + 1));
     }
   }
-  if (plan.stages.empty() || !plan.stages.back().is_all()) plan.stages.emplace_back();
-  const auto first_all = std::find_if(plan.stages.begin(), plan.stages.end(),
-                                      [](const wire::Stage& stage) { return stage.is_all(); });
+  if (plan.stages.empty() || !plan.stages.back().includes_all_edges()) plan.stages.emplace_back();
+  const auto first_all =
+      std::find_if(plan.stages.begin(), plan.stages.end(),
+                   [](const wire::RolloutStage& stage) { return stage.includes_all_edges(); });
   if (first_all + 1 != plan.stages.end())
     return fail(ErrorCode::kInvalid, ErrorSource::kClient, "only the last stage may select all edges");
   if (const auto checked = check_plan(plan); !checked) return Failure(checked.error());
@@ -154,47 +157,47 @@ Result<void> check_stages(const wire::RolloutPlan& plan, const config::FleetConf
     const std::string path = "stages[" + std::to_string(i) + "]";
     for (const std::string& region : plan.stages[i].regions) {
       if (!regions.empty() && !regions.contains(region))
-        return unknown_name(
+        return unknown_name_error(
             std::string(path).append(".regions: '").append(region).append("' is not a region of the fleet"),
             regions);
     }
     for (const auto& [label, value] : plan.stages[i].labels) {
       if (!edges.empty() && !labels.contains(label_text(label, value)))
-        return unknown_name(std::string(path)
-                                .append(".labels: '")
-                                .append(label_text(label, value))
-                                .append("' is not a label of any edge"),
-                            labels);
+        return unknown_name_error(std::string(path)
+                                      .append(".labels: '")
+                                      .append(label_text(label, value))
+                                      .append("' is not a label of any edge"),
+                                  labels);
     }
   }
   return {};
 }
 
-Expected<CheckedConfig, ApiAnswer> check_config(std::string_view body, const AddressRules* origins,
-                                                const Membership::Edges& edges) {
+Expected<CheckedConfig, ApiResponse> check_config(std::string_view body, const OutboundAddressRules* origins,
+                                                  const Membership::Edges& edges) {
   const auto refuse = [](int status, std::string_view code, const Error& error) {
-    return Unexpected<ApiAnswer>(problem(status, code, error.context));
+    return Unexpected<ApiResponse>(problem_response(status, code, error.context));
   };
   Result<ConfigRequest> request = parse_config_request(body);
   if (!request)
     return refuse(request.error().code == ErrorCode::kTooLarge ? 413 : 400, "invalid-request",
                   request.error());
-  Result<config::FleetConfig> document = config::load_fleet_text(request->document, "document");
+  Result<config::FleetConfig> document = config::parse_fleet_config(request->document, "document");
   if (!document) return refuse(422, "invalid-config", document.error());
   if (origins != nullptr) {
     const auto checked = config::check_origin_addresses(document->sites, *origins, "document");
     if (!checked) return refuse(422, "forbidden-origin", checked.error());
   }
-  Result<wire::RolloutPlan> plan = plan_of(*request, *document);
+  Result<wire::RolloutPlan> plan = build_rollout_plan(*request, *document);
   if (!plan) return refuse(422, "invalid-stages", plan.error());
   if (const auto checked = check_stages(*plan, *document, edges); !checked)
     return refuse(422, "invalid-stages", checked.error());
   return CheckedConfig{*std::move(request), *std::move(document), *std::move(plan)};
 }
 
-std::string plan_text(const ConfigHistory& history, const config::FleetConfig& document,
-                      const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges) {
-  const auto changes = config::difference(document_of(history.newest()), document);
+std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
+                              const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges) {
+  const auto changes = config::diff_fleet_configs(parse_version_config(history.newest()), document);
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(history.fleet().version() + 1);
@@ -204,13 +207,13 @@ std::string plan_text(const ConfigHistory& history, const config::FleetConfig& d
   writer.end_array().key("stages").begin_array();
   std::vector<bool> is_taken(edges.size());
   std::size_t touched = 0;
-  for (const wire::Stage& stage : plan.stages) {
-    writer.begin_object().key("stage").string(stage_text(stage)).key("wait_ms").integer(stage.wait_ms);
+  for (const wire::RolloutStage& stage : plan.stages) {
+    writer.begin_object().key("stage").string(describe_stage(stage)).key("wait_ms").integer(stage.wait_ms);
     writer.key("edges").begin_array();
     for (std::size_t i = 0; i < edges.size(); ++i) {
-      if (is_taken[i] || !stage.selects(edges[i].region, edges[i].labels)) continue;
+      if (is_taken[i] || !stage.includes_edge(edges[i].region, edges[i].labels)) continue;
       is_taken[i] = true;
-      if (!config::touches_region(changes, edges[i].region)) continue;
+      if (!config::changes_affect_region(changes, edges[i].region)) continue;
       writer.string(edges[i].name);
       ++touched;
     }

@@ -21,7 +21,7 @@ namespace meridian::control {
 struct ConfigRequest {
   std::string document;
   std::string message;
-  std::vector<wire::Stage> stages;  // none: those of the document
+  std::vector<wire::RolloutStage> stages;  // none: those of the document
   std::optional<std::uint64_t> error_budget_ppm;
 };
 [[nodiscard]] Result<ConfigRequest> parse_config_request(std::string_view body);
@@ -35,8 +35,8 @@ struct RollbackRequest {
 
 // The plan for a request: its own stages, or else those of the document, and a last stage with all other
 // edges.
-[[nodiscard]] Result<wire::RolloutPlan> plan_of(const ConfigRequest& request,
-                                                const config::FleetConfig& document);
+[[nodiscard]] Result<wire::RolloutPlan> build_rollout_plan(const ConfigRequest& request,
+                                                           const config::FleetConfig& document);
 
 // Refuses a stage that names a region or a label of no edge: the stage would end at once, and the version
 // would go to all other edges. `edges`: those of the cluster. While there are none, only the document's
@@ -45,10 +45,10 @@ struct RollbackRequest {
                                         const Membership::Edges& edges);
 
 // The document of a version; empty when there is no version, or when its text can no longer be read.
-config::FleetConfig document_of(const ConfigVersion* version);
+config::FleetConfig parse_version_config(const ConfigVersion* version);
 
 // An error with this sentence and the list of existing names.
-Failure unknown_name(const std::string& sentence, const std::set<std::string>& known);
+Failure unknown_name_error(const std::string& sentence, const std::set<std::string>& known);
 
 // A request that has been read and checked whole.
 struct CheckedConfig {
@@ -58,14 +58,14 @@ struct CheckedConfig {
 };
 // Checks a request; a long document takes a second. `origins`: the addresses that origins may have; nullptr:
 // any. The error is the answer to the client.
-[[nodiscard]] Expected<CheckedConfig, ApiAnswer> check_config(std::string_view body,
-                                                              const AddressRules* origins,
-                                                              const Membership::Edges& edges);
+[[nodiscard]] Expected<CheckedConfig, ApiResponse> check_config(std::string_view body,
+                                                                const OutboundAddressRules* origins,
+                                                                const Membership::Edges& edges);
 
 // The changes that a document would make, and on which edges in which order, as JSON: {"version", "changes":
 // [...], "stages": [{"stage", "wait_ms", "edges": [...]}], "touched": N}.
-std::string plan_text(const ConfigHistory& history, const config::FleetConfig& document,
-                      const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
+std::string rollout_plan_json(const ConfigHistory& history, const config::FleetConfig& document,
+                              const wire::RolloutPlan& plan, std::span<const ObservedEdge> edges);
 
 // Writes a version without its text to an open object.
 void write_version(const ConfigVersion& version, wire::JsonWriter& to);

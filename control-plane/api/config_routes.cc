@@ -14,74 +14,78 @@ namespace {
 
 std::string etag_of(std::uint64_t version) { return "\"" + std::to_string(version) + "\""; }
 
-ApiAnswer json_answer(std::string text, int status = 200) {
-  ApiAnswer answer;
+ApiResponse json_answer(std::string text, int status = 200) {
+  ApiResponse answer;
   answer.status = status;
   answer.body = std::move(text) + "\n";
   return answer;
 }
 
-ApiAnswer with_etag(ApiAnswer answer, std::uint64_t version) {
+ApiResponse with_etag(ApiResponse answer, std::uint64_t version) {
   http::append_field(answer.fields, "ETag", etag_of(version));
   return answer;
 }
 
 // Compares the version that the caller takes for the newest (If-Match, RFC 9110 section 13.1.1) with the one
 // that is; a refusal when they differ, or when the caller names none.
-std::optional<ApiAnswer> refuse_if_changed(const http::FieldList& fields, std::uint64_t version) {
+std::optional<ApiResponse> refuse_if_changed(const http::FieldList& fields, std::uint64_t version) {
   std::string scratch;
-  const std::string_view said = http::trim(fields.combined("If-Match", scratch));
+  const std::string_view said = http::trim(fields.combined_value("If-Match", scratch));
   if (said.empty())
-    return problem(428, "if-match",
-                   "Name the version that this change follows: send If-Match: " + etag_of(version) + ".");
+    return problem_response(
+        428, "if-match",
+        "Name the version that this change follows: send If-Match: " + etag_of(version) + ".");
   if (said == "*" || said == etag_of(version)) return std::nullopt;
-  return with_etag(problem(412, "changed",
-                           "The newest version is now " + std::to_string(version) +
-                               ". Compare with it, and send the change again."),
+  return with_etag(problem_response(412, "changed",
+                                    "The newest version is now " + std::to_string(version) +
+                                        ". Compare with it, and send the change again."),
                    version);
 }
 
-ApiAnswer receipt_answer(std::uint64_t version, std::uint64_t seq, bool repeated) {
+ApiResponse receipt_answer(std::uint64_t version, std::uint64_t seq, bool repeated) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(version).key("seq").number(seq);
-  writer.key("repeated").flag(repeated).end_object();
+  writer.key("repeated").boolean(repeated).end_object();
   return with_etag(json_answer(std::move(text), repeated ? 200 : 201), version);
 }
 
-ApiAnswer was_slower() {
-  return problem(412, "changed",
-                 "Another change to the configuration or its roll-out came first. Look at the result, and "
-                 "decide again.");
+ApiResponse conflict_response() {
+  return problem_response(
+      412, "changed",
+      "Another change to the configuration or its roll-out came first. Look at the result, and "
+      "decide again.");
 }
 
 // The answer to a request whose idempotency key has been used; nothing when the key is new.
-std::optional<ApiAnswer> answer_to_key(const State& state, const std::string& key,
-                                       const std::function<bool(const ConfigVersion&)>& is_wanted) {
-  const auto use = key.empty() ? std::nullopt : state.keys().find(key);
+std::optional<ApiResponse> answer_to_key(const ClusterState& state, const std::string& key,
+                                         const std::function<bool(const ConfigVersion&)>& is_wanted) {
+  const auto use = key.empty() ? std::nullopt : state.idempotency_keys().find(key);
   if (!use) return std::nullopt;
   for (const auto& version : state.config().versions()) {
     if (version->seq == use->seq && is_wanted(*version))
       return receipt_answer(version->number, version->seq, true);
   }
-  return problem(422, "invalid", "this idempotency key was used for another command");
+  return problem_response(422, "invalid", "this idempotency key was used for another command");
 }
 
 void write_documents(const ConfigHistory& config, wire::JsonWriter& to) {
   const wire::FleetConfig& fleet = config.fleet();
   to.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
   if (fleet.rollout() != nullptr) to.key("rolling_out").number(fleet.rollout()->document.version);
-  if (const ConfigVersion* const before = version_before(config)) to.key("before").number(before->number);
+  if (const ConfigVersion* const before = default_rollback_version(config))
+    to.key("before").number(before->number);
 }
 
 // Checks a request's document against the state of this moment. The result may run on another thread.
-auto document_check(const ConfigRoutes::Parts& parts, const ApiRequest& request) {
+auto document_check(const ConfigRoutes::Dependencies& parts, const ApiRequest& request) {
   return [body = request.call->shared_body(), origins = parts.origins, state = parts.log.state(),
           oldest = parts.oldest_node ? parts.oldest_node() : std::nullopt] {
-    Expected<CheckedConfig, ApiAnswer> wanted = check_config(*body, origins.get(), state->members().edges());
+    Expected<CheckedConfig, ApiResponse> wanted =
+        check_config(*body, origins.get(), state->members().edges());
     if (!wanted || !oldest) return wanted;
-    if (const auto refusal = refusal_for_older_node(wanted->document, state->config(), *oldest))
-      wanted = Unexpected<ApiAnswer>(*refusal);
+    if (const auto refusal = check_node_compatibility(wanted->document, state->config(), *oldest))
+      wanted = Unexpected<ApiResponse>(*refusal);
     return wanted;
   };
 }
@@ -91,39 +95,40 @@ auto document_check(const ConfigRoutes::Parts& parts, const ApiRequest& request)
 void ConfigRoutes::handle(RouteId route, const ApiRequest& request) {
   switch (route) {
     case RouteId::kConfig:
-      return current(request);
+      return get_current_config(request);
     case RouteId::kApplyConfig:
-      return apply(request);
+      return apply_config(request);
     case RouteId::kConfigVersions:
-      return versions(request);
+      return list_versions(request);
     case RouteId::kConfigVersion:
-      return version(request);
+      return get_version(request);
     case RouteId::kPlanConfig:
-      return plan(request);
+      return plan_config(request);
     case RouteId::kRollbackConfig:
       return roll_back(request);
     case RouteId::kRollout:
-      return request.answer(json_answer(parts_.rollout.status()));
+      return request.respond(json_answer(parts_.rollout.status_json()));
     default:
-      return step_rollout(
+      return halt_or_resume_rollout(
           request, route == RouteId::kHaltRollout ? wire::RolloutStep::kHalt : wire::RolloutStep::kResume);
   }
 }
 
-void ConfigRoutes::current(const ApiRequest& request) {
+void ConfigRoutes::get_current_config(const ApiRequest& request) {
   const ConfigHistory& config = parts_.log.state()->config();
   if (config.newest() == nullptr)
-    return request.answer(with_etag(problem(404, "no-config", "The fleet has no configuration yet."), 0));
+    return request.respond(
+        with_etag(problem_response(404, "no-config", "The fleet has no configuration yet."), 0));
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
   write_version(*config.newest(), writer);
   write_documents(config, writer);
   writer.key("document").string(*config.newest()->text).end_object();
-  request.answer(with_etag(json_answer(std::move(text)), config.newest()->number));
+  request.respond(with_etag(json_answer(std::move(text)), config.newest()->number));
 }
 
-void ConfigRoutes::versions(const ApiRequest& request) {
+void ConfigRoutes::list_versions(const ApiRequest& request) {
   const ConfigHistory& config = parts_.log.state()->config();
   std::string text;
   wire::JsonWriter writer(text);
@@ -131,146 +136,150 @@ void ConfigRoutes::versions(const ApiRequest& request) {
   for (const auto& version : config.versions()) {
     writer.begin_object();
     write_version(*version, writer);
-    writer.key("has_document").flag(version->text != nullptr).end_object();
+    writer.key("has_document").boolean(version->text != nullptr).end_object();
   }
   writer.end_array();
   write_documents(config, writer);
   writer.end_object();
-  request.answer(json_answer(std::move(text)));
+  request.respond(json_answer(std::move(text)));
 }
 
-void ConfigRoutes::version(const ApiRequest& request) {
+void ConfigRoutes::get_version(const ApiRequest& request) {
   const auto number = wire::parse_number(request.id);
   const ConfigVersion* const version = number ? parts_.log.state()->config().version(*number) : nullptr;
   if (version == nullptr)
-    return request.answer(
-        problem(404, "no-such-version", "This version does not exist, or is no longer kept."));
+    return request.respond(
+        problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
   if (version->text == nullptr)
-    return request.answer(problem(410, "forgotten", "The document of this version is no longer kept."));
+    return request.respond(
+        problem_response(410, "forgotten", "The document of this version is no longer kept."));
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
   write_version(*version, writer);
   writer.key("document").string(*version->text).end_object();
-  request.answer(with_etag(json_answer(std::move(text)), version->number));
+  request.respond(with_etag(json_answer(std::move(text)), version->number));
 }
 
-void ConfigRoutes::plan(const ApiRequest& request) {
+void ConfigRoutes::plan_config(const ApiRequest& request) {
   const auto plan = [check = document_check(parts_, request), state = parts_.log.state(),
                      edges = parts_.rollout.edges()] {
     const auto wanted = check();
     if (!wanted) return wanted.error();
     const ConfigHistory& config = state->config();
-    return with_etag(json_answer(plan_text(config, wanted->document, wanted->plan, edges)),
+    return with_etag(json_answer(rollout_plan_json(config, wanted->document, wanted->plan, edges)),
                      config.fleet().version());
   };
-  compute(plans_, parts_.thread, request, plan,
-          [request](const ApiAnswer& answer) { request.answer(answer); });
+  run_in_background(plans_, parts_.thread, request, plan,
+                    [request](const ApiResponse& answer) { request.respond(answer); });
 }
 
-void ConfigRoutes::apply(const ApiRequest& request) {
-  compute(checks_, parts_.thread, request, document_check(parts_, request),
-          [this, request](Expected<CheckedConfig, ApiAnswer> wanted) {
-            if (!wanted) return request.answer(wanted.error());
-            apply_checked(request, *std::move(wanted));
-          });
+void ConfigRoutes::apply_config(const ApiRequest& request) {
+  run_in_background(checks_, parts_.thread, request, document_check(parts_, request),
+                    [this, request](Expected<CheckedConfig, ApiResponse> wanted) {
+                      if (!wanted) return request.respond(wanted.error());
+                      apply_checked(request, *std::move(wanted));
+                    });
 }
 
 void ConfigRoutes::apply_checked(const ApiRequest& request, CheckedConfig wanted) {
   const http::FieldList& fields = request.call->request().fields;
   std::string scratch;
-  const auto key = http::parse_idempotency_key(fields.combined("Idempotency-Key", scratch));
-  if (!key) return request.answer(problem(400, "idempotency-key", key.error().context));
-  const State& state = *parts_.log.state();
+  const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
+  if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
+  const ClusterState& state = *parts_.log.state();
   const ConfigHistory& config = state.config();
-  wire::ConfigEntry entry = new_version(config, std::move(wanted.request.document), wanted.request.message);
+  wire::ConfigEntry entry =
+      make_config_entry(config, std::move(wanted.request.document), wanted.request.message);
   entry.plan = std::move(wanted.plan);
-  Command like = command_for(request, "config", "");
-  like.key = part_key(request.token, *key, 0, true);
+  LogCommand like = make_caller_command(request, "config", "");
+  like.key = part_idempotency_key(request.token, *key, 0, true);
   const auto is_wanted = [digest = entry.digest, message = entry.message,
-                          plan = digest_of(entry.plan)](const ConfigVersion& version) {
+                          plan = rollout_plan_digest(entry.plan)](const ConfigVersion& version) {
     return version.restores == 0 && version.digest == digest && version.message == message &&
            version.plan == plan;
   };
-  if (const auto answer = answer_to_key(state, like.key, is_wanted)) return request.answer(*answer);
+  if (const auto answer = answer_to_key(state, like.key, is_wanted)) return request.respond(*answer);
   if (const auto refusal = refuse_if_changed(fields, config.fleet().version()))
-    return request.answer(*refusal);
+    return request.respond(*refusal);
   const wire::Rollout* const rollout = config.fleet().rollout();
   if (rollout != nullptr && !(rollout->is_halted && config.fleet().stable() == nullptr)) {
-    return request.answer(
-        problem(409, "rolling-out",
-                "Version " + std::to_string(rollout->document.version) +
-                    " is still being rolled out: wait until it finishes, or roll it back first."));
+    return request.respond(
+        problem_response(409, "rolling-out",
+                         "Version " + std::to_string(rollout->document.version) +
+                             " is still being rolled out: wait until it finishes, or roll it back first."));
   }
-  entry.baseline_ppm = parts_.rollout.baseline_ppm(entry.plan.least_requests);
+  entry.baseline_ppm = parts_.rollout.baseline_ppm(entry.plan.min_requests);
   append_version(request, like, std::move(entry), is_wanted);
 }
 
-void ConfigRoutes::append_version(const ApiRequest& request, const Command& like, wire::ConfigEntry entry,
-                                  const IsWanted& is_wanted) {
+void ConfigRoutes::append_version(const ApiRequest& request, const LogCommand& like, wire::ConfigEntry entry,
+                                  const MatchesRequest& is_wanted) {
   const std::uint64_t version = entry.version;
   append_config(parts_.log, like, std::move(entry),
-                [this, request, version, key = like.key, is_wanted](const Result<Receipt>& receipt) {
+                [this, request, version, key = like.key, is_wanted](const Result<AppendReceipt>& receipt) {
                   if (receipt)
-                    return request.answer(receipt_answer(version, receipt->seq, receipt->repeated));
+                    return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));
                   // The change that came first may be the same request, whose answer was lost or is on its
                   // way.
-                  answer_failed(parts_.log, request, receipt.error(), [key, is_wanted](const State& state) {
-                    const auto answer = answer_to_key(state, key, is_wanted);
-                    return answer ? answer : was_slower();
-                  });
+                  respond_to_failed_command(parts_.log, request, receipt.error(),
+                                            [key, is_wanted](const ClusterState& state) {
+                                              const auto answer = answer_to_key(state, key, is_wanted);
+                                              return answer ? answer : conflict_response();
+                                            });
                 });
 }
 
 void ConfigRoutes::roll_back(const ApiRequest& request) {
   const Result<RollbackRequest> wanted = parse_rollback_request(request.call->body());
-  if (!wanted) return request.answer(problem(400, "invalid-request", wanted.error().context));
+  if (!wanted) return request.respond(problem_response(400, "invalid-request", wanted.error().context));
   const http::FieldList& fields = request.call->request().fields;
   std::string scratch;
-  const auto key = http::parse_idempotency_key(fields.combined("Idempotency-Key", scratch));
-  if (!key) return request.answer(problem(400, "idempotency-key", key.error().context));
-  Command like = command_for(request, "config", "");
-  like.key = part_key(request.token, *key, 0, true);
+  const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
+  if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
+  LogCommand like = make_caller_command(request, "config", "");
+  like.key = part_idempotency_key(request.token, *key, 0, true);
   const auto is_wanted = [wanted = *wanted](const ConfigVersion& version) {
     const bool is_there = wanted.to == 0 ? version.restores != 0 : version.restores == wanted.to;
     return is_there && version.message == wanted.message;
   };
   if (const auto answer = answer_to_key(*parts_.log.state(), like.key, is_wanted))
-    return request.answer(*answer);
+    return request.respond(*answer);
   const ConfigHistory& config = parts_.log.state()->config();
   // After another rollback, "the version before" is another one.
   if (wanted->to == 0 || fields.find("If-Match") != nullptr) {
     if (const auto refusal = refuse_if_changed(fields, config.fleet().version()))
-      return request.answer(*refusal);
+      return request.respond(*refusal);
   }
-  const ConfigVersion* const to = wanted->to == 0 ? version_before(config) : config.version(wanted->to);
+  const ConfigVersion* const to =
+      wanted->to == 0 ? default_rollback_version(config) : config.version(wanted->to);
   if (to == nullptr || to->text == nullptr) {
-    return request.answer(
+    return request.respond(
         wanted->to == 0
-            ? problem(409, "no-version-before", "There is no earlier version to restore.")
-            : problem(404, "no-such-version", "This version does not exist, or is no longer kept."));
+            ? problem_response(409, "no-version-before", "There is no earlier version to restore.")
+            : problem_response(404, "no-such-version", "This version does not exist, or is no longer kept."));
   }
-  append_version(request, like, rollback_entry(config, *to, wanted->message), is_wanted);
+  append_version(request, like, make_rollback_entry(config, *to, wanted->message), is_wanted);
 }
 
-void ConfigRoutes::step_rollout(const ApiRequest& request, wire::RolloutStep step) {
+void ConfigRoutes::halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step) {
   const wire::Rollout* const rollout = parts_.log.state()->config().fleet().rollout();
   if (rollout == nullptr)
-    return request.answer(problem(409, "no-rollout", "No version is being rolled out."));
+    return request.respond(problem_response(409, "no-rollout", "No version is being rolled out."));
   const bool is_halt = step == wire::RolloutStep::kHalt;
   if (rollout->is_halted == is_halt)
-    return request.answer(problem(
+    return request.respond(problem_response(
         409, "no-change", is_halt ? "The roll-out is already halted." : "The roll-out is not halted."));
   wire::RolloutEntry entry;
   entry.version = rollout->document.version;
   entry.step = step;
   if (is_halt) entry.why = "by " + request.token.name;
-  parts_.log.append(command_for(request, "rollout", serialize(entry)),
-                    [this, request, version = entry.version](const Result<Receipt>& receipt) {
+  parts_.log.append(make_caller_command(request, "rollout", serialize(entry)),
+                    [this, request, version = entry.version](const Result<AppendReceipt>& receipt) {
                       if (receipt)
-                        return request.answer(receipt_answer(version, receipt->seq, receipt->repeated));
-                      answer_failed(parts_.log, request, receipt.error(),
-                                    [](const State&) { return was_slower(); });
+                        return request.respond(receipt_answer(version, receipt->seq, receipt->repeated));
+                      respond_to_failed_command(parts_.log, request, receipt.error(),
+                                                [](const ClusterState&) { return conflict_response(); });
                     });
 }
 

@@ -18,38 +18,38 @@ namespace meridian::control {
 // The fleet's configuration: its versions, and how they are rolled out.
 class ConfigRoutes final : public RouteHandler {
  public:
-  using OldestNode = std::function<std::optional<ReportedNode>()>;
-  struct Parts {
+  using OldestNode = std::function<std::optional<ReportedOlderNode>()>;
+  struct Dependencies {
     ClusterLog& log;
     RolloutController& rollout;
     BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
     // The addresses that origins may have; nullptr: any.
-    std::shared_ptr<const AddressRules> origins = nullptr;
+    std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     OldestNode oldest_node = nullptr;  // nullptr: this node gets no reports of edges
   };
   // `most_checks`: documents that may wait to be checked, of those to apply and of those to plan.
-  ConfigRoutes(const Parts& parts, std::size_t most_checks)
-      : parts_(parts), checks_(most_checks), plans_(most_checks) {}
+  ConfigRoutes(const Dependencies& parts, std::size_t max_checks)
+      : parts_(parts), checks_(max_checks), plans_(max_checks) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
-  std::uint64_t refused_checks() const { return checks_.refused() + plans_.refused(); }
+  std::uint64_t refused_checks() const { return checks_.rejected_count() + plans_.rejected_count(); }
 
  private:
   // Whether a version is the one that the caller wants, when the caller has repeated its idempotency key.
-  using IsWanted = std::function<bool(const ConfigVersion&)>;
+  using MatchesRequest = std::function<bool(const ConfigVersion&)>;
 
-  void current(const ApiRequest& request);
-  void versions(const ApiRequest& request);
-  void version(const ApiRequest& request);
-  void plan(const ApiRequest& request);
-  void apply(const ApiRequest& request);
+  void get_current_config(const ApiRequest& request);
+  void list_versions(const ApiRequest& request);
+  void get_version(const ApiRequest& request);
+  void plan_config(const ApiRequest& request);
+  void apply_config(const ApiRequest& request);
   void apply_checked(const ApiRequest& request, CheckedConfig wanted);
   void roll_back(const ApiRequest& request);
-  void append_version(const ApiRequest& request, const Command& like, wire::ConfigEntry entry,
-                      const IsWanted& is_wanted);
-  void step_rollout(const ApiRequest& request, wire::RolloutStep step);
+  void append_version(const ApiRequest& request, const LogCommand& like, wire::ConfigEntry entry,
+                      const MatchesRequest& is_wanted);
+  void halt_or_resume_rollout(const ApiRequest& request, wire::RolloutStep step);
 
-  const Parts parts_;
+  const Dependencies parts_;
   WorkQueue checks_;
   // A separate queue, so that viewers who compare documents do not delay operators who apply them.
   WorkQueue plans_;

@@ -9,10 +9,11 @@
 namespace meridian::control {
 namespace {
 
-ApiAnswer needs_token() {
-  return problem(403, "token-only",
-                 "This needs the token itself: a session cannot make further sessions. Send Authorization: "
-                 "Bearer mer_...");
+ApiResponse needs_token() {
+  return problem_response(
+      403, "token-only",
+      "This needs the token itself: a session cannot make further sessions. Send Authorization: "
+      "Bearer mer_...");
 }
 
 }  // namespace
@@ -23,33 +24,33 @@ ConsoleRoutes::ConsoleRoutes(const EventLoop& loop, const ClusterLog& log, Conso
       log_(log),
       sessions_(sessions),
       nodes_(std::move(nodes)),
-      etag_("\"" + sha256_hex(console::page()).substr(0, 16) + "\"") {}
+      etag_("\"" + sha256_hex(console::gzipped_page_html()).substr(0, 16) + "\"") {}
 
 void ConsoleRoutes::handle(RouteId route, const ApiRequest& request) {
   switch (route) {
     case RouteId::kConsole:
-      return page(request);
+      return serve_page(request);
     case RouteId::kRunbook:
-      return runbook(request);
+      return serve_runbook(request);
     case RouteId::kBeginSession:
-      return begin(request);
+      return begin_session(request);
     case RouteId::kEndSession:
-      return end(request);
+      return end_session(request);
     case RouteId::kMakeLink:
-      return make_link(request);
+      return create_sign_in_link(request);
     case RouteId::kUseLink:
-      return use_link(request);
+      return redeem_sign_in_link(request);
     default:
-      return show(request);
+      return show_session(request);
   }
 }
 
-void ConsoleRoutes::page(const ApiRequest& request) const {
-  ApiAnswer answer;
+void ConsoleRoutes::serve_page(const ApiRequest& request) const {
+  ApiResponse answer;
   answer.content_type = "text/html; charset=utf-8";
   answer.cache_control = "no-cache";
   http::append_field(answer.fields, "ETag", etag_);
-  http::append_field(answer.fields, "Content-Security-Policy", console::policy());
+  http::append_field(answer.fields, "Content-Security-Policy", console::content_security_policy());
   http::append_field(answer.fields, "Cross-Origin-Opener-Policy", "same-origin");
   http::append_field(answer.fields, "Cross-Origin-Resource-Policy", "same-origin");
   http::append_field(answer.fields, "Referrer-Policy", "no-referrer");
@@ -57,19 +58,20 @@ void ConsoleRoutes::page(const ApiRequest& request) const {
   const http::Field* const known = request.call->request().fields.find("If-None-Match");
   if (known != nullptr && known->value.find(etag_) != std::string_view::npos) {
     answer.status = 304;
-    return request.answer(answer);
+    return request.respond(answer);
   }
   // Every browser takes gzip, and whoever does not say what it takes, takes all (RFC 9110, 12.5.3).
   http::append_field(answer.fields, "Content-Encoding", "gzip");
-  answer.body = console::page();
-  request.answer(answer);
+  answer.body = console::gzipped_page_html();
+  request.respond(answer);
 }
 
-void ConsoleRoutes::runbook(const ApiRequest& request) const {
-  const std::string_view text = console::runbook(request.id);
+void ConsoleRoutes::serve_runbook(const ApiRequest& request) const {
+  const std::string_view text = console::runbook_markdown(request.id);
   if (text.empty())
-    return request.answer(problem(404, "no-such-runbook", "No section of the runbooks has this name."));
-  ApiAnswer answer;
+    return request.respond(
+        problem_response(404, "no-such-runbook", "No section of the runbooks has this name."));
+  ApiResponse answer;
   wire::JsonWriter(answer.body)
       .begin_object()
       .key("name")
@@ -78,10 +80,10 @@ void ConsoleRoutes::runbook(const ApiRequest& request) const {
       .string(text)
       .end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void ConsoleRoutes::write(const Token& token, std::int64_t until_ms, ApiAnswer& to) const {
+void ConsoleRoutes::write_session_json(const ApiToken& token, std::int64_t until_ms, ApiResponse& to) const {
   wire::JsonWriter writer(to.body);
   writer.begin_object();
   write_members(token, writer);
@@ -92,62 +94,64 @@ void ConsoleRoutes::write(const Token& token, std::int64_t until_ms, ApiAnswer& 
   to.body += '\n';
 }
 
-ApiAnswer ConsoleRoutes::signed_in(const ApiRequest& request, const Token& token) const {
+ApiResponse ConsoleRoutes::sign_in_response(const ApiRequest& request, const ApiToken& token) const {
   const ConsoleSessions::Session session{token.id, loop_.wall_ms() + ConsoleSessions::kLifeMs};
-  ApiAnswer answer;
+  ApiResponse answer;
   answer.status = 201;
   const http::Field* const scheme = request.call->request().fields.find("X-Forwarded-Proto");
-  answer.fields = sessions_.begin_field(session, scheme != nullptr && scheme->value == "https");
-  write(in_session(token), session.until_ms, answer);
+  answer.fields = sessions_.session_cookie_header(session, scheme != nullptr && scheme->value == "https");
+  write_session_json(with_session_rights(token), session.until_ms, answer);
   return answer;
 }
 
-void ConsoleRoutes::begin(const ApiRequest& request) const {
-  request.answer(request.session_until_ms > 0 ? needs_token() : signed_in(request, request.token));
+void ConsoleRoutes::begin_session(const ApiRequest& request) const {
+  request.respond(request.session_until_ms > 0 ? needs_token() : sign_in_response(request, request.token));
 }
 
-void ConsoleRoutes::show(const ApiRequest& request) const {
-  ApiAnswer answer;
-  write(request.token, request.session_until_ms, answer);
-  request.answer(answer);
+void ConsoleRoutes::show_session(const ApiRequest& request) const {
+  ApiResponse answer;
+  write_session_json(request.token, request.session_until_ms, answer);
+  request.respond(answer);
 }
 
-void ConsoleRoutes::end(const ApiRequest& request) {
+void ConsoleRoutes::end_session(const ApiRequest& request) {
   if (request.session_until_ms > 0)
-    sessions_.end({request.token.id, request.session_until_ms}, loop_.wall_ms());
-  ApiAnswer answer;
+    sessions_.sign_out({request.token.id, request.session_until_ms}, loop_.wall_ms());
+  ApiResponse answer;
   answer.status = 204;
-  answer.fields = sessions_.end_field();
-  request.answer(answer);
+  answer.fields = sessions_.clear_cookie_header();
+  request.respond(answer);
 }
 
-void ConsoleRoutes::make_link(const ApiRequest& request) {
-  if (request.session_until_ms > 0) return request.answer(needs_token());
-  ApiAnswer answer;
+void ConsoleRoutes::create_sign_in_link(const ApiRequest& request) {
+  if (request.session_until_ms > 0) return request.respond(needs_token());
+  ApiResponse answer;
   answer.status = 201;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("code").string(sessions_.make_link(request.token.id, loop_.now_ms()));
+  writer.begin_object().key("code").string(sessions_.create_sign_in_code(request.token.id, loop_.now_ms()));
   writer.key("until_ms").integer(loop_.wall_ms() + ConsoleSessions::kLinkLifeMs).end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void ConsoleRoutes::use_link(const ApiRequest& request) {
+void ConsoleRoutes::redeem_sign_in_link(const ApiRequest& request) {
   if (!is_from_console(request.call->request().fields))
-    return request.answer(problem(403, "other-site", "Only the console's own page may use a link."));
+    return request.respond(
+        problem_response(403, "other-site", "Only the console's own page may use a link."));
   const Result<wire::Json> json = wire::Json::parse(request.call->body());
-  if (!json) return request.answer(problem(400, "invalid-request", json.error().context));
-  wire::JsonFields fields(*json, "");
+  if (!json) return request.respond(problem_response(400, "invalid-request", json.error().context));
+  wire::JsonObjectReader fields(*json, "");
   const std::string code = fields.text("code", 1, 128);
   if (const auto finished = fields.finish(); !finished)
-    return request.answer(problem(400, "invalid-request", finished.error().context));
-  const std::optional<std::string> id = sessions_.use_link(code, loop_.now_ms());
-  const Token* const token = id ? log_.state()->token(*id) : nullptr;
+    return request.respond(problem_response(400, "invalid-request", finished.error().context));
+  const std::optional<std::string> id = sessions_.redeem_sign_in_code(code, loop_.now_ms());
+  const ApiToken* const token = id ? log_.state()->token(*id) : nullptr;
   if (token == nullptr)
-    return request.answer(problem(401, "link",
-                                  "This link has been used, is older than five minutes, or was made by "
-                                  "another node. `meridian console` makes another one."));
-  request.answer(signed_in(request, *token));
+    return request.respond(
+        problem_response(401, "link",
+                         "This link has been used, is older than five minutes, or was made by "
+                         "another node. `meridian console` makes another one."));
+  request.respond(sign_in_response(request, *token));
 }
 
 }  // namespace meridian::control

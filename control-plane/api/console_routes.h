@@ -19,16 +19,16 @@ class ConsoleRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void page(const ApiRequest& request) const;
-  void runbook(const ApiRequest& request) const;
-  void begin(const ApiRequest& request) const;
-  void show(const ApiRequest& request) const;
-  void end(const ApiRequest& request);
-  void make_link(const ApiRequest& request);
-  void use_link(const ApiRequest& request);
+  void serve_page(const ApiRequest& request) const;
+  void serve_runbook(const ApiRequest& request) const;
+  void begin_session(const ApiRequest& request) const;
+  void show_session(const ApiRequest& request) const;
+  void end_session(const ApiRequest& request);
+  void create_sign_in_link(const ApiRequest& request);
+  void redeem_sign_in_link(const ApiRequest& request);
   // The answer to a successful sign-in.
-  ApiAnswer signed_in(const ApiRequest& request, const Token& token) const;
-  void write(const Token& token, std::int64_t until_ms, ApiAnswer& to) const;
+  ApiResponse sign_in_response(const ApiRequest& request, const ApiToken& token) const;
+  void write_session_json(const ApiToken& token, std::int64_t until_ms, ApiResponse& to) const;
 
   const EventLoop& loop_;
   const ClusterLog& log_;

@@ -34,32 +34,34 @@ ConsoleSessions::ConsoleSessions(const Aes256Gcm::Key& key, bool is_encrypted)
       cookie_(cookie_name(key_, is_encrypted)) {}
 
 // "TOKEN.UNTIL.CODE"
-std::string ConsoleSessions::text_of(const Session& session) const {
+std::string ConsoleSessions::encode_cookie_value(const Session& session) const {
   const std::string said = session.token + "." + std::to_string(session.until_ms);
   return said + "." + hex_of(derive_key(key_, "session " + said));
 }
 
-std::optional<ConsoleSessions::Session> ConsoleSessions::read(std::string_view text,
-                                                              std::int64_t wall_ms) const {
+std::optional<ConsoleSessions::Session> ConsoleSessions::parse_cookie_value(std::string_view text,
+                                                                            std::int64_t wall_ms) const {
   const std::size_t first = text.find('.');
   const std::size_t second = text.find('.', first == text.npos ? first : first + 1);
   if (second == text.npos) return std::nullopt;
   const auto until = wire::parse_number(text.substr(first + 1, second - first - 1));
   if (!until || *until > static_cast<std::uint64_t>(INT64_MAX)) return std::nullopt;
   Session session{std::string(text.substr(0, first)), static_cast<std::int64_t>(*until)};
-  if (session.until_ms <= wall_ms || !equals_in_constant_time(text_of(session), text)) return std::nullopt;
+  if (session.until_ms <= wall_ms || !equals_in_constant_time(encode_cookie_value(session), text))
+    return std::nullopt;
   return session;
 }
 
-std::string ConsoleSessions::begin_field(const Session& session, bool by_https) const {
+std::string ConsoleSessions::session_cookie_header(const Session& session, bool by_https) const {
   std::string field;
   http::append_field(field, "Set-Cookie",
-                     cookie_ + "=" + text_of(session) + "; Path=/; HttpOnly; SameSite=Strict; Max-Age=" +
-                         std::to_string(kLifeMs / 1000) + (is_encrypted_ || by_https ? "; Secure" : ""));
+                     cookie_ + "=" + encode_cookie_value(session) +
+                         "; Path=/; HttpOnly; SameSite=Strict; Max-Age=" + std::to_string(kLifeMs / 1000) +
+                         (is_encrypted_ || by_https ? "; Secure" : ""));
   return field;
 }
 
-std::string ConsoleSessions::end_field() const {
+std::string ConsoleSessions::clear_cookie_header() const {
   std::string field;
   http::append_field(
       field, "Set-Cookie",
@@ -77,35 +79,35 @@ std::optional<ConsoleSessions::Session> ConsoleSessions::find(const http::FieldL
     while (!cookies.empty() && cookies.front() == ' ') cookies.remove_prefix(1);
     const std::size_t equals = cookie.find('=');
     if (equals == cookie.npos || cookie.substr(0, equals) != cookie_) continue;
-    auto session = read(cookie.substr(equals + 1), wall_ms);
-    if (session && goes_on(*session, wall_ms)) return session;
+    auto session = parse_cookie_value(cookie.substr(equals + 1), wall_ms);
+    if (session && is_active(*session, wall_ms)) return session;
   }
   return std::nullopt;
 }
 
-void ConsoleSessions::end(const Session& session, std::int64_t wall_ms) {
+void ConsoleSessions::sign_out(const Session& session, std::int64_t wall_ms) {
   ended_.emplace(session.until_ms, session.token);
-  while (ended_.size() > kMostEnded || ended_.begin()->first <= wall_ms) {
+  while (ended_.size() > kMaxEnded || ended_.begin()->first <= wall_ms) {
     ended_.erase(ended_.begin());
     if (ended_.empty()) return;
   }
 }
 
-bool ConsoleSessions::goes_on(const Session& session, std::int64_t wall_ms) const {
+bool ConsoleSessions::is_active(const Session& session, std::int64_t wall_ms) const {
   return session.until_ms > wall_ms && !ended_.contains({session.until_ms, session.token});
 }
 
 // "TOKEN.SECRET"
-std::string ConsoleSessions::make_link(const std::string& token, std::int64_t now_ms) {
+std::string ConsoleSessions::create_sign_in_code(const std::string& token, std::int64_t now_ms) {
   std::erase_if(links_, [&](const auto& each) { return each.second.until_ms <= now_ms; });
   std::string secret(16, '\0');
   fill_random(secret.data(), secret.size());
-  Link& link = links_[token];
+  SignInLink& link = links_[token];
   link = {token + "." + hex(secret), now_ms + kLinkLifeMs};
   return link.code;
 }
 
-std::optional<std::string> ConsoleSessions::use_link(std::string_view code, std::int64_t now_ms) {
+std::optional<std::string> ConsoleSessions::redeem_sign_in_code(std::string_view code, std::int64_t now_ms) {
   const auto found = links_.find(code.substr(0, code.find('.')));
   if (found == links_.end() || !equals_in_constant_time(found->second.code, code)) return std::nullopt;
   const auto link = links_.extract(found);

@@ -32,37 +32,37 @@ class ConsoleSessions {
     std::int64_t until_ms = 0;
   };
   // The number of ended sessions that are remembered. Beyond it those with the least time left are forgotten.
-  static constexpr std::size_t kMostEnded = 10'000;
+  static constexpr std::size_t kMaxEnded = 10'000;
   // A Set-Cookie field that begins a session, and one that ends it. `by_https`: the browser speaks TLS with a
   // proxy, and must not send the cookie without it either.
-  std::string begin_field(const Session& session, bool by_https = false) const;
-  std::string end_field() const;
+  std::string session_cookie_header(const Session& session, bool by_https = false) const;
+  std::string clear_cookie_header() const;
   // The session of a request; nothing: it has none that is valid, or comes from another site.
   std::optional<Session> find(const http::FieldList& request, std::int64_t wall_ms) const;
   // Ends a session before its time, for this node.
-  void end(const Session& session, std::int64_t wall_ms);
+  void sign_out(const Session& session, std::int64_t wall_ms);
   // Whether a session that was found is still valid.
-  bool goes_on(const Session& session, std::int64_t wall_ms) const;
+  bool is_active(const Session& session, std::int64_t wall_ms) const;
 
   // Makes the code of a link, in place of an earlier one for the same token.
-  std::string make_link(const std::string& token, std::int64_t now_ms);
+  std::string create_sign_in_code(const std::string& token, std::int64_t now_ms);
   // The token of a link, which is used up then; nothing: there is no such link.
-  std::optional<std::string> use_link(std::string_view code, std::int64_t now_ms);
+  std::optional<std::string> redeem_sign_in_code(std::string_view code, std::int64_t now_ms);
 
  private:
-  std::string text_of(const Session& session) const;
-  std::optional<Session> read(std::string_view text, std::int64_t wall_ms) const;
+  std::string encode_cookie_value(const Session& session) const;
+  std::optional<Session> parse_cookie_value(std::string_view text, std::int64_t wall_ms) const;
 
   const Aes256Gcm::Key key_;
   const bool is_encrypted_;
   const std::string cookie_;  // the cookie's name
   // Sessions that were ended: until when they would have lasted, and their tokens.
   std::set<std::pair<std::int64_t, std::string>> ended_;
-  struct Link {
+  struct SignInLink {
     std::string code;
     std::int64_t until_ms = 0;
   };
-  std::map<std::string, Link, std::less<>> links_;  // by token
+  std::map<std::string, SignInLink, std::less<>> links_;  // by token
 };
 
 // Whether a request was made by the console's own page. Another site can make a browser send neither this

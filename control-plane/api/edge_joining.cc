@@ -11,13 +11,15 @@ namespace meridian::control {
 namespace {
 
 // The same answer for every reason, so that nobody learns which names exist.
-ApiAnswer no_entry() {
-  return problem(403, "join-token",
-                 "The join token is not valid: it is unknown, used, or expired. `meridian edge token` makes "
-                 "another one.");
+ApiResponse invalid_token_response() {
+  return problem_response(
+      403, "join-token",
+      "The join token is not valid: it is unknown, used, or expired. `meridian edge token` makes "
+      "another one.");
 }
 
-bool opens(const EdgeRecord* edge, const std::string& secret, const std::string& key, std::int64_t now_ms) {
+bool is_valid_join_token(const EdgeRecord* edge, const std::string& secret, const std::string& key,
+                         std::int64_t now_ms) {
   // Compares also when there is no token, so that the time taken tells nothing either.
   const JoinToken token =
       edge != nullptr && edge->token ? *edge->token : JoinToken{std::string(64, '0'), 0, ""};
@@ -25,73 +27,75 @@ bool opens(const EdgeRecord* edge, const std::string& secret, const std::string&
   return is_it && token.expires_ms > now_ms && (token.used_key.empty() || token.used_key == key);
 }
 
-wire::JoinAnswer join_answer(const EdgeRecord& edge, const ClusterAuthority::Issued& issued,
-                             const Membership& members) {
-  return {edge.name, edge.region, issued.chain, members.trusted(), issued.until_ms};
+wire::JoinResponse join_answer(const EdgeRecord& edge, const ClusterCa::IssuedCertificate& issued,
+                               const Membership& members) {
+  return {edge.name, edge.region, issued.chain, members.trusted_ca_pem(), issued.until_ms};
 }
 
 }  // namespace
 
-void EdgeRoutes::join(const ApiRequest& request) {
-  if (auto why = why_no_joining()) return request.answer(*why);
+void EdgeRoutes::handle_join(const ApiRequest& request) {
+  if (auto why = check_joining_enabled()) return request.respond(*why);
   const auto asked = wire::parse_join_request(request.call->body(), true);
-  if (!asked) return request.answer(problem(400, "invalid-join", asked.error().context));
+  if (!asked) return request.respond(problem_response(400, "invalid-join", asked.error().context));
   const auto token = wire::parse_join_token(asked->token);
   // Cheap checks first: a caller without a token cannot make this node check signatures.
   const EdgeRecord* const known = token ? log_.state()->members().edge(token->edge) : nullptr;
   const bool may_be_it = token && known != nullptr && known->token &&
-                         opens(known, token->secret, known->token->used_key, loop_.wall_ms());
+                         is_valid_join_token(known, token->secret, known->token->used_key, loop_.wall_ms());
   if (!may_be_it) {
     ++counts_.joins_refused;
-    return request.answer(no_entry());
+    return request.respond(invalid_token_response());
   }
   const auto read = read_certificate_request(asked->request);
-  if (!read) return request.answer(problem(400, "invalid-join", read.error().context));
-  const auto answer = std::make_shared<wire::JoinAnswer>();
+  if (!read) return request.respond(problem_response(400, "invalid-join", read.error().context));
+  const auto answer = std::make_shared<wire::JoinResponse>();
   const auto make = [this, answer, token = *token, asked = *asked,
-                     key = read->public_key](const State& state) -> Change {
+                     key = read->public_key](const ClusterState& state) -> Change {
     const EdgeRecord* const edge = state.members().edge(token.edge);
-    if (!opens(edge, token.secret, key, loop_.wall_ms())) {
+    if (!is_valid_join_token(edge, token.secret, key, loop_.wall_ms())) {
       ++counts_.joins_refused;
-      return {{}, {}, no_entry()};
+      return {{}, {}, invalid_token_response()};
     }
     const auto issued = authority_->issue_for_edge(state.members(), edge->name, asked.request,
                                                    loop_.wall_ms(), limits_.certificate_ms);
-    if (!issued) return {{}, {}, problem_of(issued.error())};
+    if (!issued) return {{}, {}, response_for_error(issued.error())};
     EdgeRecord changed = *edge;
     changed.serials = {issued->serial};
     changed.key = issued->key;
     changed.until_ms = issued->until_ms;
     *answer = join_answer(*edge, *issued, state.members());
-    return {"edge", edge_payload(changed, EdgeStep::kJoin)};
+    return {"edge", edge_payload(changed, EdgeChangeKind::kJoin)};
   };
-  change(request, make, [this, request, answer](const Receipt&) {
+  commit_change(request, make, [this, request, answer](const AppendReceipt&) {
     ++counts_.joins;
-    ApiAnswer told;
+    ApiResponse told;
     told.status = 201;
     told.body = serialize(*answer) + "\n";
-    request.answer(told);
+    request.respond(told);
   });
 }
 
-void EdgeRoutes::renew(const ApiRequest& request) {
-  if (auto why = why_no_joining()) return request.answer(*why);
+void EdgeRoutes::renew_certificate(const ApiRequest& request) {
+  if (auto why = check_joining_enabled()) return request.respond(*why);
   const auto asked = wire::parse_join_request(request.call->body(), false);
-  if (!asked) return request.answer(problem(400, "invalid-join", asked.error().context));
-  const auto answer = std::make_shared<wire::JoinAnswer>();
-  const auto make = [this, answer, asked = *asked, principal = *request.edge](const State& state) -> Change {
+  if (!asked) return request.respond(problem_response(400, "invalid-join", asked.error().context));
+  const auto answer = std::make_shared<wire::JoinResponse>();
+  const auto make = [this, answer, asked = *asked,
+                     principal = *request.edge](const ClusterState& state) -> Change {
     const EdgeRecord* const edge = state.members().edge(principal.name);
-    if (edge == nullptr || !edge->may_show(principal.serial))
+    if (edge == nullptr || !edge->has_certificate_serial(principal.serial))
       return {{},
               {},
-              problem(403, "edge-unknown",
-                      "The cluster no longer accepts this certificate. To join again, the edge needs a new "
-                      "join token: `meridian edge token` makes one.")};
+              problem_response(
+                  403, "edge-unknown",
+                  "The cluster no longer accepts this certificate. To join again, the edge needs a new "
+                  "join token: `meridian edge token` makes one.")};
     const auto issued = authority_->issue_for_edge(state.members(), edge->name, asked.request,
                                                    loop_.wall_ms(), limits_.certificate_ms);
     if (!issued && issued.error().code == ErrorCode::kInvalid)
-      return {{}, {}, problem(400, "invalid-join", issued.error().context)};
-    if (!issued) return {{}, {}, problem_of(issued.error())};
+      return {{}, {}, problem_response(400, "invalid-join", issued.error().context)};
+    if (!issued) return {{}, {}, response_for_error(issued.error())};
     EdgeRecord changed = *edge;
     // The old certificate stays valid, because the answer with the new one may be lost.
     changed.serials = {issued->serial, principal.serial};
@@ -100,39 +104,40 @@ void EdgeRoutes::renew(const ApiRequest& request) {
     *answer = join_answer(*edge, *issued, state.members());
     return {"edge", edge_payload(changed)};
   };
-  change(request, make, [this, request, answer](const Receipt&) {
+  commit_change(request, make, [this, request, answer](const AppendReceipt&) {
     ++counts_.renewals;
-    ApiAnswer told;
+    ApiResponse told;
     told.body = serialize(*answer) + "\n";
-    request.answer(told);
+    request.respond(told);
   });
 }
 
-void EdgeRoutes::report(const ApiRequest& request) {
+void EdgeRoutes::handle_report(const ApiRequest& request) {
   auto read = wire::parse_report(request.call->body());
-  if (!read) return request.answer(problem(400, "invalid-report", read.error().context));
+  if (!read) return request.respond(problem_response(400, "invalid-report", read.error().context));
   if (read->edge != request.edge->name)
-    return request.answer(problem(403, "edge", "The report and the certificate name different edges."));
-  take_report(request, *std::move(read), false);
+    return request.respond(
+        problem_response(403, "edge", "The report and the certificate name different edges."));
+  record_report(request, *std::move(read), false);
 }
 
 // The entry that an edge has applied counts when it is of this log. After this log was restored from a
 // backup, an edge that had followed it further says so here, before it comes back to the stream.
-void EdgeRoutes::take_report(const ApiRequest& request, wire::Report report, bool refreshed) {
+void EdgeRoutes::record_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed) {
   const EdgeStreams::Position at{report.applied_seq, report.chain, report.epoch,
                                  report.era == 0 ? std::nullopt : std::optional(report.era), false};
-  if (report.applied_seq != 0 && streams_.lacks(at)) {
+  if (report.applied_seq != 0 && streams_.has_lost_entries(at)) {
     const auto again = [this, request, report] {
-      if (request.call->is_open()) take_report(request, report, true);
+      if (request.call->is_open()) record_report(request, report, true);
     };
     // Another node may have told the edge of entries that this one has not read yet.
     if (!refreshed) return log_.refresh(again);
     if (!log_.is_current())
-      return request.answer(
-          problem(503, "behind", "This node has not read the log that far yet. Try again soon."));
-    return begin_era(log_, command_for(request, "", ""), at, limits_.say,
+      return request.respond(
+          problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
+    return begin_era(log_, make_caller_command(request, "", ""), at, limits_.say,
                      [request, again](const Result<void>& begun) {
-                       if (!begun) return request.answer(problem_of(begun.error()));
+                       if (!begun) return request.respond(response_for_error(begun.error()));
                        again();
                      });
   }
@@ -142,39 +147,39 @@ void EdgeRoutes::take_report(const ApiRequest& request, wire::Report report, boo
     report.purge_hits.clear();
     report.widened.clear();
   }
-  reports_.add(report, request.call->from(), loop_.now_ms(), loop_.wall_ms());
-  keep_dead_letters(request, report.widened);
+  reports_.add(report, request.call->peer_ip(), loop_.now_ms(), loop_.wall_ms());
+  append_dead_letters(request, report.widened);
 }
 
 // Answers the report once all of them are in the log.
-void EdgeRoutes::keep_dead_letters(const ApiRequest& request,
-                                   const std::vector<wire::WidenedPurge>& widened) {
+void EdgeRoutes::append_dead_letters(const ApiRequest& request,
+                                     const std::vector<wire::WidenedPurge>& widened) {
   struct Letters {
     std::size_t left = 0;
     std::optional<Error> error;
   };
   const auto letters = std::make_shared<Letters>();
   const auto finish = [this, request, letters] {
-    if (letters->error) return request.answer(problem_of(*letters->error));
-    ApiAnswer answer;
+    if (letters->error) return request.respond(response_for_error(*letters->error));
+    ApiResponse answer;
     if (limits_.questions) answer.body = limits_.questions(request.edge->name);
     if (answer.body.empty()) answer.status = 204;
     http::append_field(answer.fields, wire::kLogFormatField, std::to_string(wire::kLogFormat));
-    request.answer(answer);
+    request.respond(answer);
   };
-  std::vector<Command> commands;
+  std::vector<LogCommand> commands;
   const std::string& edge = request.edge->name;
   for (const wire::WidenedPurge& each : widened) {
     const std::string key = "dead-letter " + edge + " " + std::to_string(each.seq);
-    if (log_.state()->keys().find(key)) continue;
-    commands.push_back(
-        command_for(request, "dead-letter", dead_letter_payload({0, 0, each.seq, edge, each.to, each.why})));
+    if (log_.state()->idempotency_keys().find(key)) continue;
+    commands.push_back(make_caller_command(request, "dead-letter",
+                                           dead_letter_payload({0, 0, each.seq, edge, each.to, each.why})));
     commands.back().key = key;
   }
   letters->left = commands.size();
   if (commands.empty()) return finish();
-  for (Command& command : commands) {
-    log_.append(std::move(command), [letters, finish](const Result<Receipt>& receipt) {
+  for (LogCommand& command : commands) {
+    log_.append(std::move(command), [letters, finish](const Result<AppendReceipt>& receipt) {
       // The edge has said so before, perhaps in other words: that is in the log.
       if (!receipt && receipt.error().code != ErrorCode::kInvalid) letters->error = receipt.error();
       if (--letters->left == 0) finish();
@@ -182,53 +187,54 @@ void EdgeRoutes::keep_dead_letters(const ApiRequest& request,
   }
 }
 
-void EdgeRoutes::authorities(const ApiRequest& request) {
+void EdgeRoutes::list_cas(const ApiRequest& request) {
   const Membership& members = log_.state()->members();
-  ApiAnswer answer;
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("signs").number(members.signs()).key("authorities").begin_array();
-  for (const Authority& each : members.authorities()) {
+  writer.begin_object().key("signs").number(members.signing_ca_number()).key("authorities").begin_array();
+  for (const CaRecord& each : members.cas()) {
     const auto info = read_certificate(each.certificate);
     writer.begin_object().key("number").number(each.number).key("fingerprint").string(fingerprint_text(each));
     writer.key("name").string(info ? info->common_name : "");
     writer.key("until_ms").integer(info ? info->not_after_ms : 0);
-    writer.key("announced").flag(each.number <= members.signs());
+    writer.key("announced").boolean(each.number <= members.signing_ca_number());
     writer.key("certificate").string(each.certificate).end_object();
   }
   writer.end_array().end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void EdgeRoutes::rotate(const ApiRequest& request) {
-  if (auto why = why_no_joining()) return request.answer(*why);
-  const auto made = std::make_shared<Authority>();
-  const auto make = [this, made](const State& state) -> Change {
-    if (state.members().unannounced() != nullptr)
+void EdgeRoutes::rotate_ca(const ApiRequest& request) {
+  if (auto why = check_joining_enabled()) return request.respond(*why);
+  const auto made = std::make_shared<CaRecord>();
+  const auto make = [this, made](const ClusterState& state) -> Change {
+    if (state.members().unannounced_ca() != nullptr)
+      return {
+          {},
+          {},
+          problem_response(409, "rotating",
+                           "A new authority has already been made and is being announced. Try again soon.")};
+    if (state.members().cas().size() >= Membership::kMaxAuthorities) {
       return {{},
               {},
-              problem(409, "rotating",
-                      "A new authority has already been made and is being announced. Try again soon.")};
-    if (state.members().authorities().size() >= Membership::kMostAuthorities) {
-      return {{},
-              {},
-              problem(409, "too-many-authorities",
-                      "There are too many authorities. Wait until an older one has expired.")};
+              problem_response(409, "too-many-authorities",
+                               "There are too many authorities. Wait until an older one has expired.")};
     }
-    Result<Authority> next = authority_->make_next(state.members(), loop_.wall_ms());
-    if (!next) return {{}, {}, problem_of(next.error())};
+    Result<CaRecord> next = authority_->create_next_ca(state.members(), loop_.wall_ms());
+    if (!next) return {{}, {}, response_for_error(next.error())};
     *made = *std::move(next);
-    return {"authority-key", authority_key_payload(*made)};
+    return {"authority-key", ca_key_payload(*made)};
   };
-  change(request, make, [request, made](const Receipt& receipt) {
+  commit_change(request, make, [request, made](const AppendReceipt& receipt) {
     // The leader announces the new authority, which signs from then on.
-    ApiAnswer answer;
+    ApiResponse answer;
     answer.status = 202;
     wire::JsonWriter writer(answer.body);
     writer.begin_object().key("number").number(made->number).key("seq").number(receipt.seq);
     writer.key("fingerprint").string(fingerprint_text(*made)).end_object();
     answer.body += '\n';
-    request.answer(answer);
+    request.respond(answer);
   });
 }
 

@@ -15,9 +15,14 @@ std::string fraction_text(double value) {
   return text.data();
 }
 
-void write_report(const EdgeReports::Known& known, wire::JsonWriter& to) {
-  const wire::Report& report = known.report;
-  to.key("report").begin_object().key("heard_ms").integer(known.heard_wall_ms).key("from").string(known.from);
+void write_report(const EdgeReports::EdgeStatus& known, wire::JsonWriter& to) {
+  const wire::EdgeStatusReport& report = known.report;
+  to.key("report")
+      .begin_object()
+      .key("heard_ms")
+      .integer(known.received_wall_ms)
+      .key("from")
+      .string(known.from);
   to.key("version").string(report.version).key("started_ms").integer(report.started_ms);
   to.key("epoch")
       .number(report.epoch)
@@ -43,10 +48,10 @@ void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool w
   const std::int64_t now_ms = loop_.now_ms();
   to.begin_object();
   write_members(edge, to);
-  to.key("version").number(edge.seq).key("state").string(name_of(reports_.presence(edge, now_ms)));
+  to.key("version").number(edge.seq).key("state").string(name_of(reports_.edge_liveness(edge, now_ms)));
   const bool waits = edge.token && edge.token->used_key.empty() && edge.token->expires_ms > loop_.wall_ms();
   if (waits) to.key("token_until_ms").integer(edge.token->expires_ms);
-  if (const EdgeReports::Known* const known = reports_.find(edge.name)) {
+  if (const EdgeReports::EdgeStatus* const known = reports_.find(edge.name)) {
     const std::uint64_t log_seq = log_.state()->edge_seq();
     to.key("applied_seq").number(known->report.applied_seq);
     to.key("lag").number(log_seq - std::min(log_seq, known->report.applied_seq));
@@ -56,13 +61,13 @@ void EdgeRoutes::write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool w
   to.end_object();
 }
 
-void EdgeRoutes::show(const ApiRequest& request) { answer_edge(request); }
+void EdgeRoutes::show_edge(const ApiRequest& request) { respond_with_edge(request); }
 
-void EdgeRoutes::list(const ApiRequest& request) {
-  const Paging paging = paging_of(request.query);
-  const Query region = query_value(request.query, "region");
-  if (paging.is_broken || region.is_broken) return request.answer(broken_paging());
-  ApiAnswer answer;
+void EdgeRoutes::list_edges(const ApiRequest& request) {
+  const Paging paging = parse_paging(request.query);
+  const QueryParam region = query_value(request.query, "region");
+  if (paging.is_malformed || region.is_malformed) return request.respond(invalid_paging_response());
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("edges").begin_array();
   const Membership::Edges& all = log_.state()->members().edges();
@@ -76,25 +81,25 @@ void EdgeRoutes::list(const ApiRequest& request) {
   }
   writer.end_array();
   end_page(each != all.end(), last, writer);
-  if (each != all.end()) link_next("/v1/edges", request.query, last, answer);
+  if (each != all.end()) add_next_page_link("/v1/edges", request.query, last, answer);
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void EdgeRoutes::dead_letters(const ApiRequest& request) {
-  ApiAnswer answer;
+void EdgeRoutes::list_dead_letters(const ApiRequest& request) {
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("dead_letters").begin_array();
   const auto& letters = log_.state()->members().dead_letters();
   for (std::size_t i = 0; i < letters.size(); ++i) {
-    const DeadLetter& letter = *letters[i];
+    const DeadLetterPurge& letter = *letters[i];
     writer.begin_object().key("seq").number(letter.entry).key("time_ms").integer(letter.time_ms);
     writer.key("purge").number(letter.purge).key("edge").string(letter.edge).key("to").string(letter.to);
     writer.key("why").string(letter.why).end_object();
   }
   writer.end_array().end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
 }  // namespace meridian::control

@@ -13,17 +13,18 @@ Result<wire::Json> parse_body(std::string_view body) {
   return wire::Json::parse(body, limits);
 }
 
-void read_addresses(wire::JsonFields& fields, EdgeChanges& to) {
+void read_addresses(wire::JsonObjectReader& fields, EdgeChanges& to) {
   if (!fields.has("addresses")) return;
-  const wire::Json* const list = fields.array("addresses", kMostEdgeAddresses);
+  const wire::Json* const list = fields.array("addresses", kMaxEdgeAddresses);
   to.addresses.emplace();
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    if (!list->items()[i].is(wire::Json::Kind::kString)) fields.wrong("addresses", "must be strings");
+    if (!list->items()[i].is(wire::Json::Kind::kString))
+      fields.report_invalid("addresses", "must be strings");
     to.addresses->push_back(list->items()[i].text());
   }
 }
 
-void read_labels(wire::JsonFields& fields, EdgeChanges& to) {
+void read_labels(wire::JsonObjectReader& fields, EdgeChanges& to) {
   if (!fields.has("labels")) return;
   const wire::Json* const labels = fields.object("labels");
   for (std::size_t i = 0; labels != nullptr && i < labels->names().size(); ++i) {
@@ -33,16 +34,16 @@ void read_labels(wire::JsonFields& fields, EdgeChanges& to) {
     } else if (value.is(wire::Json::Kind::kString)) {
       to.labels[labels->names()[i]] = value.text();
     } else {
-      fields.wrong("labels", "must be strings, or null to remove a label");
+      fields.report_invalid("labels", "must be strings, or null to remove a label");
     }
   }
 }
 
-void read_changes(wire::JsonFields& fields, EdgeChanges& to) {
-  if (fields.has("region")) to.region = fields.text("region", 1, wire::kMostRegionBytes);
-  if (fields.has("peer")) to.peer = fields.text("peer", 0, kMostAddressBytes);
-  if (fields.has("weight")) to.weight = fields.number("weight", kMostEdgeWeight);
-  if (fields.has("draining")) to.draining = fields.flag("draining");
+void read_changes(wire::JsonObjectReader& fields, EdgeChanges& to) {
+  if (fields.has("region")) to.region = fields.text("region", 1, wire::kMaxRegionBytes);
+  if (fields.has("peer")) to.peer = fields.text("peer", 0, kMaxAddressBytes);
+  if (fields.has("weight")) to.weight = fields.number("weight", kMaxEdgeWeight);
+  if (fields.has("draining")) to.draining = fields.boolean("draining");
   read_addresses(fields, to);
   read_labels(fields, to);
 }
@@ -67,15 +68,15 @@ void EdgeChanges::apply_to(EdgeRecord& edge) const {
 Result<EdgeRecord> parse_edge_request(std::string_view body) {
   const Result<wire::Json> json = parse_body(body);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   EdgeRecord edge;
-  edge.name = fields.text("name", 1, wire::kMostEdgeNameBytes);
+  edge.name = fields.text("name", 1, wire::kMaxEdgeNameBytes);
   EdgeChanges changes;
   read_changes(fields, changes);
-  if (fields.ok() && !changes.region) fields.wrong("region", "is missing");
+  if (fields.ok() && !changes.region) fields.report_invalid("region", "is missing");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   changes.apply_to(edge);
-  if (const std::string wrong = problem_with(edge); !wrong.empty())
+  if (const std::string wrong = validate_edge_record(edge); !wrong.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kClient, wrong);
   return edge;
 }
@@ -83,7 +84,7 @@ Result<EdgeRecord> parse_edge_request(std::string_view body) {
 Result<EdgeChanges> parse_edge_changes(std::string_view body) {
   const Result<wire::Json> json = parse_body(body);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   EdgeChanges changes;
   read_changes(fields, changes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

@@ -13,14 +13,14 @@ namespace {
 
 std::string new_secret() { return random_hex(24); }
 
-ApiAnswer no_such_edge() { return problem(404, "no-such-edge", "No edge has this name."); }
+ApiResponse no_such_edge() { return problem_response(404, "no-such-edge", "No edge has this name."); }
 
 }  // namespace
 
-std::string edge_tag(const EdgeRecord& edge) { return "\"" + std::to_string(edge.seq) + "\""; }
+std::string edge_etag(const EdgeRecord& edge) { return "\"" + std::to_string(edge.seq) + "\""; }
 
 EdgeRoutes::EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& streams, EdgeReports& reports,
-                       ClusterAuthority* authority, const Limits& limits)
+                       ClusterCa* authority, const Options& limits)
     : loop_(loop),
       log_(log),
       streams_(streams),
@@ -28,130 +28,136 @@ EdgeRoutes::EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& stre
       authority_(authority),
       limits_(limits),
       regions_(log, limits.thread) {
-  log_.add(*this);
+  log_.add_observer(*this);
 }
 
-EdgeRoutes::~EdgeRoutes() { log_.remove(*this); }
+EdgeRoutes::~EdgeRoutes() { log_.remove_observer(*this); }
 
-void EdgeRoutes::on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) {
+void EdgeRoutes::on_entries(const std::shared_ptr<const ClusterState>& state,
+                            std::span<const LogEntry> entries) {
   // Purges come by the thousand, and there may be thousands of edges: purges must not cost a look at each.
-  if (std::any_of(entries.begin(), entries.end(), may_revoke)) return on_reset(state);
-  reports_.on_log(state->edge_seq(), loop_.now_ms());
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_reset(state);
+  reports_.on_log_advanced(state->edge_seq(), loop_.now_ms());
 }
 
-void EdgeRoutes::on_reset(const std::shared_ptr<const State>& state) {
-  if (std::exchange(era_, state->era()) != state->era()) reports_.forget_applied();
-  reports_.on_log(state->edge_seq(), loop_.now_ms());
-  reports_.keep_only(state->members().edges());
+void EdgeRoutes::on_reset(const std::shared_ptr<const ClusterState>& state) {
+  if (std::exchange(era_, state->era()) != state->era()) reports_.reset_applied_seqs();
+  reports_.on_log_advanced(state->edge_seq(), loop_.now_ms());
+  reports_.erase_unknown_edges(state->members().edges());
 }
 
 void EdgeRoutes::handle(RouteId route, const ApiRequest& request) {
   const bool makes_token = route == RouteId::kAddEdge || route == RouteId::kJoinToken;
   if (makes_token && request.session_until_ms > 0)
-    return request.answer(problem(403, "token-only",
-                                  "A session cannot make join tokens, which outlive it. Send Authorization: "
-                                  "Bearer mer_..."));
+    return request.respond(
+        problem_response(403, "token-only",
+                         "A session cannot make join tokens, which outlive it. Send Authorization: "
+                         "Bearer mer_..."));
   switch (route) {
     case RouteId::kEdges:
-      return list(request);
+      return list_edges(request);
     case RouteId::kEdge:
-      return show(request);
+      return show_edge(request);
     case RouteId::kAddEdge:
-      return add(request);
+      return add_edge(request);
     case RouteId::kChangeEdge:
-      return modify(request);
+      return modify_edge(request);
     case RouteId::kRemoveEdge:
-      return remove(request);
+      return remove_edge(request);
     case RouteId::kRevokeEdge:
-      return revoke(request);
+      return revoke_certificates(request);
     case RouteId::kJoinToken:
       return make_join_token(request);
     case RouteId::kJoin:
-      return join(request);
+      return handle_join(request);
     case RouteId::kRenew:
-      return renew(request);
+      return renew_certificate(request);
     case RouteId::kReport:
-      return report(request);
+      return handle_report(request);
     case RouteId::kDeadLetters:
-      return dead_letters(request);
+      return list_dead_letters(request);
     case RouteId::kAuthorities:
-      return authorities(request);
+      return list_cas(request);
     case RouteId::kRotateAuthority:
-      return rotate(request);
+      return rotate_ca(request);
     default:
-      return request.answer(problem(404, "no-such-path", "The API has no such path."));
+      return request.respond(problem_response(404, "no-such-path", "The API has no such path."));
   }
 }
 
 // --- changing what the log says
 
-void EdgeRoutes::change(const ApiRequest& request, Make make, Done done, int tries) {
+void EdgeRoutes::commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done,
+                               int tries) {
   Change wanted = make(*log_.state());
-  if (wanted.refusal) return request.answer(*wanted.refusal);
-  Command command = command_for(request, std::move(wanted.kind), std::move(wanted.payload));
+  if (wanted.refusal) return request.respond(*wanted.refusal);
+  LogCommand command = make_caller_command(request, std::move(wanted.kind), std::move(wanted.payload));
   // An edge that joins has no identity yet.
   if (command.author.empty()) command.author = "join";
   log_.append(std::move(command), [this, request, make = std::move(make), done = std::move(done),
-                                   tries](const Result<Receipt>& receipt) mutable {
+                                   tries](const Result<AppendReceipt>& receipt) mutable {
     if (receipt) return done(*receipt);
     // Another change came first, and this one was made from an older state. Made again once that change has
     // been read from the log.
     if (receipt.error().code == ErrorCode::kInvalid && tries > 0 && request.call->is_open()) {
       return log_.refresh([this, request, make = std::move(make), done = std::move(done), tries] {
-        if (request.call->is_open()) change(request, make, done, tries - 1);
+        if (request.call->is_open()) commit_change(request, make, done, tries - 1);
       });
     }
     if (receipt.error().code == ErrorCode::kInvalid)
-      return request.answer(
-          problem(409, "conflict", "Another request is changing the same record. Send this one again."));
-    request.answer(problem_of(receipt.error()));
+      return request.respond(problem_response(
+          409, "conflict", "Another request is changing the same record. Send this one again."));
+    request.respond(response_for_error(receipt.error()));
   });
 }
 
-void EdgeRoutes::change_edge(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
-                             Done done) {
+void EdgeRoutes::commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
+                                    CommitCallback done) {
   std::string scratch;
-  const std::string wanted(request.call->request().fields.combined("If-Match", scratch));
-  change(
+  const std::string wanted(request.call->request().fields.combined_value("If-Match", scratch));
+  commit_change(
       request,
-      [name = request.id, wanted, make = std::move(make)](const State& state) -> Change {
+      [name = request.id, wanted, make = std::move(make)](const ClusterState& state) -> Change {
         const EdgeRecord* const edge = state.members().edge(name);
         if (edge == nullptr) return {{}, {}, no_such_edge()};
-        if (!wanted.empty() && wanted != "*" && wanted != edge_tag(*edge)) {
-          return {
-              {},
-              {},
-              problem(412, "version", "The edge has changed, and now has version " + edge_tag(*edge) + ".")};
+        if (!wanted.empty() && wanted != "*" && wanted != edge_etag(*edge)) {
+          return {{},
+                  {},
+                  problem_response(412, "version",
+                                   "The edge has changed, and now has version " + edge_etag(*edge) + ".")};
         }
         return make(*edge);
       },
       std::move(done));
 }
 
-void EdgeRoutes::answer_edge(const ApiRequest& request, int status) {
+void EdgeRoutes::respond_with_edge(const ApiRequest& request, int status) {
   const EdgeRecord* const edge = log_.state()->members().edge(request.id);
-  if (edge == nullptr) return request.answer(no_such_edge());
-  ApiAnswer answer;
+  if (edge == nullptr) return request.respond(no_such_edge());
+  ApiResponse answer;
   answer.status = status;
   wire::JsonWriter writer(answer.body);
   write_edge(*edge, writer);
   answer.body += '\n';
-  http::append_field(answer.fields, "ETag", edge_tag(*edge));
-  request.answer(answer);
+  http::append_field(answer.fields, "ETag", edge_etag(*edge));
+  request.respond(answer);
 }
 
-std::optional<ApiAnswer> EdgeRoutes::why_no_joining() const {
+std::optional<ApiResponse> EdgeRoutes::check_joining_enabled() const {
   if (authority_ == nullptr) {
-    return problem(409, "no-authority",
-                   "Edges join over TLS: set `tls` and a cluster key on this node (docs/control-plane.md).");
+    return problem_response(
+        409, "no-authority",
+        "Edges join over TLS: set `tls` and a cluster key on this node (docs/control-plane.md).");
   }
-  if (log_.state()->members().signing() == nullptr)
-    return problem(503, "no-authority",
-                   "The cluster has no certificate authority yet; the leader makes it. Try again soon.");
+  if (log_.state()->members().signing_ca() == nullptr)
+    return problem_response(
+        503, "no-authority",
+        "The cluster has no certificate authority yet; the leader makes it. Try again soon.");
   return std::nullopt;
 }
 
-std::optional<ApiAnswer> EdgeRoutes::refusal_of_peer(const std::string& edge, const std::string& peer) const {
+std::optional<ApiResponse> EdgeRoutes::check_peer_address(const std::string& edge,
+                                                          const std::string& peer) const {
   const Result<SocketAddress> address = SocketAddress::parse(peer);
   if (!address) return std::nullopt;
   const Membership::Edges& edges = log_.state()->members().edges();
@@ -160,124 +166,125 @@ std::optional<ApiAnswer> EdgeRoutes::refusal_of_peer(const std::string& edge, co
            SocketAddress::parse(other.second.peer).value_or(SocketAddress()) == *address;
   });
   if (taken != edges.end()) {
-    return problem(409, "peer-taken",
-                   "peer " + peer + " is the address of edge " + taken->first +
-                       "; remove that edge, or give it another address.");
+    return problem_response(409, "peer-taken",
+                            "peer " + peer + " is the address of edge " + taken->first +
+                                "; remove that edge, or give it another address.");
   }
   if (limits_.peers == nullptr) return std::nullopt;
-  const std::string_view refusal = limits_.peers->refusal(*address);
+  const std::string_view refusal = limits_.peers->refusal_reason(*address);
   if (refusal.empty()) return std::nullopt;
-  return problem(
+  return problem_response(
       422, "forbidden-peer",
       "peer " + peer + " " + std::string(refusal) +
           "; use another address, or add this one to `allow_origins` in the node's configuration file.");
 }
 
-std::string EdgeRoutes::token_text(const std::string& edge, const std::string& secret) const {
-  const auto info = read_certificate(log_.state()->members().signing()->certificate);
+std::string EdgeRoutes::format_join_token(const std::string& edge, const std::string& secret) const {
+  const auto info = read_certificate(log_.state()->members().signing_ca()->certificate);
   return serialize(wire::JoinTokenText{edge, secret, info ? info->fingerprint : ""});
 }
 
-void EdgeRoutes::add(const ApiRequest& request) {
-  if (auto why = why_no_joining()) return request.answer(*why);
+void EdgeRoutes::add_edge(const ApiRequest& request) {
+  if (auto why = check_joining_enabled()) return request.respond(*why);
   Result<EdgeRecord> wanted = parse_edge_request(request.call->body());
-  if (!wanted) return request.answer(problem(400, "invalid-edge", wanted.error().context));
-  if (auto why = refusal_of_peer(wanted->name, wanted->peer)) return request.answer(*why);
-  regions_.check(request, wanted->region, [this, request, edge = *wanted] { declare(request, edge); });
+  if (!wanted) return request.respond(problem_response(400, "invalid-edge", wanted.error().context));
+  if (auto why = check_peer_address(wanted->name, wanted->peer)) return request.respond(*why);
+  regions_.check(request, wanted->region,
+                 [this, request, edge = *wanted] { commit_new_edge(request, edge); });
 }
 
-void EdgeRoutes::declare(const ApiRequest& request, EdgeRecord edge) {
+void EdgeRoutes::commit_new_edge(const ApiRequest& request, EdgeRecord edge) {
   const std::string secret = new_secret();
   edge.token = JoinToken{sha256_hex(secret), loop_.wall_ms() + limits_.token_ms, ""};
-  const auto make = [edge](const State& state) -> Change {
+  const auto make = [edge](const ClusterState& state) -> Change {
     if (state.members().edge(edge.name) != nullptr)
-      return {{}, {}, problem(409, "name-taken", "An edge already has this name.")};
-    if (state.members().edges().size() >= kMostEdges)
-      return {
-          {},
-          {},
-          problem(422, "too-many-edges", "The cluster has reached its limit of edges; remove one first.")};
+      return {{}, {}, problem_response(409, "name-taken", "An edge already has this name.")};
+    if (state.members().edges().size() >= kMaxEdges)
+      return {{},
+              {},
+              problem_response(422, "too-many-edges",
+                               "The cluster has reached its limit of edges; remove one first.")};
     return {"edge-added", edge_added_payload(edge)};
   };
-  change(request, make, [this, request, secret, edge](const Receipt& receipt) {
-    ApiAnswer answer;
+  commit_change(request, make, [this, request, secret, edge](const AppendReceipt& receipt) {
+    ApiResponse answer;
     answer.status = 201;
     wire::JsonWriter writer(answer.body);
     writer.begin_object().key("name").string(edge.name).key("region").string(edge.region);
-    writer.key("seq").number(receipt.seq).key("token").string(token_text(edge.name, secret));
+    writer.key("seq").number(receipt.seq).key("token").string(format_join_token(edge.name, secret));
     writer.key("expires_ms").integer(edge.token->expires_ms).end_object();
     answer.body += '\n';
     http::append_field(answer.fields, "Location", "/v1/edges/" + edge.name);
-    request.answer(answer);
+    request.respond(answer);
   });
 }
 
 void EdgeRoutes::make_join_token(const ApiRequest& request) {
-  if (auto why = why_no_joining()) return request.answer(*why);
+  if (auto why = check_joining_enabled()) return request.respond(*why);
   const std::string secret = new_secret();
   const JoinToken token{sha256_hex(secret), loop_.wall_ms() + limits_.token_ms, ""};
-  change_edge(
+  commit_edge_change(
       request,
       [token](const EdgeRecord& edge) -> Change {
         return {"edge-token", edge_token_payload(edge, token)};
       },
-      [this, request, secret, token](const Receipt& receipt) {
-        ApiAnswer answer;
+      [this, request, secret, token](const AppendReceipt& receipt) {
+        ApiResponse answer;
         answer.status = 201;
         wire::JsonWriter writer(answer.body);
         writer.begin_object().key("name").string(request.id).key("seq").number(receipt.seq);
-        writer.key("token").string(token_text(request.id, secret));
+        writer.key("token").string(format_join_token(request.id, secret));
         writer.key("expires_ms").integer(token.expires_ms).end_object();
         answer.body += '\n';
-        request.answer(answer);
+        request.respond(answer);
       });
 }
 
-void EdgeRoutes::modify(const ApiRequest& request) {
+void EdgeRoutes::modify_edge(const ApiRequest& request) {
   const Result<EdgeChanges> wanted = parse_edge_changes(request.call->body());
-  if (!wanted) return request.answer(problem(400, "invalid-edge", wanted.error().context));
-  if (auto why = refusal_of_peer(request.id, wanted->peer.value_or(""))) return request.answer(*why);
+  if (!wanted) return request.respond(problem_response(400, "invalid-edge", wanted.error().context));
+  if (auto why = check_peer_address(request.id, wanted->peer.value_or(""))) return request.respond(*why);
   const auto go_on = [this, request, wanted = *wanted] {
-    change_edge(
+    commit_edge_change(
         request,
         [wanted](const EdgeRecord& edge) -> Change {
           EdgeRecord changed = edge;
           wanted.apply_to(changed);
-          if (const std::string wrong = problem_with(changed); !wrong.empty())
-            return {{}, {}, problem(400, "invalid-edge", wrong + ".")};
+          if (const std::string wrong = validate_edge_record(changed); !wrong.empty())
+            return {{}, {}, problem_response(400, "invalid-edge", wrong + ".")};
           return {"edge", edge_payload(changed)};
         },
-        [this, request](const Receipt&) { answer_edge(request); });
+        [this, request](const AppendReceipt&) { respond_with_edge(request); });
   };
   if (!wanted->region) return go_on();
   regions_.check(request, *wanted->region, go_on);
 }
 
-void EdgeRoutes::remove(const ApiRequest& request) {
-  change_edge(
+void EdgeRoutes::remove_edge(const ApiRequest& request) {
+  commit_edge_change(
       request,
       [](const EdgeRecord& edge) -> Change {
         return {"edge", edge_removed_payload(edge)};
       },
-      [request](const Receipt& receipt) {
-        ApiAnswer answer;
+      [request](const AppendReceipt& receipt) {
+        ApiResponse answer;
         wire::JsonWriter(answer.body).begin_object().key("seq").number(receipt.seq).end_object();
         answer.body += '\n';
-        request.answer(answer);
+        request.respond(answer);
       });
 }
 
-void EdgeRoutes::revoke(const ApiRequest& request) {
-  change_edge(
+void EdgeRoutes::revoke_certificates(const ApiRequest& request) {
+  commit_edge_change(
       request,
       [](const EdgeRecord& edge) -> Change {
         EdgeRecord changed = edge;
         changed.serials.clear();
         changed.key.clear();
         changed.until_ms = 0;
-        return {"edge", edge_payload(changed, EdgeStep::kRevoke)};
+        return {"edge", edge_payload(changed, EdgeChangeKind::kRevoke)};
       },
-      [this, request](const Receipt&) { answer_edge(request); });
+      [this, request](const AppendReceipt&) { respond_with_edge(request); });
 }
 
 }  // namespace meridian::control

@@ -22,11 +22,11 @@ namespace meridian::control {
 // certificates and report. On the log's loop; owns neither the log nor the authority.
 class EdgeRoutes final : public RouteHandler, private LogObserver {
  public:
-  struct Limits {
+  struct Options {
     std::int64_t certificate_ms = 0;
     std::int64_t token_ms = 0;
     // The addresses that edges may declare for other edges; nullptr: any.
-    std::shared_ptr<const AddressRules> peers = nullptr;
+    std::shared_ptr<const OutboundAddressRules> peers = nullptr;
     // Called with sentences for the operator.
     std::function<void(const std::string&)> say = nullptr;
     BlockingThread* thread = nullptr;  // see FleetRegions
@@ -40,7 +40,7 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   };
   // `authority`: nullptr: edges cannot join, because this node has no TLS or no cluster key.
   EdgeRoutes(EventLoop& loop, ClusterLog& log, const EdgeStreams& streams, EdgeReports& reports,
-             ClusterAuthority* authority, const Limits& limits);
+             ClusterCa* authority, const Options& limits);
   ~EdgeRoutes();
   EdgeRoutes(const EdgeRoutes&) = delete;
   EdgeRoutes& operator=(const EdgeRoutes&) = delete;
@@ -49,58 +49,59 @@ class EdgeRoutes final : public RouteHandler, private LogObserver {
   const Counts& counts() const { return counts_; }
 
  private:
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry>) override;
-  void on_reset(const std::shared_ptr<const State>& state) override;
+  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
 
   // The entry to append, or the refusal to answer instead.
   struct Change {
     std::string kind, payload;
-    std::optional<ApiAnswer> refusal = {};
+    std::optional<ApiResponse> refusal = {};
   };
-  using Make = std::function<Change(const State&)>;
-  using Done = std::function<void(const Receipt&)>;
+  using ChangeBuilder = std::function<Change(const ClusterState&)>;
+  using CommitCallback = std::function<void(const AppendReceipt&)>;
   // Appends the entry that `make` makes from the state. When another change came first, makes it again, at
   // most `tries` times.
-  void change(const ApiRequest& request, Make make, Done done, int tries = 8);
+  void commit_change(const ApiRequest& request, ChangeBuilder make, CommitCallback done, int tries = 8);
   // The same for one existing edge, which must have the version that the caller named.
-  void change_edge(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make, Done done);
-  void answer_edge(const ApiRequest& request, int status = 200);
+  void commit_edge_change(const ApiRequest& request, std::function<Change(const EdgeRecord&)> make,
+                          CommitCallback done);
+  void respond_with_edge(const ApiRequest& request, int status = 200);
 
-  void list(const ApiRequest& request);
-  void show(const ApiRequest& request);
-  void add(const ApiRequest& request);
-  void declare(const ApiRequest& request, EdgeRecord edge);
-  void modify(const ApiRequest& request);
-  void remove(const ApiRequest& request);
-  void revoke(const ApiRequest& request);
+  void list_edges(const ApiRequest& request);
+  void show_edge(const ApiRequest& request);
+  void add_edge(const ApiRequest& request);
+  void commit_new_edge(const ApiRequest& request, EdgeRecord edge);
+  void modify_edge(const ApiRequest& request);
+  void remove_edge(const ApiRequest& request);
+  void revoke_certificates(const ApiRequest& request);
   void make_join_token(const ApiRequest& request);
-  void join(const ApiRequest& request);
-  void renew(const ApiRequest& request);
-  void report(const ApiRequest& request);
-  void take_report(const ApiRequest& request, wire::Report report, bool refreshed);
-  void keep_dead_letters(const ApiRequest& request, const std::vector<wire::WidenedPurge>& widened);
-  void dead_letters(const ApiRequest& request);
-  void authorities(const ApiRequest& request);
-  void rotate(const ApiRequest& request);
+  void handle_join(const ApiRequest& request);
+  void renew_certificate(const ApiRequest& request);
+  void handle_report(const ApiRequest& request);
+  void record_report(const ApiRequest& request, wire::EdgeStatusReport report, bool refreshed);
+  void append_dead_letters(const ApiRequest& request, const std::vector<wire::WidenedPurge>& widened);
+  void list_dead_letters(const ApiRequest& request);
+  void list_cas(const ApiRequest& request);
+  void rotate_ca(const ApiRequest& request);
   // Why edges cannot join on this node; nothing when they can.
-  std::optional<ApiAnswer> why_no_joining() const;
+  std::optional<ApiResponse> check_joining_enabled() const;
   // Why other edges must not connect to an address; nothing when they may.
-  std::optional<ApiAnswer> refusal_of_peer(const std::string& edge, const std::string& peer) const;
+  std::optional<ApiResponse> check_peer_address(const std::string& edge, const std::string& peer) const;
   void write_edge(const EdgeRecord& edge, wire::JsonWriter& to, bool with_report = true) const;
-  std::string token_text(const std::string& edge, const std::string& secret) const;
+  std::string format_join_token(const std::string& edge, const std::string& secret) const;
 
   EventLoop& loop_;
   ClusterLog& log_;
   const EdgeStreams& streams_;
   EdgeReports& reports_;
-  ClusterAuthority* const authority_;
-  const Limits limits_;
-  FleetRegions regions_;
+  ClusterCa* const authority_;
+  const Options limits_;
+  RegionValidator regions_;
   std::uint64_t era_ = 0;  // of the entries in the reports
   Counts counts_;
 };
 
 // The version of an edge as an entity tag: "\"12\"".
-std::string edge_tag(const EdgeRecord& edge);
+std::string edge_etag(const EdgeRecord& edge);
 
 }  // namespace meridian::control

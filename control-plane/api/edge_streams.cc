@@ -14,72 +14,77 @@ constexpr std::int64_t kEncodingPause = 4;
 // How often followers that wait for a snapshot check for room.
 constexpr std::int64_t kFullPauseMs = 200;
 
-Slice line_of(const wire::Event& event) { return Slice::copy_of(serialize(event) + "\n"); }
+SharedBytes encode_event(const wire::Event& event) { return SharedBytes::copy_of(serialize(event) + "\n"); }
 
 // A snapshot on its way to one follower. Lives for as long as the connection has some of it to send.
-class Delivery final : public RefCounted {
+class SnapshotTransfer final : public RefCounted {
  public:
-  explicit Delivery(std::shared_ptr<const Slice> snapshot) : snapshot_(std::move(snapshot)) {}
+  explicit SnapshotTransfer(std::shared_ptr<const SharedBytes> snapshot) : snapshot_(std::move(snapshot)) {}
   std::size_t footprint_bytes() const noexcept override { return allocated_bytes(this); }
 
  private:
   void destroy() const noexcept override { delete this; }
 
-  const std::shared_ptr<const Slice> snapshot_;
+  const std::shared_ptr<const SharedBytes> snapshot_;
 };
 
 }  // namespace
 
 EdgeStreams::EdgeStreams(EventLoop& loop, ClusterLog& log, const Limits& limits)
-    : loop_(loop), log_(log), limits_(limits), heartbeat_(loop, [this] { beat(); }), encoding_(loop, [this] {
-        cut_off_late();
-        pump_all();
+    : loop_(loop),
+      log_(log),
+      limits_(limits),
+      heartbeat_(loop, [this] { send_heartbeats(); }),
+      encoding_(loop, [this] {
+        disconnect_slow_followers();
+        send_pending_to_all();
       }) {
-  log_.add(*this);
+  log_.add_observer(*this);
   on_reset(log_.state());
   heartbeat_.arm(limits_.heartbeat_ms);
 }
 
 EdgeStreams::~EdgeStreams() {
-  log_.remove(*this);
-  for (auto& [call, follower] : followers_) call->follow(nullptr, nullptr);
+  log_.remove_observer(*this);
+  for (auto& [call, follower] : followers_) call->set_stream_callbacks(nullptr, nullptr);
 }
 
 // --- what is kept
 
-void EdgeStreams::on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) {
+void EdgeStreams::on_entries(const std::shared_ptr<const ClusterState>& state,
+                             std::span<const LogEntry> entries) {
   // After a new era edges need a snapshot: only that says that everything stored before is older.
-  if (std::any_of(entries.begin(), entries.end(), [](const Entry& entry) { return entry.kind == "era"; }))
+  if (std::any_of(entries.begin(), entries.end(), [](const LogEntry& entry) { return entry.kind == "era"; }))
     return on_reset(state);
-  for (const Entry& entry : entries) {
-    if (State::is_for_edges(entry.kind)) add(entry);
+  for (const LogEntry& entry : entries) {
+    if (ClusterState::is_sent_to_edges(entry.kind)) append_event(entry);
   }
-  if (last_seq_ != state->edge_seq() || last_chain_ != state->chain()) BUG_COUNT();
-  drop_old();
-  if (std::any_of(entries.begin(), entries.end(), may_revoke)) end_revoked(*state);
-  pump_all();
+  if (last_seq_ != state->edge_seq() || last_chain_ != state->chain_checksum()) BUG_COUNT();
+  evict_old_events();
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) end_revoked_streams(*state);
+  send_pending_to_all();
 }
 
-void EdgeStreams::add(const Entry& entry) {
+void EdgeStreams::append_event(const LogEntry& entry) {
   wire::Event event;
   event.type = wire::Event::Type::kDelta;
   event.epoch = entry.epoch;
   event.seq = entry.seq;
   event.prev = last_seq_;
-  event.chain = wire::next_chain(last_chain_, entry.seq, entry.time_ms, entry.kind, entry.payload);
+  event.chain = wire::next_chain_checksum(last_chain_, entry.seq, entry.time_ms, entry.kind, entry.payload);
   event.time_ms = entry.time_ms;
   event.kind = entry.kind;
   event.body = entry.payload;
-  lines_.push_back({event.seq, event.chain, line_of(event), event.epoch});
+  lines_.push_back({event.seq, event.chain, encode_event(event), event.epoch});
   kept_bytes_ += lines_.back().bytes.size;
-  places_.push_back({event.seq, event.chain});
-  if (places_.size() > kMostPlaces) places_.pop_front();
+  positions_.push_back({event.seq, event.chain});
+  if (positions_.size() > kMaxPlaces) positions_.pop_front();
   last_seq_ = event.seq;
   last_chain_ = event.chain;
   ++counts_.events;
 }
 
-void EdgeStreams::drop_old() {
+void EdgeStreams::evict_old_events() {
   while (lines_.size() > limits_.kept_events || (kept_bytes_ > limits_.kept_bytes && lines_.size() > 1)) {
     floor_seq_ = lines_.front().seq;
     floor_chain_ = lines_.front().chain;
@@ -89,33 +94,32 @@ void EdgeStreams::drop_old() {
   }
 }
 
-void EdgeStreams::on_reset(const std::shared_ptr<const State>& state) {
+void EdgeStreams::on_reset(const std::shared_ptr<const ClusterState>& state) {
   // A follower that has read all earlier lines has still missed the entries that the base replaces.
   first_number_ += lines_.size() + 1;
   lines_.clear();
   kept_bytes_ = 0;
   last_seq_ = floor_seq_ = state->edge_seq();
-  last_chain_ = floor_chain_ = state->chain();
-  places_.assign(1, {last_seq_, last_chain_});
+  last_chain_ = floor_chain_ = state->chain_checksum();
+  positions_.assign(1, {last_seq_, last_chain_});
   replace_snapshot(std::nullopt);
-  end_revoked(*state);
-  pump_all();
+  end_revoked_streams(*state);
+  send_pending_to_all();
 }
 
 // Nullptr: a snapshot cannot be made now; encoding_ fires when it can.
-const EdgeStreams::Line* EdgeStreams::snapshot(std::uint64_t least_seq) {
-  const State& state = *log_.state();
+const EdgeStreams::EncodedEvent* EdgeStreams::get_or_encode_snapshot(std::uint64_t min_seq) {
+  const ClusterState& state = *log_.state();
   // An older snapshot will do while the events after it are kept. That saves encoding one for each slow
   // edge.
-  if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= least_seq &&
+  if (snapshot_ && snapshot_epoch_ == state.epoch() && snapshot_->seq >= min_seq &&
       snapshot_number_ >= first_number_ &&
       snapshot_number_ + limits_.kept_events / 4 >= first_number_ + lines_.size()) {
     return &*snapshot_;
   }
   const std::int64_t began_ms = loop_.clock().mono_ms();
-  forget_taken();
-  const std::int64_t pause_ms =
-      replaced_.size() < kMostReplaced ? next_encoding_ms_ - began_ms : kFullPauseMs;
+  release_unused_snapshots();
+  const std::int64_t pause_ms = replaced_.size() < kMaxReplaced ? next_encoding_ms_ - began_ms : kFullPauseMs;
   if (pause_ms > 0) {
     if (!encoding_.armed()) encoding_.arm(pause_ms);
     return nullptr;
@@ -124,10 +128,10 @@ const EdgeStreams::Line* EdgeStreams::snapshot(std::uint64_t least_seq) {
   event.type = wire::Event::Type::kSnapshot;
   event.epoch = state.epoch();
   event.seq = state.edge_seq();
-  event.chain = state.chain();
+  event.chain = state.chain_checksum();
   event.time_ms = loop_.wall_ms();
-  event.body = state.for_edges();
-  replace_snapshot(Line{event.seq, event.chain, line_of(event), event.epoch});
+  event.body = state.snapshot_for_edges();
+  replace_snapshot(EncodedEvent{event.seq, event.chain, encode_event(event), event.epoch});
   snapshot_number_ = first_number_ + lines_.size();
   snapshot_epoch_ = event.epoch;
   ++counts_.encoded_snapshots;
@@ -137,28 +141,28 @@ const EdgeStreams::Line* EdgeStreams::snapshot(std::uint64_t least_seq) {
   return &*snapshot_;
 }
 
-void EdgeStreams::replace_snapshot(std::optional<Line> by) {
+void EdgeStreams::replace_snapshot(std::optional<EncodedEvent> by) {
   if (snapshot_) replaced_.push_back(std::move(snapshot_->bytes));
   snapshot_ = std::move(by);
-  forget_taken();
+  release_unused_snapshots();
 }
 
-void EdgeStreams::forget_taken() {
-  std::erase_if(replaced_, [](const Slice& snapshot) { return snapshot.owner->unique(); });
+void EdgeStreams::release_unused_snapshots() {
+  std::erase_if(replaced_, [](const SharedBytes& snapshot) { return snapshot.owner->unique(); });
 }
 
 // Cuts off followers that do not finish reading an old snapshot, because others wait for its place. The
 // connection's own deadline is not enough: a few bytes now and then satisfy it.
-void EdgeStreams::cut_off_late() {
-  forget_taken();
-  if (replaced_.size() < kMostReplaced) return;
+void EdgeStreams::disconnect_slow_followers() {
+  release_unused_snapshots();
+  if (replaced_.size() < kMaxReplaced) return;
   const std::int64_t now_ms = loop_.clock().mono_ms();
   for (const auto& [call, follower] : followers_) {
-    const std::shared_ptr<const Slice> taking = follower.taking.lock();
-    if (taking == nullptr || now_ms - follower.taking_since_ms < limits_.snapshot_ms) continue;
+    const std::shared_ptr<const SharedBytes> taking = follower.snapshot_in_flight.lock();
+    if (taking == nullptr || now_ms - follower.snapshot_sent_ms < limits_.snapshot_ms) continue;
     if (snapshot_ && taking->data == snapshot_->bytes.data) continue;
     ++counts_.cut_off;
-    call->cut();
+    call->abort_connection();
   }
 }
 
@@ -166,85 +170,87 @@ void EdgeStreams::cut_off_late() {
 
 // The number of the line after this place in the log; nothing when it is no longer kept, or the place is
 // not in this log.
-std::optional<std::uint64_t> EdgeStreams::number_behind(std::uint64_t seq,
-                                                        std::optional<std::uint64_t> chain) const {
+std::optional<std::uint64_t> EdgeStreams::event_index_after(std::uint64_t seq,
+                                                            std::optional<std::uint64_t> chain) const {
   const auto fits = [&](std::uint64_t kept) { return !chain || *chain == kept; };
   if (seq == floor_seq_) return fits(floor_chain_) ? std::optional(first_number_) : std::nullopt;
-  const auto found = std::lower_bound(lines_.begin(), lines_.end(), seq,
-                                      [](const Line& line, std::uint64_t at) { return line.seq < at; });
+  const auto found =
+      std::lower_bound(lines_.begin(), lines_.end(), seq,
+                       [](const EncodedEvent& line, std::uint64_t at) { return line.seq < at; });
   if (found == lines_.end() || found->seq != seq || !fits(found->chain)) return std::nullopt;
   return first_number_ + static_cast<std::uint64_t>(found - lines_.begin()) + 1;
 }
 
 // The number of the first line for a follower at this position; nothing: the follower needs a snapshot.
-std::optional<std::uint64_t> EdgeStreams::number_for(const Position& from) const {
-  const State& state = *log_.state();
+std::optional<std::uint64_t> EdgeStreams::resume_index(const Position& from) const {
+  const ClusterState& state = *log_.state();
   if (from.wants_snapshot || from.epoch > state.epoch() || from.era.value_or(state.era()) != state.era())
     return std::nullopt;
-  const auto number = number_behind(from.seq, from.chain);
+  const auto number = event_index_after(from.seq, from.chain);
   // After a restore from a backup, the next entry may be of an older leader than the follower has seen.
   const bool has_next = number && *number < first_number_ + lines_.size();
   if (has_next && lines_[*number - first_number_].epoch < from.epoch) return std::nullopt;
   return number;
 }
 
-bool EdgeStreams::lacks(const Position& position) const {
-  const State& state = *log_.state();
+bool EdgeStreams::has_lost_entries(const Position& position) const {
+  const ClusterState& state = *log_.state();
   if (!position.chain || !position.era || *position.era < state.era()) return false;
   if (*position.era > state.era())
-    return *position.era / 1000 <= static_cast<std::uint64_t>(loop_.wall_ms() + kMostClockErrorMs);
+    return *position.era / 1000 <= static_cast<std::uint64_t>(loop_.wall_ms() + kMaxClockErrorMs);
   if (position.seq > last_seq_ || position.epoch > state.epoch()) return true;
-  const auto place = std::lower_bound(places_.begin(), places_.end(), position.seq,
-                                      [](const Place& one, std::uint64_t seq) { return one.seq < seq; });
-  if (place == places_.begin() && place->seq != position.seq) return false;
+  const auto place =
+      std::lower_bound(positions_.begin(), positions_.end(), position.seq,
+                       [](const EventPosition& one, std::uint64_t seq) { return one.seq < seq; });
+  if (place == positions_.begin() && place->seq != position.seq) return false;
   return place->seq != position.seq || place->chain != *position.chain;
 }
 
-void EdgeStreams::follow(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
-                         MayFollow may_follow) {
+void EdgeStreams::add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
+                               StreamAuthCheck may_follow) {
   Follower& follower = followers_[call.get()];
   follower.call = call;
   follower.may_follow = std::move(may_follow);
-  const auto number = from ? number_for(*from) : std::nullopt;
+  const auto number = from ? resume_index(*from) : std::nullopt;
   follower.number = number.value_or(0);
   follower.wants_snapshot = !number;
-  follower.least_seq = from ? std::min(from->seq, last_seq_) : 0;
-  call->follow(
+  follower.min_seq = from ? std::min(from->seq, last_seq_) : 0;
+  call->set_stream_callbacks(
       [this, key = call.get()] {
         const auto found = followers_.find(key);
-        if (found != followers_.end()) pump(found->second);
+        if (found != followers_.end()) send_pending(found->second);
       },
       [this, key = call.get()] { followers_.erase(key); });
-  call->begin_lines();
-  pump(follower);
+  call->begin_ndjson_stream();
+  send_pending(follower);
   // A follower that is up to date gets a heartbeat at once. Only by that an edge knows that this is the
   // history it has followed.
-  if (!follower.was_sent_to && !follower.wants_snapshot) call->send_line(heartbeat_line());
+  if (!follower.was_sent_to && !follower.wants_snapshot) call->send_line(encode_heartbeat());
 }
 
-void EdgeStreams::send(Follower& follower, const Slice& bytes) {
+void EdgeStreams::send(Follower& follower, const SharedBytes& bytes) {
   follower.call->send_line(bytes);
   follower.was_sent_to = true;
 }
 
-void EdgeStreams::send_snapshot(Follower& follower, const Line& snapshot) {
-  const auto taken = std::make_shared<const Slice>(snapshot.bytes);
-  follower.taking = taken;
-  follower.taking_since_ms = loop_.clock().mono_ms();
-  send(follower, {Ref<const RefCounted>::adopt(new Delivery(taken)), taken->data, taken->size});
+void EdgeStreams::send_snapshot(Follower& follower, const EncodedEvent& snapshot) {
+  const auto taken = std::make_shared<const SharedBytes>(snapshot.bytes);
+  follower.snapshot_in_flight = taken;
+  follower.snapshot_sent_ms = loop_.clock().mono_ms();
+  send(follower, {Ref<const RefCounted>::adopt(new SnapshotTransfer(taken)), taken->data, taken->size});
   follower.number = snapshot_number_;
   follower.wants_snapshot = false;
   ++counts_.snapshots;
 }
 
-void EdgeStreams::pump(Follower& follower) {
+void EdgeStreams::send_pending(Follower& follower) {
   while (follower.call->queued_bytes() < limits_.queue_bytes) {
     if (!follower.wants_snapshot && follower.number < first_number_) {
       follower.wants_snapshot = true;
       ++counts_.lagged;
     }
     if (follower.wants_snapshot) {
-      const Line* const whole = snapshot(follower.least_seq);
+      const EncodedEvent* const whole = get_or_encode_snapshot(follower.min_seq);
       if (whole == nullptr) return;
       send_snapshot(follower, *whole);
       continue;
@@ -256,30 +262,30 @@ void EdgeStreams::pump(Follower& follower) {
   }
 }
 
-void EdgeStreams::pump_all() {
-  for (auto& [call, follower] : followers_) pump(follower);
+void EdgeStreams::send_pending_to_all() {
+  for (auto& [call, follower] : followers_) send_pending(follower);
 }
 
-void EdgeStreams::end_revoked(const State& state) {
+void EdgeStreams::end_revoked_streams(const ClusterState& state) {
   for (auto each = followers_.begin(); each != followers_.end();) {
     const std::shared_ptr<ApiCall> call = each->second.call;
     if (each->second.may_follow(state)) {
       ++each;
       continue;
     }
-    const bool is_taking = !each->second.taking.expired();
+    const bool is_taking = !each->second.snapshot_in_flight.expired();
     each = followers_.erase(each);
-    call->follow(nullptr, nullptr);
+    call->set_stream_callbacks(nullptr, nullptr);
     // The time of a replaced snapshot that is still being read is no longer watched.
     if (is_taking) {
-      call->cut();
+      call->abort_connection();
     } else {
-      call->end_lines();
+      call->end_ndjson_stream();
     }
   }
 }
 
-Slice EdgeStreams::heartbeat_line() const {
+SharedBytes EdgeStreams::encode_heartbeat() const {
   wire::Event event;
   event.type = wire::Event::Type::kHeartbeat;
   event.epoch = log_.state()->epoch();
@@ -287,15 +293,15 @@ Slice EdgeStreams::heartbeat_line() const {
   event.chain = last_chain_;
   event.time_ms = loop_.wall_ms();
   event.is_current = log_.is_current();
-  return line_of(event);
+  return encode_event(event);
 }
 
-void EdgeStreams::beat() {
+void EdgeStreams::send_heartbeats() {
   // This node can no longer follow the log, but another one may.
-  if (log_.is_stuck()) end_all();
+  if (log_.has_fatal_error()) end_all_streams();
   // A certificate may have expired, which no entry of the log says.
-  end_revoked(*log_.state());
-  const Slice bytes = heartbeat_line();
+  end_revoked_streams(*log_.state());
+  const SharedBytes bytes = encode_heartbeat();
   for (auto& [call, follower] : followers_) {
     // Only to idle followers: a heartbeat says that everything has been sent.
     const bool is_idle = !follower.was_sent_to && call->queued_bytes() == 0 && !follower.wants_snapshot &&
@@ -303,14 +309,14 @@ void EdgeStreams::beat() {
     if (is_idle) call->send_line(bytes);
     follower.was_sent_to = false;
   }
-  forget_taken();
+  release_unused_snapshots();
   heartbeat_.arm(limits_.heartbeat_ms);
 }
 
-void EdgeStreams::end_all() {
+void EdgeStreams::end_all_streams() {
   for (auto& [call, follower] : followers_) {
-    call->follow(nullptr, nullptr);
-    call->end_lines();
+    call->set_stream_callbacks(nullptr, nullptr);
+    call->end_ndjson_stream();
   }
   followers_.clear();
 }

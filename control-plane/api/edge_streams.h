@@ -55,70 +55,71 @@ class EdgeStreams final : private LogObserver {
   // or has read other entries, as after a restore from a backup. Also true when the follower has read a
   // younger log. In both cases edges may have stored responses that count as newer than any purge that this
   // log can append.
-  bool lacks(const Position& position) const;
+  bool has_lost_entries(const Position& position) const;
   // Answers the call with the stream. The stream begins with a snapshot when there is no position, when the
   // follower wants one, when the next events are no longer kept, and when the position is not of this log's
   // history. Only in the last case the snapshot may be older than the position. Ends the stream when
   // `may_follow` says no.
-  void follow(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
-              MayFollow may_follow);
+  void add_follower(const std::shared_ptr<ApiCall>& call, const std::optional<Position>& from,
+                    StreamAuthCheck may_follow);
   // Ends all streams, because the program ends.
-  void end_all();
+  void end_all_streams();
 
-  std::size_t followers() const { return followers_.size(); }
+  std::size_t follower_count() const { return followers_.size(); }
   const Counts& counts() const { return counts_; }
 
  private:
   // How many events are known to be in this log, long after their lines were dropped.
-  static constexpr std::size_t kMostPlaces = 100'000;
+  static constexpr std::size_t kMaxPlaces = 100'000;
   // How many older snapshots followers may still be reading.
-  static constexpr std::size_t kMostReplaced = 4;
+  static constexpr std::size_t kMaxReplaced = 4;
   // How far an era may begin ahead of this node's clock.
-  static constexpr std::int64_t kMostClockErrorMs = 24 * 60 * 60 * 1000;
-  struct Place {
+  static constexpr std::int64_t kMaxClockErrorMs = 24 * 60 * 60 * 1000;
+  struct EventPosition {
     std::uint64_t seq = 0;
     std::uint64_t chain = 0;
   };
-  struct Line {
+  struct EncodedEvent {
     std::uint64_t seq = 0;
     std::uint64_t chain = 0;
-    Slice bytes;
+    SharedBytes bytes;
     std::uint64_t epoch = 0;
   };
   struct Follower {
     std::shared_ptr<ApiCall> call;
-    MayFollow may_follow;
-    std::uint64_t number = 0;     // of the next line; see first_number_
-    std::uint64_t least_seq = 0;  // an older snapshot would look like another history
+    StreamAuthCheck may_follow;
+    std::uint64_t number = 0;   // of the next line; see first_number_
+    std::uint64_t min_seq = 0;  // an older snapshot would look like another history
     bool wants_snapshot = false;
-    bool was_sent_to = false;           // since the last heartbeat
-    std::weak_ptr<const Slice> taking;  // the last snapshot, until the client has read it
-    std::int64_t taking_since_ms = 0;
+    bool was_sent_to = false;                             // since the last heartbeat
+    std::weak_ptr<const SharedBytes> snapshot_in_flight;  // the last snapshot, until the client has read it
+    std::int64_t snapshot_sent_ms = 0;
   };
 
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) override;
-  void on_reset(const std::shared_ptr<const State>& state) override;
-  void add(const Entry& entry);
-  void drop_old();
-  void end_revoked(const State& state);
-  void pump(Follower& follower);
-  void pump_all();
-  void send(Follower& follower, const Slice& bytes);
-  const Line* snapshot(std::uint64_t least_seq);
-  void send_snapshot(Follower& follower, const Line& snapshot);
-  void replace_snapshot(std::optional<Line> by);
-  void forget_taken();
-  void cut_off_late();
-  std::optional<std::uint64_t> number_behind(std::uint64_t seq, std::optional<std::uint64_t> chain) const;
-  std::optional<std::uint64_t> number_for(const Position& from) const;
-  Slice heartbeat_line() const;
-  void beat();
+  void on_entries(const std::shared_ptr<const ClusterState>& state,
+                  std::span<const LogEntry> entries) override;
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override;
+  void append_event(const LogEntry& entry);
+  void evict_old_events();
+  void end_revoked_streams(const ClusterState& state);
+  void send_pending(Follower& follower);
+  void send_pending_to_all();
+  void send(Follower& follower, const SharedBytes& bytes);
+  const EncodedEvent* get_or_encode_snapshot(std::uint64_t min_seq);
+  void send_snapshot(Follower& follower, const EncodedEvent& snapshot);
+  void replace_snapshot(std::optional<EncodedEvent> by);
+  void release_unused_snapshots();
+  void disconnect_slow_followers();
+  std::optional<std::uint64_t> event_index_after(std::uint64_t seq, std::optional<std::uint64_t> chain) const;
+  std::optional<std::uint64_t> resume_index(const Position& from) const;
+  SharedBytes encode_heartbeat() const;
+  void send_heartbeats();
 
   EventLoop& loop_;
   ClusterLog& log_;
   const Limits limits_;
-  std::deque<Place> places_;
-  std::deque<Line> lines_;
+  std::deque<EventPosition> positions_;
+  std::deque<EncodedEvent> lines_;
   std::uint64_t first_number_ = 0;  // of lines_.front(), counted over all lines there were
   std::size_t kept_bytes_ = 0;
   // The last event, which the next one follows; and the event before the first kept line.
@@ -126,11 +127,11 @@ class EdgeStreams final : private LogObserver {
   std::uint64_t last_chain_ = 0;
   std::uint64_t floor_seq_ = 0;
   std::uint64_t floor_chain_ = 0;
-  std::optional<Line> snapshot_;
+  std::optional<EncodedEvent> snapshot_;
   std::uint64_t snapshot_number_ = 0;  // of the line behind it
   std::uint64_t snapshot_epoch_ = 0;
   std::int64_t next_encoding_ms_ = 0;
-  std::vector<Slice> replaced_;  // older snapshots that followers may still be reading
+  std::vector<SharedBytes> replaced_;  // older snapshots that followers may still be reading
   std::unordered_map<ApiCall*, Follower> followers_;
   Counts counts_;
   Timer heartbeat_;

@@ -7,26 +7,26 @@
 namespace meridian::control {
 
 FleetHistory::FleetHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports)
-    : loop_(loop), log_(log), reports_(reports), timer_(loop, [this] { note(); }) {
+    : loop_(loop), log_(log), reports_(reports), timer_(loop, [this] { on_sample_timer(); }) {
   timer_.arm(kStepMs);
 }
 
-void FleetHistory::note() {
-  add(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()), loop_.wall_ms());
+void FleetHistory::on_sample_timer() {
+  add_sample(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()), loop_.wall_ms());
   timer_.arm(kStepMs);
 }
 
-void FleetHistory::add(const std::map<std::string, RegionSum>& sums, std::int64_t wall_ms) {
-  Step step{wall_ms, {}};
+void FleetHistory::add_sample(const std::map<std::string, RegionTotals>& sums, std::int64_t wall_ms) {
+  Sample step{wall_ms, {}};
   for (const auto& [name, sum] : sums) {
     step.regions[name] = {static_cast<float>(sum.requests_per_s), static_cast<float>(sum.errors_per_s),
                           static_cast<float>(sum.hits_per_s)};
   }
   steps_.push_back(std::move(step));
-  if (steps_.size() > kMostSteps) steps_.pop_front();
+  if (steps_.size() > kMaxSteps) steps_.pop_front();
 }
 
-FleetHistory::Rates FleetHistory::rates_of(const Step& step, std::string_view region) {
+FleetHistory::Rates FleetHistory::sum_rates(const Sample& step, std::string_view region) {
   Rates all;
   for (const auto& [name, rates] : step.regions) {
     if (!region.empty() && name != region) continue;
@@ -37,16 +37,16 @@ FleetHistory::Rates FleetHistory::rates_of(const Step& step, std::string_view re
   return all;
 }
 
-void FleetHistory::write(std::string_view region, wire::JsonWriter& to) const {
+void FleetHistory::write_json(std::string_view region, wire::JsonWriter& to) const {
   to.begin_object().key("step_ms").integer(kStepMs);
   to.key("until_ms").integer(steps_.empty() ? loop_.wall_ms() : steps_.back().wall_ms);
   const std::array<std::pair<std::string_view, float Rates::*>, 3> members = {
       {{"requests_per_s", &Rates::requests}, {"errors_per_s", &Rates::errors}, {"hits_per_s", &Rates::hits}}};
   for (const auto& [name, member] : members) {
     to.key(name).begin_array();
-    for (const Step& step : steps_) {
+    for (const Sample& step : steps_) {
       std::array<char, 32> text{};
-      std::snprintf(text.data(), text.size(), "%.2f", static_cast<double>(rates_of(step, region).*member));
+      std::snprintf(text.data(), text.size(), "%.2f", static_cast<double>(sum_rates(step, region).*member));
       to.raw(text.data());
     }
     to.end_array();

@@ -18,29 +18,29 @@ namespace meridian::control {
 class FleetHistory {
  public:
   static constexpr std::int64_t kStepMs = 10'000;
-  static constexpr std::size_t kMostSteps = 360;
+  static constexpr std::size_t kMaxSteps = 360;
 
   FleetHistory(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports);
 
   // Writes an object: when the last step was, and for each step the rates of a region; "": of all together.
-  void write(std::string_view region, wire::JsonWriter& to) const;
-  void add(const std::map<std::string, RegionSum>& sums, std::int64_t wall_ms);
+  void write_json(std::string_view region, wire::JsonWriter& to) const;
+  void add_sample(const std::map<std::string, RegionTotals>& sums, std::int64_t wall_ms);
 
  private:
   struct Rates {
     float requests = 0, errors = 0, hits = 0;  // a second
   };
-  struct Step {
+  struct Sample {
     std::int64_t wall_ms = 0;
     std::map<std::string, Rates, std::less<>> regions;
   };
-  static Rates rates_of(const Step& step, std::string_view region);
-  void note();
+  static Rates sum_rates(const Sample& step, std::string_view region);
+  void on_sample_timer();
 
   EventLoop& loop_;
   const ClusterLog& log_;
   const EdgeReports& reports_;
-  std::deque<Step> steps_;  // oldest first
+  std::deque<Sample> steps_;  // oldest first
   Timer timer_;
 };
 

@@ -7,51 +7,56 @@ namespace meridian::control {
 namespace {
 
 // An edge hears of a question in the answer to its next report.
-constexpr std::int64_t kPatienceMs = 3000;
-constexpr std::size_t kMostNamed = 20;
+constexpr std::int64_t kGracePeriodMs = 3000;
+constexpr std::size_t kMaxNamed = 20;
 
 }  // namespace
 
-LiveViewer::LiveViewer(std::shared_ptr<ApiCall> call, Wish wish, MayFollow may_follow, std::int64_t now_ms)
-    : call_(std::move(call)), wish_(std::move(wish)), may_follow_(std::move(may_follow)), began_ms_(now_ms) {}
+LiveViewer::LiveViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow,
+                       std::int64_t now_ms)
+    : call_(std::move(call)),
+      options_(std::move(options)),
+      may_follow_(std::move(may_follow)),
+      began_ms_(now_ms) {}
 
-void LiveViewer::take(const std::string& edge, live::Answer answer) {
+void LiveViewer::on_edge_result(const std::string& edge, live::QueryResult answer) {
   if (!answer.problem.empty()) {
-    heard_.erase(edge);
+    responding_.erase(edge);
     problems_[edge] = std::move(answer.problem);
     return;
   }
   // It was started again since, perhaps as a later release.
   problems_.erase(edge);
-  heard_.insert(edge);
-  if (wish_.question.top) {
+  responding_.insert(edge);
+  if (options_.question.top) {
     tops_[edge] = std::move(answer);
   } else {
-    for (const live::WeightedLine& line : answer.lines) send(line);
+    for (const live::WeightedLogLine& line : answer.lines) send_request_line(line);
   }
 }
 
 // A client that reads slowly misses lines. The next one stands for them.
-void LiveViewer::send(const live::WeightedLine& line) {
+void LiveViewer::send_request_line(const live::WeightedLogLine& line) {
   unsent_ += line.weight;
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
   std::string text = line.json;
   text.back() = text.size() > 2 ? ',' : ' ';
   text.append("\"weight\":").append(std::to_string(std::exchange(unsent_, 0))).append("}\n");
-  call_->send_line(Slice::copy_of(text));
+  call_->send_line(SharedBytes::copy_of(text));
 }
 
-LiveViewer::EdgesNow LiveViewer::look(const Membership::Edges& edges, const EdgeReports& reports,
-                                      std::int64_t now_ms) const {
+LiveViewer::EdgeStatus LiveViewer::collect_edge_status(const Membership::Edges& edges,
+                                                       const EdgeReports& reports,
+                                                       std::int64_t now_ms) const {
   std::size_t asked = 0;
   std::size_t answering = 0;
   std::vector<std::string_view> silent;
   for (const auto& [name, record] : edges) {
-    if (!wish_.scope.has(record)) continue;
+    if (!options_.scope.includes_edge(record)) continue;
     ++asked;
-    if (heard_.contains(name) && !reports.is_silent(name, now_ms)) {
+    if (responding_.contains(name) && !reports.has_stopped_reporting(name, now_ms)) {
       ++answering;
-    } else if (!problems_.contains(name) && silent.size() < kMostNamed) {
+    } else if (!problems_.contains(name) && silent.size() < kMaxNamed) {
       silent.push_back(name);
     }
   }
@@ -63,22 +68,23 @@ LiveViewer::EdgesNow LiveViewer::look(const Membership::Edges& edges, const Edge
   writer.end_array().key("problems").begin_object();
   std::size_t named = 0;
   for (const auto& [name, problem] : problems_) {
-    if (++named <= kMostNamed) writer.key(name).string(problem);
+    if (++named <= kMaxNamed) writer.key(name).string(problem);
   }
   writer.end_object().end_object();
   return {std::move(text), !silent.empty()};
 }
 
-void LiveViewer::tell(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms) {
-  const EdgesNow now = look(edges, reports, now_ms);
-  if (wish_.question.top) return send_top(now.text);
+void LiveViewer::send_update(const Membership::Edges& edges, const EdgeReports& reports,
+                             std::int64_t now_ms) {
+  const EdgeStatus now = collect_edge_status(edges, reports, now_ms);
+  if (options_.question.top) return send_top_keys(now.text);
   // An edge that has not answered yet may do so in a moment.
-  const bool is_early = now.has_silent && now_ms - began_ms_ < kPatienceMs;
-  if ((is_early && !is_over(now_ms)) || std::exchange(told_, now.text) == now.text) return;
-  call_->send_line(Slice::copy_of("{\"edges\":" + now.text + "}\n"));
+  const bool is_early = now.has_silent && now_ms - began_ms_ < kGracePeriodMs;
+  if ((is_early && !is_expired(now_ms)) || std::exchange(last_status_, now.text) == now.text) return;
+  call_->send_line(SharedBytes::copy_of("{\"edges\":" + now.text + "}\n"));
 }
 
-void LiveViewer::send_top(const std::string& edges) {
+void LiveViewer::send_top_keys(const std::string& edges) {
   // Only the latest counts.
   if (call_->queued_bytes() >= http::Exchange::kHighWater) return;
   std::vector<const std::vector<live::KeyCount>*> lists;
@@ -90,12 +96,12 @@ void LiveViewer::send_top(const std::string& edges) {
   }
   std::string text;
   wire::JsonWriter writer(text);
-  writer.begin_object().key("by").string(name_of(*wish_.question.top)).key("requests").number(requests);
+  writer.begin_object().key("by").string(name_of(*options_.question.top)).key("requests").number(requests);
   writer.key("edges").raw(edges).key("top").begin_array();
-  for (const live::KeyCount& each : live::merged(lists, wish_.most_shown))
+  for (const live::KeyCount& each : live::merge_key_counts(lists, options_.max_shown))
     writer.begin_object().key("key").string(each.key).key("count").number(each.count).end_object();
   writer.end_array().end_object();
-  call_->send_line(Slice::copy_of(text + "\n"));
+  call_->send_line(SharedBytes::copy_of(text + "\n"));
 }
 
 }  // namespace meridian::control

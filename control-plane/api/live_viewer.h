@@ -17,10 +17,10 @@
 namespace meridian::control {
 
 // The edges that a question is for.
-struct LiveScope {
+struct LiveQueryScope {
   std::string edge;    // empty: any
   std::string region;  // the same
-  bool has(const EdgeRecord& record) const {
+  bool includes_edge(const EdgeRecord& record) const {
     return record.has_joined() && (edge.empty() || edge == record.name) &&
            (region.empty() || region == record.region);
   }
@@ -29,42 +29,43 @@ struct LiveScope {
 // A client that asks about live requests: sends it the edges' answers, as lines. On the log's loop.
 class LiveViewer {
  public:
-  struct Wish {
-    live::Question question;
-    LiveScope scope;
-    std::size_t most_shown = 0;            // keys of a top
+  struct Options {
+    live::LiveQuery question;
+    LiveQueryScope scope;
+    std::size_t max_shown = 0;             // keys of a top
     std::optional<std::int64_t> until_ms;  // by the loop's clock; nothing: until the client leaves
   };
-  LiveViewer(std::shared_ptr<ApiCall> call, Wish wish, MayFollow may_follow, std::int64_t now_ms);
+  LiveViewer(std::shared_ptr<ApiCall> call, Options options, StreamAuthCheck may_follow, std::int64_t now_ms);
 
-  const live::Question& question() const { return wish_.question; }
-  const LiveScope& scope() const { return wish_.scope; }
+  const live::LiveQuery& question() const { return options_.question; }
+  const LiveQueryScope& scope() const { return options_.scope; }
   ApiCall& call() const { return *call_; }
-  bool may_follow(const State& state) const { return may_follow_(state); }
-  bool is_over(std::int64_t now_ms) const { return wish_.until_ms && *wish_.until_ms <= now_ms; }
+  bool is_authorized(const ClusterState& state) const { return may_follow_(state); }
+  bool is_expired(std::int64_t now_ms) const { return options_.until_ms && *options_.until_ms <= now_ms; }
 
-  void take(const std::string& edge, live::Answer answer);
+  void on_edge_result(const std::string& edge, live::QueryResult answer);
   // Sends the client the new answers, and the edges that do not answer. Call this every second.
-  void tell(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
+  void send_update(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms);
 
  private:
-  void send(const live::WeightedLine& line);
-  void send_top(const std::string& edges);
-  struct EdgesNow {
+  void send_request_line(const live::WeightedLogLine& line);
+  void send_top_keys(const std::string& edges);
+  struct EdgeStatus {
     std::string text;  // JSON
     bool has_silent = false;
   };
-  EdgesNow look(const Membership::Edges& edges, const EdgeReports& reports, std::int64_t now_ms) const;
+  EdgeStatus collect_edge_status(const Membership::Edges& edges, const EdgeReports& reports,
+                                 std::int64_t now_ms) const;
 
   const std::shared_ptr<ApiCall> call_;
-  const Wish wish_;
-  const MayFollow may_follow_;
+  const Options options_;
+  const StreamAuthCheck may_follow_;
   const std::int64_t began_ms_;
-  std::set<std::string, std::less<>> heard_;  // edges that answer
+  std::set<std::string, std::less<>> responding_;  // edges that answer
   std::map<std::string, std::string> problems_;
-  std::map<std::string, live::Answer> tops_;
+  std::map<std::string, live::QueryResult> tops_;
   std::uint64_t unsent_ = 0;  // requests of lines that the client was too slow for
-  std::string told_;          // of the edges
+  std::string last_status_;   // of the edges
 };
 
 }  // namespace meridian::control

@@ -4,12 +4,12 @@
 
 namespace meridian::control {
 
-void LogReadQueue::read(std::uint64_t after, Freshness freshness, std::function<bool()> is_wanted,
+void LogReadQueue::read(std::uint64_t after, ReadConsistency freshness, std::function<bool()> is_wanted,
                         Done done) {
   const auto begin = [this, after, freshness](Done finish) {
-    store_.read(after, Store::kMostRead, freshness, std::move(finish));
+    store_.read(after, LogStore::kMaxRead, freshness, std::move(finish));
   };
-  if (!queue_.ask<Result<std::vector<Entry>>>(std::move(is_wanted), begin, done))
+  if (!queue_.submit<Result<std::vector<LogEntry>>>(std::move(is_wanted), begin, done))
     done(fail(ErrorCode::kRefused, ErrorSource::kOperator,
               "too many requests wait to read the log; try again soon"));
 }

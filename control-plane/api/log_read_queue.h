@@ -13,17 +13,17 @@ namespace meridian::control {
 // most. On the store's loop; destroying the queue drops all reads without an answer.
 class LogReadQueue {
  public:
-  using Done = Store::Done<std::vector<Entry>>;
-  LogReadQueue(Store& store, std::size_t most_waiting) : store_(store), queue_(most_waiting) {}
+  using Done = LogStore::Done<std::vector<LogEntry>>;
+  LogReadQueue(LogStore& store, std::size_t max_waiting) : store_(store), queue_(max_waiting) {}
 
   // Like Store::read(). When `is_wanted` says no as the turn of the read comes, `done` is not called.
   // kRefused, at once: too many reads wait.
-  void read(std::uint64_t after, Freshness freshness, std::function<bool()> is_wanted, Done done);
-  Store& store() { return store_; }
-  std::uint64_t refused() const { return queue_.refused(); }
+  void read(std::uint64_t after, ReadConsistency freshness, std::function<bool()> is_wanted, Done done);
+  LogStore& store() { return store_; }
+  std::uint64_t refused() const { return queue_.rejected_count(); }
 
  private:
-  Store& store_;
+  LogStore& store_;
   WorkQueue queue_;
 };
 

@@ -25,31 +25,32 @@ struct Page {
 };
 // Bounds the reads of one request, so that a rare kind of entry is not searched through the whole log at
 // once.
-constexpr std::size_t kMostReadsOfPage = 64;
+constexpr std::size_t kMaxReadsOfPage = 64;
 
 void finish(const Page& page, bool has_more) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("entries").raw("[" + page.entries + "]");
-  writer.key("next").number(page.after).key("more").flag(has_more).end_object();
+  writer.key("next").number(page.after).key("more").boolean(has_more).end_object();
   page.done(LogPage{text + "\n", page.after, has_more});
 }
 
-void read_on(const std::shared_ptr<Page>& page) {
-  page->reads.read(page->after, Freshness::kLatest, page->is_wanted, [page](Result<std::vector<Entry>> read) {
-    if (!read) return page->done(Failure(read.error()));
-    if (read->empty()) return finish(*page, false);
-    for (const Entry& entry : *read) {
-      if (page->left == 0) return finish(*page, true);
-      page->after = entry.seq;
-      if (!page->filter.takes(entry)) continue;
-      page->entries.append(page->entries.empty() ? "" : ",").append(public_line(entry));
-      --page->left;
-    }
-    const bool is_full = page->left == 0 || page->entries.size() > 4 * Store::kMostAppendBytes;
-    if (is_full || ++page->count == kMostReadsOfPage) return finish(*page, true);
-    read_on(page);
-  });
+void continue_page_read(const std::shared_ptr<Page>& page) {
+  page->reads.read(
+      page->after, ReadConsistency::kLatest, page->is_wanted, [page](Result<std::vector<LogEntry>> read) {
+        if (!read) return page->done(Failure(read.error()));
+        if (read->empty()) return finish(*page, false);
+        for (const LogEntry& entry : *read) {
+          if (page->left == 0) return finish(*page, true);
+          page->after = entry.seq;
+          if (!page->filter.matches(entry)) continue;
+          page->entries.append(page->entries.empty() ? "" : ",").append(serialize_redacted(entry));
+          --page->left;
+        }
+        const bool is_full = page->left == 0 || page->entries.size() > 4 * LogStore::kMaxAppendBytes;
+        if (is_full || ++page->count == kMaxReadsOfPage) return finish(*page, true);
+        continue_page_read(page);
+      });
 }
 
 // Neither digests of tokens nor encrypted keys are of use to anybody, but there is no reason to show them.
@@ -70,25 +71,25 @@ void write_without_secrets(const wire::Json& json, wire::JsonWriter& to) {
 
 }  // namespace
 
-bool LogFilter::takes(const Entry& entry) const {
+bool LogFilter::matches(const LogEntry& entry) const {
   const bool is_kind = kind.empty() || ("," + kind + ",").find("," + entry.kind + ",") != std::string::npos;
   if (!is_kind || (!author.empty() && entry.author != author)) return false;
   if (!caller.is_site_scoped()) return true;
   if (entry.kind != "purge") return false;
   const Result<wire::Purge> purge = wire::parse_purge(entry.payload);
-  return purge && caller.covers_all(wire::sites_of(*purge));
+  return purge && caller.allows_all_sites(wire::purge_target_sites(*purge));
 }
 
-std::string public_line(const Entry& entry) {
+std::string serialize_redacted(const LogEntry& entry) {
   constexpr std::array<std::string_view, 6> kWithSecrets = {"token",
                                                             "edge-added",
                                                             "edge-token",
                                                             "authority-key",
-                                                            CertificateLog::kAccountKind,
-                                                            CertificateLog::kRecordKind};
+                                                            CertificateState::kAccountKind,
+                                                            CertificateState::kRecordKind};
   if (std::find(kWithSecrets.begin(), kWithSecrets.end(), entry.kind) == kWithSecrets.end())
     return serialize(entry);
-  Entry shown = entry;
+  LogEntry shown = entry;
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   shown.payload.clear();
   wire::JsonWriter writer(shown.payload);
@@ -103,84 +104,86 @@ std::string public_line(const Entry& entry) {
 void read_log_page(LogReadQueue& reads, std::optional<std::uint64_t> after, std::uint64_t limit,
                    LogFilter filter, std::function<bool()> is_wanted,
                    std::function<void(Result<LogPage>)> done) {
-  auto page = std::make_shared<Page>(Page{reads, after.value_or(0), std::min(limit, kMostPage),
+  auto page = std::make_shared<Page>(Page{reads, after.value_or(0), std::min(limit, kMaxPage),
                                           std::move(filter), std::move(is_wanted), std::move(done)});
-  if (after) return read_on(page);
-  reads.store().head(Freshness::kLatest, [page](const Result<Head>& head) {
+  if (after) return continue_page_read(page);
+  reads.store().head(ReadConsistency::kLatest, [page](const Result<LogHead>& head) {
     if (!head) return page->done(Failure(head.error()));
     page->after = head->first - 1;
-    read_on(page);
+    continue_page_read(page);
   });
 }
 
 // --- following
 
 LogFollower::LogFollower(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,
-                         std::uint64_t after, LogFilter filter, MayFollow may_follow)
+                         std::uint64_t after, LogFilter filter, StreamAuthCheck may_follow)
     : reads_(reads),
       log_(log),
       call_(std::move(call)),
       after_(after),
       filter_(std::move(filter)),
       may_follow_(std::move(may_follow)),
-      retry_(loop, [this] { pump(); }) {
-  log_.add(*this);
+      retry_(loop, [this] { read_next_batch(); }) {
+  log_.add_observer(*this);
 }
 
-LogFollower::~LogFollower() { log_.remove(*this); }
+LogFollower::~LogFollower() { log_.remove_observer(*this); }
 
-void LogFollower::begin(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,
-                        std::uint64_t after, LogFilter filter, MayFollow may_follow) {
+void LogFollower::start(EventLoop& loop, LogReadQueue& reads, ClusterLog& log, std::shared_ptr<ApiCall> call,
+                        std::uint64_t after, LogFilter filter, StreamAuthCheck may_follow) {
   const auto follower =
       std::make_shared<LogFollower>(loop, reads, log, call, after, std::move(filter), std::move(may_follow));
   // The call keeps the follower alive until the client has gone.
-  call->follow([follower] { follower->pump(); }, nullptr);
-  call->begin_lines();
-  follower->pump();
+  call->set_stream_callbacks([follower] { follower->read_next_batch(); }, nullptr);
+  call->begin_ndjson_stream();
+  follower->read_next_batch();
 }
 
-void LogFollower::on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) {
-  if (std::any_of(entries.begin(), entries.end(), may_revoke)) return on_reset(state);
-  pump();
+void LogFollower::on_entries(const std::shared_ptr<const ClusterState>& state,
+                             std::span<const LogEntry> entries) {
+  if (std::any_of(entries.begin(), entries.end(), may_revoke_access)) return on_reset(state);
+  read_next_batch();
 }
 
-void LogFollower::on_reset(const std::shared_ptr<const State>& state) {
-  if (!is_over_ && !may_follow_(*state)) {
-    is_over_ = true;
-    call_->end_lines();
+void LogFollower::on_reset(const std::shared_ptr<const ClusterState>& state) {
+  if (!is_finished_ && !may_follow_(*state)) {
+    is_finished_ = true;
+    call_->end_ndjson_stream();
   }
-  pump();
+  read_next_batch();
 }
 
-void LogFollower::pump() {
-  const bool may_send = call_->is_open() && !is_over_ && call_->queued_bytes() < http::Exchange::kHighWater;
+void LogFollower::read_next_batch() {
+  const bool may_send =
+      call_->is_open() && !is_finished_ && call_->queued_bytes() < http::Exchange::kHighWater;
   if (reading_ || !may_send || after_ >= log_.state()->seq()) return;
   reading_ = true;
   const auto is_wanted = [weak = weak_from_this()] {
     const auto self = weak.lock();
     return self != nullptr && self->call_->is_open();
   };
-  reads_.read(after_, Freshness::kLocal, is_wanted,
-              [weak = weak_from_this()](const Result<std::vector<Entry>>& entries) {
+  reads_.read(after_, ReadConsistency::kLocal, is_wanted,
+              [weak = weak_from_this()](const Result<std::vector<LogEntry>>& entries) {
                 if (const auto self = weak.lock()) self->on_read(entries);
               });
 }
 
-void LogFollower::on_read(const Result<std::vector<Entry>>& entries) {
+void LogFollower::on_read(const Result<std::vector<LogEntry>>& entries) {
   reading_ = false;
-  if (is_over_) return;
+  if (is_finished_) return;
   if (!entries && entries.error().code == ErrorCode::kNotFound) {
     // The next entries have been compacted. The end of the lines tells the client, who finds the new begin
     // of the log in a page.
-    is_over_ = true;
-    return call_->end_lines();
+    is_finished_ = true;
+    return call_->end_ndjson_stream();
   }
   if (!entries || entries->empty()) return retry_.arm(kRetryMs);
-  for (const Entry& entry : *entries) {
+  for (const LogEntry& entry : *entries) {
     after_ = entry.seq;
-    if (filter_.takes(entry)) call_->send_line(Slice::copy_of(public_line(entry) + "\n"));
+    if (filter_.matches(entry)) call_->send_line(SharedBytes::copy_of(serialize_redacted(entry) + "\n"));
   }
-  pump();
+  read_next_batch();
 }
 
 }  // namespace meridian::control

@@ -9,95 +9,98 @@
 
 namespace meridian::control {
 
-LogRoutes::LogRoutes(const Parts& parts, const Limits& limits)
+LogRoutes::LogRoutes(const Dependencies& parts, const Limits& limits)
     : parts_(parts),
       past_states_(parts.store, parts.thread, limits.past_states),
       reads_(parts.store, limits.log_reads) {}
 
 void LogRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kState) return state(request);
-  if (route == RouteId::kLog) return entries(request);
-  stream(request);
+  if (route == RouteId::kState) return handle_state(request);
+  if (route == RouteId::kLog) return handle_entries(request);
+  handle_stream(request);
 }
 
-ApiAnswer LogRoutes::problem_with_log(const Error& error) {
-  if (error.code == ErrorCode::kIo && error.context != told_) {
-    told_ = error.context;
-    if (parts_.say) parts_.say("cannot read the log for a client: " + told_);
+ApiResponse LogRoutes::read_error_response(const Error& error) {
+  if (error.code == ErrorCode::kIo && error.context != last_logged_error_) {
+    last_logged_error_ = error.context;
+    if (parts_.say) parts_.say("cannot read the log for a client: " + last_logged_error_);
   }
-  return problem_of(error);
+  return response_for_error(error);
 }
 
-void LogRoutes::state(const ApiRequest& request) {
+void LogRoutes::handle_state(const ApiRequest& request) {
   const QueryNumber at = query_number(request.query, "at");
-  if (at.is_broken) return request.answer(problem(400, "query", "`at` must be the number of one entry."));
+  if (at.is_malformed)
+    return request.respond(problem_response(400, "query", "`at` must be the number of one entry."));
   if (!at.value) {
-    ApiAnswer answer;
-    answer.body = parts_.log.state()->summary(request.token) + "\n";
-    return request.answer(answer);
+    ApiResponse answer;
+    answer.body = parts_.log.state()->summary_json(request.token) + "\n";
+    return request.respond(answer);
   }
   const auto is_wanted = [call = request.call] { return call->is_open(); };
-  past_states_.read(*at.value, is_wanted, [this, request](const Result<State>& state) {
-    if (!state) return request.answer(problem_with_log(state.error()));
-    ApiAnswer answer;
-    answer.body = state->summary(request.token) + "\n";
-    request.answer(answer);
+  past_states_.read(*at.value, is_wanted, [this, request](const Result<ClusterState>& state) {
+    if (!state) return request.respond(read_error_response(state.error()));
+    ApiResponse answer;
+    answer.body = state->summary_json(request.token) + "\n";
+    request.respond(answer);
   });
 }
 
-void LogRoutes::entries(const ApiRequest& request) {
+void LogRoutes::handle_entries(const ApiRequest& request) {
   const QueryNumber after = query_number(request.query, "after");
   const QueryNumber limit = query_number(request.query, "limit");
-  const Query kind = query_value(request.query, "kind");
-  const Query author = query_value(request.query, "author");
-  const Query follow = query_value(request.query, "follow");
+  const QueryParam kind = query_value(request.query, "kind");
+  const QueryParam author = query_value(request.query, "author");
+  const QueryParam follow = query_value(request.query, "follow");
   const bool follows = follow.value.value_or("false") == "true";
-  const bool is_broken = after.is_broken || limit.is_broken || kind.is_broken || author.is_broken ||
-                         follow.is_broken || limit.value.value_or(1) == 0 ||
+  const bool is_broken = after.is_malformed || limit.is_malformed || kind.is_malformed ||
+                         author.is_malformed || follow.is_malformed || limit.value.value_or(1) == 0 ||
                          (follow.value && !follows && *follow.value != "false");
   if (is_broken) {
-    return request.answer(problem(400, "query",
-                                  "The query may have after=SEQ, limit=1..., kind=NAME, author=NAME and "
-                                  "follow=true, each at most once."));
+    return request.respond(
+        problem_response(400, "query",
+                         "The query may have after=SEQ, limit=1..., kind=NAME, author=NAME and "
+                         "follow=true, each at most once."));
   }
   LogFilter filter{kind.value.value_or(""), author.value.value_or(""), request.token};
   if (follows && request.call->request().method != http::Method::kHead) {
-    LogFollower::begin(parts_.loop, reads_, parts_.log, request.call,
+    LogFollower::start(parts_.loop, reads_, parts_.log, request.call,
                        after.value.value_or(parts_.log.state()->seq()), std::move(filter),
-                       may_follow(request));
+                       make_access_check(request));
     return;
   }
   read_log_page(
-      reads_, after.value, limit.value.value_or(kMostPage), std::move(filter),
+      reads_, after.value, limit.value.value_or(kMaxPage), std::move(filter),
       [call = request.call] { return call->is_open(); },
       [this, request](const Result<LogPage>& page) {
-        if (!page) return request.answer(problem_with_log(page.error()));
-        ApiAnswer answer;
+        if (!page) return request.respond(read_error_response(page.error()));
+        ApiResponse answer;
         answer.body = page->text;
-        if (page->has_more) link_next("/v1/log", request.query, std::to_string(page->next), answer);
-        request.answer(answer);
+        if (page->has_more) add_next_page_link("/v1/log", request.query, std::to_string(page->next), answer);
+        request.respond(answer);
       });
 }
 
-void LogRoutes::stream(const ApiRequest& request) {
+void LogRoutes::handle_stream(const ApiRequest& request) {
   const QueryNumber after = query_number(request.query, "after");
-  const Query chain_text = query_value(request.query, "chain");
+  const QueryParam chain_text = query_value(request.query, "chain");
   const QueryNumber epoch = query_number(request.query, "epoch");
   const QueryNumber era = query_number(request.query, "era");
-  const Query snapshot = query_value(request.query, "snapshot");
-  const auto chain = wire::parse_chain(chain_text.value.value_or("0000000000000000"));
+  const QueryParam snapshot = query_value(request.query, "snapshot");
+  const auto chain = wire::parse_chain_checksum(chain_text.value.value_or("0000000000000000"));
   const bool says_more = chain_text.value || epoch.value || era.value || snapshot.value;
-  const bool is_broken = after.is_broken || chain_text.is_broken || !chain || epoch.is_broken ||
-                         era.is_broken || snapshot.is_broken || snapshot.value.value_or("true") != "true" ||
-                         (says_more && !after.value);
+  const bool is_broken = after.is_malformed || chain_text.is_malformed || !chain || epoch.is_malformed ||
+                         era.is_malformed || snapshot.is_malformed ||
+                         snapshot.value.value_or("true") != "true" || (says_more && !after.value);
   if (is_broken) {
-    return request.answer(
-        problem(400, "query",
-                "The query may have after=SEQ and, with it, chain=16 hex digits, epoch=N, era=N "
-                "and snapshot=true, each at most once."));
+    return request.respond(
+        problem_response(400, "query",
+                         "The query may have after=SEQ and, with it, chain=16 hex digits, epoch=N, era=N "
+                         "and snapshot=true, each at most once."));
   }
   if (draining_)
-    return request.answer(problem(503, "draining", "This node is shutting down. Ask another node."));
+    return request.respond(
+        problem_response(503, "draining", "This node is shutting down. Ask another node."));
   if (!after.value) return follow_stream(request, std::nullopt, true);
   EdgeStreams::Position position{*after.value, std::nullopt, epoch.value.value_or(0), era.value,
                                  snapshot.value.has_value()};
@@ -110,7 +113,7 @@ void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<Edg
   // A node that is behind must not take an edge back in time. Another node may just have told the edge of
   // entries that this one has not read: it looks at the log before it takes the edge for one of another
   // history.
-  const State& state = *parts_.log.state();
+  const ClusterState& state = *parts_.log.state();
   const bool is_ahead = from && (from->seq > state.edge_seq() || from->epoch > state.epoch() ||
                                  from->era.value_or(0) > state.era());
   if (is_ahead) {
@@ -120,34 +123,35 @@ void LogRoutes::follow_stream(const ApiRequest& request, const std::optional<Edg
       });
     }
     if (!parts_.log.is_current())
-      return request.answer(
-          problem(503, "behind", "This node has not read the log that far yet. Try again soon."));
+      return request.respond(
+          problem_response(503, "behind", "This node has not read the log that far yet. Try again soon."));
   }
   if (draining_)
-    return request.answer(problem(503, "draining", "This node is shutting down. Ask another node."));
-  if (parts_.log.is_stuck())
-    return request.answer(
-        problem(503, "behind", "This node can no longer follow the log. Ask another node."));
-  if (request.call->request().method == http::Method::kHead) return request.answer({});
+    return request.respond(
+        problem_response(503, "draining", "This node is shutting down. Ask another node."));
+  if (parts_.log.has_fatal_error())
+    return request.respond(
+        problem_response(503, "behind", "This node can no longer follow the log. Ask another node."));
+  if (request.call->request().method == http::Method::kHead) return request.respond({});
   // A new era costs as much as a purge of everything.
   const bool may_purge_all = request.token.role >= Role::kPurger && request.token.sites.empty();
-  if (from && may_purge_all && parts_.streams.lacks(*from)) {
-    return begin_era(parts_.log, command_for(request, "", ""), *from, parts_.say,
+  if (from && may_purge_all && parts_.streams.has_lost_entries(*from)) {
+    return begin_era(parts_.log, make_caller_command(request, "", ""), *from, parts_.say,
                      [this, request, from](const Result<void>& begun) {
-                       if (!begun) return request.answer(problem_of(begun.error()));
+                       if (!begun) return request.respond(response_for_error(begun.error()));
                        if (request.call->is_open()) follow_stream(request, from, true);
                      });
   }
-  parts_.streams.follow(request.call, from, may_follow(request));
+  parts_.streams.add_follower(request.call, from, make_access_check(request));
 }
 
-MayFollow LogRoutes::may_follow(const ApiRequest& request) const {
+StreamAuthCheck LogRoutes::make_access_check(const ApiRequest& request) const {
   if (request.edge) {
-    return [edge = *request.edge, &loop = parts_.loop](const State& state) {
-      return is_admitted(edge, state.members(), loop.wall_ms());
+    return [edge = *request.edge, &loop = parts_.loop](const ClusterState& state) {
+      return is_edge_authorized(edge, state.members(), loop.wall_ms());
     };
   }
-  return [id = request.token.id](const State& state) { return state.token(id) != nullptr; };
+  return [id = request.token.id](const ClusterState& state) { return state.token(id) != nullptr; };
 }
 
 }  // namespace meridian::control

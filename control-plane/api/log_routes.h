@@ -16,9 +16,9 @@ namespace meridian::control {
 // The routes that read the log: the state, the entries, and the stream that edges follow.
 class LogRoutes final : public RouteHandler {
  public:
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
-    Store& store;
+    LogStore& store;
     ClusterLog& log;
     EdgeStreams& streams;
     BlockingThread* thread = nullptr;  // for long computations; nullptr: on the loop
@@ -29,7 +29,7 @@ class LogRoutes final : public RouteHandler {
     std::size_t past_states = 8;  // requests for one that may wait for the one under way
     std::size_t log_reads = 32;   // reads that may wait for the one under way
   };
-  LogRoutes(const Parts& parts, const Limits& limits);
+  LogRoutes(const Dependencies& parts, const Limits& limits);
 
   void handle(RouteId route, const ApiRequest& request) override;
   // From now on the stream takes no new followers.
@@ -39,19 +39,19 @@ class LogRoutes final : public RouteHandler {
 
  private:
   // The answer to a client when reading the log has failed. Reports damage on standard error, once.
-  ApiAnswer problem_with_log(const Error& error);
-  void state(const ApiRequest& request);
-  void entries(const ApiRequest& request);
-  void stream(const ApiRequest& request);
+  ApiResponse read_error_response(const Error& error);
+  void handle_state(const ApiRequest& request);
+  void handle_entries(const ApiRequest& request);
+  void handle_stream(const ApiRequest& request);
   // `refreshed`: the log has been looked at for this request.
   void follow_stream(const ApiRequest& request, const std::optional<EdgeStreams::Position>& from,
                      bool refreshed);
-  MayFollow may_follow(const ApiRequest& request) const;
+  StreamAuthCheck make_access_check(const ApiRequest& request) const;
 
-  const Parts parts_;
-  PastStates past_states_;
+  const Dependencies parts_;
+  PastStateReader past_states_;
   LogReadQueue reads_;
-  std::string told_;  // the damage last reported on standard error
+  std::string last_logged_error_;  // the damage last reported on standard error
   bool draining_ = false;
 };
 

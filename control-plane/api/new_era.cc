@@ -4,25 +4,25 @@
 
 namespace meridian::control {
 
-void begin_era(ClusterLog& log, Command author, const EdgeStreams::Position& from,
+void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from,
                const std::function<void(const std::string&)>& say, std::function<void(Result<void>)> done) {
   const std::string name = author.author;
   author.kind = "era";
-  author.payload = State::era_after(log.state()->era(), from.era.value_or(0), from.seq);
-  log.append(
-      std::move(author), [&log, name, from, say, done = std::move(done)](const Result<Receipt>& receipt) {
-        if (receipt) {
-          if (say) {
-            say("this log was restored from a backup: " + name + " has applied entry " +
-                std::to_string(from.seq) + ", which the backup does not have; a new era begins with entry " +
-                std::to_string(receipt->seq));
-          }
-          return done({});
-        }
-        // Another edge came first with the same; that entry may not have been read yet.
-        if (receipt.error().code == ErrorCode::kInvalid) return log.refresh([done] { done({}); });
-        done(Failure(receipt.error()));
-      });
+  author.payload = ClusterState::new_era_payload(log.state()->era(), from.era.value_or(0), from.seq);
+  log.append(std::move(author), [&log, name, from, say,
+                                 done = std::move(done)](const Result<AppendReceipt>& receipt) {
+    if (receipt) {
+      if (say) {
+        say("this log was restored from a backup: " + name + " has applied entry " +
+            std::to_string(from.seq) + ", which the backup does not have; a new era begins with entry " +
+            std::to_string(receipt->seq));
+      }
+      return done({});
+    }
+    // Another edge came first with the same; that entry may not have been read yet.
+    if (receipt.error().code == ErrorCode::kInvalid) return log.refresh([done] { done({}); });
+    done(Failure(receipt.error()));
+  });
 }
 
 }  // namespace meridian::control

@@ -12,7 +12,7 @@ namespace meridian::control {
 // have stored until now is then older than the next purge. `author`: the follower that has read the lost
 // entries up to `from`, in whose name the command is appended. Calls `done` when the era has begun, by this
 // command or by that of another follower; or with the error.
-void begin_era(ClusterLog& log, Command author, const EdgeStreams::Position& from,
+void begin_era(ClusterLog& log, LogCommand author, const EdgeStreams::Position& from,
                const std::function<void(const std::string&)>& say, std::function<void(Result<void>)> done);
 
 }  // namespace meridian::control

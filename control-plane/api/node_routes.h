@@ -10,12 +10,12 @@
 namespace meridian::control {
 
 // Why commands do not work now, without the details that only the operator of this node may see.
-std::string_view trouble_of(const ClusterLog& log);
+std::string_view unavailability_reason(const ClusterLog& log);
 
 // Health, readiness and metrics of this node.
 class NodeRoutes final : public RouteHandler {
  public:
-  NodeRoutes(EventLoop& loop, const ClusterLog& log, const Store& store, stats::Registry& registry)
+  NodeRoutes(EventLoop& loop, const ClusterLog& log, const LogStore& store, stats::Registry& registry)
       : log_(log), store_(store), metrics_(loop, registry) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
@@ -24,8 +24,8 @@ class NodeRoutes final : public RouteHandler {
 
  private:
   const ClusterLog& log_;
-  const Store& store_;
-  http::MetricsPages metrics_;
+  const LogStore& store_;
+  http::MetricsRenderer metrics_;
   bool draining_ = false;
 };
 

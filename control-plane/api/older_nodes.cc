@@ -8,14 +8,14 @@ namespace meridian::control {
 namespace {
 
 // The log format that a document needs, and a block that needs it.
-struct FormatNeed {
+struct FormatRequirement {
   std::uint64_t log_format = 0;
   std::string_view block = {};
 };
 
 // Every block that leads to new kinds of entries stands here, the latest format first. `acme` does not: its
 // first entry waits for the nodes (edge/certificates/node_roll.h), which also need the cluster key for it.
-FormatNeed need_of(const config::FleetConfig& document) {
+FormatRequirement required_log_format(const config::FleetConfig& document) {
   if (document.health) return {2, "health"};
   if (document.steering) return {2, "steering"};
   return {};
@@ -23,23 +23,25 @@ FormatNeed need_of(const config::FleetConfig& document) {
 
 }  // namespace
 
-std::optional<ReportedNode> oldest_reported_node(const EdgeReports& reports, const Membership::Edges& edges,
-                                                 std::int64_t now_ms) {
-  std::optional<ReportedNode> oldest;
+std::optional<ReportedOlderNode> oldest_reported_node(const EdgeReports& reports,
+                                                      const Membership::Edges& edges, std::int64_t now_ms) {
+  std::optional<ReportedOlderNode> oldest;
   for (const auto& [name, edge] : edges) {
-    const EdgeReports::Known* const known = reports.find(name);
-    if (known == nullptr || reports.is_silent(name, now_ms)) continue;
-    const std::optional<wire::OlderNode>& node = known->report.older_node;
-    if (node && (!oldest || node->log_format < oldest->node.log_format)) oldest = ReportedNode{*node, name};
+    const EdgeReports::EdgeStatus* const known = reports.find(name);
+    if (known == nullptr || reports.has_stopped_reporting(name, now_ms)) continue;
+    const std::optional<wire::OutdatedControlNode>& node = known->report.older_node;
+    if (node && (!oldest || node->log_format < oldest->node.log_format))
+      oldest = ReportedOlderNode{*node, name};
   }
   return oldest;
 }
 
-std::optional<ApiAnswer> refusal_for_older_node(const config::FleetConfig& document,
-                                                const ConfigHistory& history, const ReportedNode& oldest) {
-  const FormatNeed need = need_of(document);
+std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
+                                                    const ConfigHistory& history,
+                                                    const ReportedOlderNode& oldest) {
+  const FormatRequirement need = required_log_format(document);
   if (need.log_format <= oldest.node.log_format ||
-      need.log_format <= need_of(document_of(history.newest())).log_format)
+      need.log_format <= required_log_format(parse_version_config(history.newest())).log_format)
     return std::nullopt;
   std::string detail = "`" + std::string(need.block) + "` adds log entries at which older nodes stop. ";
   detail += "The control node " + oldest.node.url;
@@ -49,7 +51,7 @@ std::optional<ApiAnswer> refusal_for_older_node(const config::FleetConfig& docum
   } else {
     detail += " runs an older release, as the edge " + oldest.edge + " reports. Upgrade that node first.";
   }
-  return problem(409, "older-node", detail);
+  return problem_response(409, "older-node", detail);
 }
 
 }  // namespace meridian::control

@@ -14,19 +14,20 @@
 // failover must not depend on nodes that are away.
 namespace meridian::control {
 
-struct ReportedNode {
-  wire::OlderNode node;
+struct ReportedOlderNode {
+  wire::OutdatedControlNode node;
   std::string edge;  // the edge that reports it
 };
 
 // The oldest node that an edge reports. Silent edges do not count. Returns nullopt if no edge knows an older
 // node.
-std::optional<ReportedNode> oldest_reported_node(const EdgeReports& reports, const Membership::Edges& edges,
-                                                 std::int64_t now_ms);
+std::optional<ReportedOlderNode> oldest_reported_node(const EdgeReports& reports,
+                                                      const Membership::Edges& edges, std::int64_t now_ms);
 
 // The refusal of a document that turns on a block whose entries `oldest` cannot read. Returns nullopt if the
 // document may be applied. May read the newest document of `history`, which takes up to a second.
-std::optional<ApiAnswer> refusal_for_older_node(const config::FleetConfig& document,
-                                                const ConfigHistory& history, const ReportedNode& oldest);
+std::optional<ApiResponse> check_node_compatibility(const config::FleetConfig& document,
+                                                    const ConfigHistory& history,
+                                                    const ReportedOlderNode& oldest);
 
 }  // namespace meridian::control

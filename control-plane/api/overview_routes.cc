@@ -19,7 +19,7 @@ struct SiteListing {
 
 namespace {
 
-using Presence = EdgeReports::Presence;
+using Presence = EdgeReports::Liveness;
 
 constexpr std::int64_t kOverviewMs = 1000;
 
@@ -29,19 +29,19 @@ std::string rounded(double value) {
   return text.data();
 }
 
-void write_config(const State& state, bool with_reason, wire::JsonWriter& to) {
+void write_config(const ClusterState& state, bool with_reason, wire::JsonWriter& to) {
   const wire::FleetConfig& fleet = state.config().fleet();
   to.key("config").begin_object().key("version").number(fleet.version());
   to.key("stable").number(fleet.stable() == nullptr ? 0 : fleet.stable()->version);
   if (const wire::Rollout* const rollout = fleet.rollout()) {
-    to.key("rolling_out").number(rollout->document.version).key("halted").flag(rollout->is_halted);
+    to.key("rolling_out").number(rollout->document.version).key("halted").boolean(rollout->is_halted);
     if (rollout->is_halted && with_reason) to.key("why").string(rollout->why);
   }
   to.end_object();
 }
 
 SiteListing site_listing(const ConfigVersion& version) {
-  const auto fleet = config::load_fleet_text(*version.text, "version " + std::to_string(version.number));
+  const auto fleet = config::parse_fleet_config(*version.text, "version " + std::to_string(version.number));
   SiteListing listing;
   listing.version = version.number;
   for (std::size_t i = 0; fleet && i < fleet->sites.size(); ++i) {
@@ -68,12 +68,12 @@ SiteListing site_listing(const ConfigVersion& version) {
   return listing;
 }
 
-std::string sites_text(const SiteListing& listing, const Token& caller) {
+std::string sites_text(const SiteListing& listing, const ApiToken& caller) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("version").number(listing.version).key("sites").begin_array();
   for (const auto& [name, json] : listing.sites) {
-    if (caller.covers(name)) writer.raw(json);
+    if (caller.allows_site(name)) writer.raw(json);
   }
   writer.end_array().key("regions").raw(listing.regions).end_object();
   return text + "\n";
@@ -92,70 +92,72 @@ OverviewRoutes::OverviewRoutes(EventLoop& loop, const ClusterLog& log, const Edg
       thread_(thread),
       settled_ms_(loop.now_ms() + silence_ms),
       history_(loop, log, reports),
-      look_(loop, [this] {
-        look(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()));
-        look_.arm(kLookMs);
+      check_timer_(loop, [this] {
+        check_for_problems(sum_by_region(log_.state()->members().edges(), reports_, loop_.now_ms()));
+        check_timer_.arm(kCheckIntervalMs);
       }) {
-  look_.arm(kLookMs);
+  check_timer_.arm(kCheckIntervalMs);
 }
 
-std::vector<Finding> OverviewRoutes::look(const Regions& regions) {
+std::vector<FleetProblem> OverviewRoutes::check_for_problems(const Regions& regions) {
   if (loop_.now_ms() < settled_ms_ || !log_.has_state()) return {};
-  std::vector<Finding> found = findings_of(
-      {*log_.state(), log_.is_current(), health_.is_on(), regions, reports_, site_history_, loop_.now_ms()});
-  finding_times_.date(found, loop_.wall_ms());
+  std::vector<FleetProblem> found = detect_problems({*log_.state(), log_.is_current(), health_.is_enabled(),
+                                                     regions, reports_, site_history_, loop_.now_ms()});
+  finding_times_.assign_start_times(found, loop_.wall_ms());
   return found;
 }
 
-void OverviewRoutes::write_findings(const std::vector<Finding>& found, wire::JsonWriter& to) const {
-  to.key("settled").flag(loop_.now_ms() >= settled_ms_);
+void OverviewRoutes::write_problems(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const {
+  to.key("settled").boolean(loop_.now_ms() >= settled_ms_);
   to.key("found").number(found.size()).key("findings").begin_array();
-  for (std::size_t i = 0; i < std::min(found.size(), kMostFindings); ++i) write(found[i], to);
+  for (std::size_t i = 0; i < std::min(found.size(), kMaxFindings); ++i) write(found[i], to);
   to.end_array();
 }
 
 void OverviewRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kOverview) return show(request);
+  if (route == RouteId::kOverview) return show_overview(request);
   if (route == RouteId::kSites) return show_sites(request);
   show_history(request);
 }
 
 void OverviewRoutes::show_history(const ApiRequest& request) const {
-  const Query region = query_value(request.query, "region");
-  if (region.is_broken)
-    return request.answer(problem(400, "query", "The query may have region=NAME, at most once."));
-  ApiAnswer answer;
+  const QueryParam region = query_value(request.query, "region");
+  if (region.is_malformed)
+    return request.respond(problem_response(400, "query", "The query may have region=NAME, at most once."));
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  history_.write(region.value.value_or(""), writer);
+  history_.write_json(region.value.value_or(""), writer);
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
 void OverviewRoutes::show_sites(const ApiRequest& request) {
   const ConfigVersion* const newest = log_.state()->config().newest();
   const std::uint64_t version = newest == nullptr || newest->text == nullptr ? 0 : newest->number;
   const auto answer = [request](const std::shared_ptr<const SiteListing>& listing) {
-    ApiAnswer made;
+    ApiResponse made;
     made.body = sites_text(*listing, request.token);
-    request.answer(made);
+    request.respond(made);
   };
-  if (version == 0) return request.answer(problem(404, "no-config", "The fleet has no configuration yet."));
+  if (version == 0)
+    return request.respond(problem_response(404, "no-config", "The fleet has no configuration yet."));
   if (sites_ != nullptr && sites_version_ == version) return answer(sites_);
   const auto read = [state = log_.state(), version] {
     return std::make_shared<const SiteListing>(site_listing(*state->config().version(version)));
   };
-  compute(reads_, thread_, request, read,
-          [this, version, answer](const std::shared_ptr<const SiteListing>& listing) {
-            sites_ = listing;
-            sites_version_ = version;
-            answer(listing);
-          });
+  run_in_background(reads_, thread_, request, read,
+                    [this, version, answer](const std::shared_ptr<const SiteListing>& listing) {
+                      sites_ = listing;
+                      sites_version_ = version;
+                      answer(listing);
+                    });
 }
 
-void OverviewRoutes::write_region(const std::string& name, const RegionSum& sum, wire::JsonWriter& to) const {
-  const State& state = *log_.state();
+void OverviewRoutes::write_region(const std::string& name, const RegionTotals& sum,
+                                  wire::JsonWriter& to) const {
+  const ClusterState& state = *log_.state();
   to.begin_object().key("region").string(name);
-  if (const KeptVerdict* const kept = verdict_on(name, sum, state, health_.is_on())) {
+  if (const VerdictRecord* const kept = current_verdict(name, sum, state, health_.is_enabled())) {
     to.key("health").string(wire::name_of(kept->verdict.state)).key("since_ms").integer(kept->since_ms);
   }
   if (const auto drain = state.steering().drains().find(name); drain != state.steering().drains().end())
@@ -167,53 +169,53 @@ void OverviewRoutes::write_region(const std::string& name, const RegionSum& sum,
   to.key("errors_per_s").raw(rounded(sum.errors_per_s));
   if (sum.requests_per_s > 0) to.key("hit_ratio").raw(rounded(sum.hits_per_s / sum.requests_per_s));
   to.key("load").raw(rounded(static_cast<double>(sum.highest_load_permille) / 1000));
-  if (sum.least_applied)
-    to.key("lag").number(state.edge_seq() - std::min(state.edge_seq(), *sum.least_applied));
+  if (sum.min_applied_seq)
+    to.key("lag").number(state.edge_seq() - std::min(state.edge_seq(), *sum.min_applied_seq));
   to.end_object();
 }
 
-void OverviewRoutes::write_troubled(wire::JsonWriter& to) const {
-  std::size_t left = kMostTroubled;
+void OverviewRoutes::write_unhealthy_edges(wire::JsonWriter& to) const {
+  std::size_t left = kMaxTroubled;
   to.key("troubled").begin_array();
   for (const auto& [name, edge] : log_.state()->members().edges()) {
-    const Presence presence = reports_.presence(edge, loop_.now_ms());
+    const Presence presence = reports_.edge_liveness(edge, loop_.now_ms());
     if (presence != Presence::kUnreachable && presence != Presence::kLate) continue;
     if (left-- == 0) break;
     to.begin_object().key("edge").string(name).key("region").string(edge.region);
     to.key("state").string(name_of(presence));
-    if (const EdgeReports::Known* const known = reports_.find(name))
-      to.key("heard_ms").integer(known->heard_wall_ms);
+    if (const EdgeReports::EdgeStatus* const known = reports_.find(name))
+      to.key("heard_ms").integer(known->received_wall_ms);
     to.end_object();
   }
   to.end_array();
 }
 
-void OverviewRoutes::show(const ApiRequest& request) {
-  if (request.token.is_site_scoped()) return request.answer(overview(false));
+void OverviewRoutes::show_overview(const ApiRequest& request) {
+  if (request.token.is_site_scoped()) return request.respond(build_overview(false));
   const std::uint64_t seq = log_.state()->seq();
-  if (made_.body.empty() || made_seq_ != seq || loop_.now_ms() - made_ms_ >= kOverviewMs) {
-    made_ = overview(true);
-    made_seq_ = seq;
-    made_ms_ = loop_.now_ms();
+  if (cached_.body.empty() || cached_seq_ != seq || loop_.now_ms() - cached_ms_ >= kOverviewMs) {
+    cached_ = build_overview(true);
+    cached_seq_ = seq;
+    cached_ms_ = loop_.now_ms();
   }
-  request.answer(made_);
+  request.respond(cached_);
 }
 
-ApiAnswer OverviewRoutes::overview(bool is_fleet_wide) {
-  const State& state = *log_.state();
-  ApiAnswer answer;
+ApiResponse OverviewRoutes::build_overview(bool is_fleet_wide) {
+  const ClusterState& state = *log_.state();
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("now_ms").integer(loop_.wall_ms()).key("node").string(log_.node());
   writer.key("leader").string(state.leader()).key("seq").number(state.seq());
-  writer.key("current").flag(log_.is_current());
+  writer.key("current").boolean(log_.is_current());
   write_config(state, is_fleet_wide, writer);
   const Regions regions =
       is_fleet_wide ? sum_by_region(state.members().edges(), reports_, loop_.now_ms()) : Regions();
-  write_findings(is_fleet_wide ? look(regions) : std::vector<Finding>(), writer);
+  write_problems(is_fleet_wide ? check_for_problems(regions) : std::vector<FleetProblem>(), writer);
   writer.key("regions").begin_array();
   for (const auto& [name, sum] : regions) write_region(name, sum, writer);
   writer.end_array();
-  write_troubled(writer);
+  write_unhealthy_edges(writer);
   writer.end_object();
   answer.body += '\n';
   return answer;

@@ -24,8 +24,8 @@ struct SiteListing;
 class OverviewRoutes final : public RouteHandler {
  public:
   // How many edges that are not up are listed.
-  static constexpr std::size_t kMostTroubled = 100;
-  static constexpr std::size_t kMostFindings = 20;
+  static constexpr std::size_t kMaxTroubled = 100;
+  static constexpr std::size_t kMaxFindings = 20;
 
   // `thread` reads the fleet's document; nullptr: the loop does. `silence_ms`: within this time after the
   // start every edge that runs has reported.
@@ -36,18 +36,18 @@ class OverviewRoutes final : public RouteHandler {
 
  private:
   // How often findings are computed without a request, so that their start times are known.
-  static constexpr std::int64_t kLookMs = 2000;
+  static constexpr std::int64_t kCheckIntervalMs = 2000;
 
-  void show(const ApiRequest& request);
+  void show_overview(const ApiRequest& request);
   // Findings, roll-out errors and the sums of regions concern all sites, so they need `is_fleet_wide`.
-  ApiAnswer overview(bool is_fleet_wide);
-  using Regions = std::map<std::string, RegionSum>;
-  std::vector<Finding> look(const Regions& regions);
-  void write_findings(const std::vector<Finding>& found, wire::JsonWriter& to) const;
+  ApiResponse build_overview(bool is_fleet_wide);
+  using Regions = std::map<std::string, RegionTotals>;
+  std::vector<FleetProblem> check_for_problems(const Regions& regions);
+  void write_problems(const std::vector<FleetProblem>& found, wire::JsonWriter& to) const;
   void show_history(const ApiRequest& request) const;
   void show_sites(const ApiRequest& request);
-  void write_region(const std::string& name, const RegionSum& sum, wire::JsonWriter& to) const;
-  void write_troubled(wire::JsonWriter& to) const;
+  void write_region(const std::string& name, const RegionTotals& sum, wire::JsonWriter& to) const;
+  void write_unhealthy_edges(wire::JsonWriter& to) const;
 
   EventLoop& loop_;
   const ClusterLog& log_;
@@ -57,12 +57,12 @@ class OverviewRoutes final : public RouteHandler {
   BlockingThread* const thread_;
   const std::int64_t settled_ms_;  // when every running edge has reported to this node
   FleetHistory history_;
-  FindingTimes finding_times_;
-  Timer look_;
+  ProblemStartTimes finding_times_;
+  Timer check_timer_;
   // The overview of this second and this entry, however many consoles ask.
-  ApiAnswer made_;
-  std::uint64_t made_seq_ = 0;
-  std::int64_t made_ms_ = 0;
+  ApiResponse cached_;
+  std::uint64_t cached_seq_ = 0;
+  std::int64_t cached_ms_ = 0;
   // The sites in the newest version of the fleet's document. Read once, however many consoles ask.
   std::shared_ptr<const SiteListing> sites_;
   std::uint64_t sites_version_ = 0;

@@ -27,27 +27,28 @@ std::string encoded(std::string_view text) {
 
 }  // namespace
 
-Paging paging_of(std::string_view query) {
-  const Query after = query_value(query, "after");
-  const Query limit = query_value(query, "limit");
-  const auto wanted = wire::parse_number(limit.value.value_or(std::to_string(kMostListed)));
-  if (after.is_broken || limit.is_broken || !wanted || *wanted == 0) return {{}, 0, true};
-  return {after.value.value_or(""), static_cast<std::size_t>(std::min<std::uint64_t>(*wanted, kMostListed)),
+Paging parse_paging(std::string_view query) {
+  const QueryParam after = query_value(query, "after");
+  const QueryParam limit = query_value(query, "limit");
+  const auto wanted = wire::parse_number(limit.value.value_or(std::to_string(kMaxListed)));
+  if (after.is_malformed || limit.is_malformed || !wanted || *wanted == 0) return {{}, 0, true};
+  return {after.value.value_or(""), static_cast<std::size_t>(std::min<std::uint64_t>(*wanted, kMaxListed)),
           false};
 }
 
-ApiAnswer broken_paging() {
-  return problem(
+ApiResponse invalid_paging_response() {
+  return problem_response(
       400, "query",
-      "The query may have after=ID and limit=1..." + std::to_string(kMostListed) + ", each at most once.");
+      "The query may have after=ID and limit=1..." + std::to_string(kMaxListed) + ", each at most once.");
 }
 
 void end_page(bool has_more, std::string_view last, wire::JsonWriter& to) {
   if (has_more) to.key("next").string(last);
-  to.key("more").flag(has_more).end_object();
+  to.key("more").boolean(has_more).end_object();
 }
 
-void link_next(std::string_view path, std::string_view query, std::string_view after, ApiAnswer& answer) {
+void add_next_page_link(std::string_view path, std::string_view query, std::string_view after,
+                        ApiResponse& answer) {
   std::string target(path);
   char mark = '?';
   while (!query.empty()) {

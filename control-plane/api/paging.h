@@ -14,17 +14,18 @@ namespace meridian::control {
 struct Paging {
   std::string after;
   std::size_t limit = 0;
-  bool is_broken = false;
+  bool is_malformed = false;
 };
-inline constexpr std::size_t kMostListed = 1000;
-Paging paging_of(std::string_view query);
+inline constexpr std::size_t kMaxListed = 1000;
+Paging parse_paging(std::string_view query);
 // The answer to a malformed query.
-ApiAnswer broken_paging();
+ApiResponse invalid_paging_response();
 
 // Ends the object of a page: writes "more", and "next" when there is more.
 void end_page(bool has_more, std::string_view last, wire::JsonWriter& to);
 
 // Adds a Link field (RFC 8288) to the following page: the same query with another `after`.
-void link_next(std::string_view path, std::string_view query, std::string_view after, ApiAnswer& answer);
+void add_next_page_link(std::string_view path, std::string_view query, std::string_view after,
+                        ApiResponse& answer);
 
 }  // namespace meridian::control

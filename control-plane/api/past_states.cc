@@ -15,34 +15,35 @@ Error not_found(std::string sentence) {
 }  // namespace
 
 // The store and the thread may answer after the owner has gone: they hold the reading weakly.
-class PastStates::Reading : public std::enable_shared_from_this<Reading> {
+class PastStateReader::Replay : public std::enable_shared_from_this<Replay> {
  public:
   // Gets nothing when nobody waits for the state any more.
-  using Finish = std::function<void(std::optional<Result<State>>)>;
-  Reading(PastStates& owner, std::uint64_t at, std::function<bool()> is_wanted, Finish finish)
+  using Finish = std::function<void(std::optional<Result<ClusterState>>)>;
+  Replay(PastStateReader& owner, std::uint64_t at, std::function<bool()> is_wanted, Finish finish)
       : owner_(owner), at_(at), is_wanted_(std::move(is_wanted)), finish_(std::move(finish)) {}
 
   void begin() {
-    owner_.store_.load_base(Freshness::kLatest, [weak = weak_from_this()](Result<std::optional<Base>> base) {
-      if (const auto self = weak.lock()) self->on_base(std::move(base));
-    });
+    owner_.store_.load_snapshot(ReadConsistency::kLatest,
+                                [weak = weak_from_this()](Result<std::optional<LogSnapshot>> base) {
+                                  if (const auto self = weak.lock()) self->on_base(std::move(base));
+                                });
   }
 
  private:
-  void on_base(Result<std::optional<Base>> base) {
+  void on_base(Result<std::optional<LogSnapshot>> base) {
     if (!base) return finish(Failure(base.error()));
     if (!*base) return read_on();
     if ((*base)->seq > at_)
       return finish(
           Failure(not_found("entries before " + std::to_string((*base)->seq) + " have been compacted")));
-    const auto parse = [text = std::move((*base)->state)] { return State::parse(text); };
-    const auto take = [weak = weak_from_this()](Result<State> state) {
+    const auto parse = [text = std::move((*base)->state)] { return ClusterState::parse(text); };
+    const auto take = [weak = weak_from_this()](Result<ClusterState> state) {
       if (const auto self = weak.lock()) self->on_state(std::move(state));
     };
     if (owner_.thread_ == nullptr) return take(parse());
-    owner_.thread_->ask(parse, take);
+    owner_.thread_->submit_job(parse, take);
   }
-  void on_state(Result<State> state) {
+  void on_state(Result<ClusterState> state) {
     if (!state) {
       return finish(fail(ErrorCode::kIo, ErrorSource::kOperator,
                          "cannot read the log's base: " + state.error().context));
@@ -53,16 +54,16 @@ class PastStates::Reading : public std::enable_shared_from_this<Reading> {
   void read_on() {
     if (!is_wanted_()) return finish(std::nullopt);
     if (state_.seq() == at_) return finish(std::move(state_));
-    owner_.store_.read(state_.seq(), Store::kMostRead, Freshness::kLatest,
-                       [weak = weak_from_this()](Result<std::vector<Entry>> entries) {
+    owner_.store_.read(state_.seq(), LogStore::kMaxRead, ReadConsistency::kLatest,
+                       [weak = weak_from_this()](Result<std::vector<LogEntry>> entries) {
                          if (const auto self = weak.lock()) self->on_entries(entries);
                        });
   }
-  void on_entries(const Result<std::vector<Entry>>& entries) {
+  void on_entries(const Result<std::vector<LogEntry>>& entries) {
     if (!entries) return finish(Failure(entries.error()));
     if (entries->empty())
       return finish(Failure(not_found("the log ends at entry " + std::to_string(state_.seq()))));
-    for (const Entry& entry : *entries) {
+    for (const LogEntry& entry : *entries) {
       if (entry.seq > at_) break;
       const auto reason = state_.apply(entry);
       if (!reason) continue;
@@ -72,33 +73,33 @@ class PastStates::Reading : public std::enable_shared_from_this<Reading> {
     }
     read_on();
   }
-  void finish(std::optional<Result<State>> state) {
+  void finish(std::optional<Result<ClusterState>> state) {
     // The next reading takes its place in the owner.
-    const auto self = std::move(owner_.reading_);
+    const auto self = std::move(owner_.replay_);
     finish_(std::move(state));
   }
 
-  PastStates& owner_;
+  PastStateReader& owner_;
   const std::uint64_t at_;
   const std::function<bool()> is_wanted_;
   const Finish finish_;
-  State state_;
+  ClusterState state_;
 };
 
-PastStates::PastStates(Store& store, BlockingThread* thread, std::size_t most_waiting)
-    : store_(store), thread_(thread), queue_(most_waiting) {}
+PastStateReader::PastStateReader(LogStore& store, BlockingThread* thread, std::size_t max_waiting)
+    : store_(store), thread_(thread), queue_(max_waiting) {}
 
-PastStates::~PastStates() = default;
+PastStateReader::~PastStateReader() = default;
 
-void PastStates::read(std::uint64_t at, std::function<bool()> is_wanted, Done done) {
-  const auto begin = [this, at, is_wanted](Reading::Finish finish) {
-    reading_ = std::make_shared<Reading>(*this, at, is_wanted, std::move(finish));
-    reading_->begin();
+void PastStateReader::read(std::uint64_t at, std::function<bool()> is_wanted, Done done) {
+  const auto begin = [this, at, is_wanted](Replay::Finish finish) {
+    replay_ = std::make_shared<Replay>(*this, at, is_wanted, std::move(finish));
+    replay_->begin();
   };
-  const auto go_on = [done](std::optional<Result<State>> state) {
+  const auto go_on = [done](std::optional<Result<ClusterState>> state) {
     if (state) done(*std::move(state));
   };
-  if (!queue_.ask<std::optional<Result<State>>>(is_wanted, begin, go_on))
+  if (!queue_.submit<std::optional<Result<ClusterState>>>(is_wanted, begin, go_on))
     done(fail(ErrorCode::kRefused, ErrorSource::kOperator,
               "too many requests wait for a past state; try again soon"));
 }

@@ -5,8 +5,8 @@
 
 namespace meridian::control {
 
-ApiAnswer problem(int status, std::string_view code, std::string_view detail) {
-  ApiAnswer answer;
+ApiResponse problem_response(int status, std::string_view code, std::string_view detail) {
+  ApiResponse answer;
   answer.status = status;
   answer.content_type = "application/problem+json";
   wire::JsonWriter writer(answer.body);
@@ -19,23 +19,23 @@ ApiAnswer problem(int status, std::string_view code, std::string_view detail) {
   return answer;
 }
 
-ApiAnswer problem_of(const Error& error) {
+ApiResponse response_for_error(const Error& error) {
   switch (error.code) {
     case ErrorCode::kInvalid:
-      return problem(422, "invalid", error.context);
+      return problem_response(422, "invalid", error.context);
     case ErrorCode::kTooLarge:
       // What is too large for now: the store has no room.
-      if (error.retryable) return problem(503, "disk-full", error.context);
-      return problem(413, "too-large", error.context);
+      if (error.retryable) return problem_response(503, "disk-full", error.context);
+      return problem_response(413, "too-large", error.context);
     case ErrorCode::kNotFound:
-      return problem(404, "not-found", error.context);
+      return problem_response(404, "not-found", error.context);
     case ErrorCode::kCancelled:
-      return problem(401, "token", error.context);
+      return problem_response(401, "token", error.context);
     case ErrorCode::kRefused:
-      return problem(503, "overloaded", error.context);
+      return problem_response(503, "overloaded", error.context);
     default:
       // The store's address and its errors are for the operator of this node alone.
-      return problem(
+      return problem_response(
           503, "store-unavailable",
           "The store does not answer: the request has failed, or its outcome is unknown. Send it again. If "
           "this lasts, the node's standard error says why.");

@@ -8,7 +8,7 @@
 namespace meridian::control {
 
 // The answer to an API call.
-struct ApiAnswer {
+struct ApiResponse {
   int status = 200;
   std::string body;
   std::string content_type = "application/json";
@@ -17,8 +17,8 @@ struct ApiAnswer {
 };
 
 // Problem details (RFC 9457): `code` is a stable word for programs, `detail` a sentence for people.
-ApiAnswer problem(int status, std::string_view code, std::string_view detail);
+ApiResponse problem_response(int status, std::string_view code, std::string_view detail);
 // The answer to the caller for an error of the log or the store.
-ApiAnswer problem_of(const Error& error);
+ApiResponse response_for_error(const Error& error);
 
 }  // namespace meridian::control

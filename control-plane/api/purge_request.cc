@@ -9,14 +9,14 @@ namespace meridian::control {
 namespace {
 
 using wire::Json;
-using wire::JsonFields;
+using wire::JsonObjectReader;
 using wire::PurgeScope;
 using wire::PurgeTarget;
 
 // Enough for 10,000 targets with the longest URLs.
-constexpr std::size_t kMostPurgeBytes = 256 * 1024 * 1024;
+constexpr std::size_t kMaxPurgeBytes = 256 * 1024 * 1024;
 // Enough for one target with the longest URL, if each of its bytes is escaped.
-constexpr std::size_t kMostTargetBytes = 8 * wire::kMostPurgeUrlBytes;
+constexpr std::size_t kMaxTargetBytes = 8 * wire::kMaxPurgeUrlBytes;
 
 Failure invalid(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
@@ -27,15 +27,15 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
   const bool is_prefix = json.find("prefix") != nullptr;
   if (!is_prefix && json.find("url") == nullptr) return wire::parse_purge_target(json, path);
   const std::string_view name = is_prefix ? "prefix" : "url";
-  JsonFields fields(json, path);
+  JsonObjectReader fields(json, path);
   PurgeTarget target;
   target.scope = is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl;
-  const std::string url = fields.text(name, 1, wire::kMostPurgeUrlBytes);
-  if (fields.has("site")) target.site = fields.text("site", 1, wire::kMostSiteBytes);
-  Result<std::string> normal = fields.ok() ? normal_url(url) : std::string();
-  if (!normal) fields.wrong(name, normal.error().context);
-  if (normal && normal->size() > wire::kMostPurgeUrlBytes)
-    fields.wrong(name, "is too long in its normal form");
+  const std::string url = fields.text(name, 1, wire::kMaxPurgeUrlBytes);
+  if (fields.has("site")) target.site = fields.text("site", 1, wire::kMaxSiteBytes);
+  Result<std::string> normal = fields.ok() ? normalize_purge_url(url) : std::string();
+  if (!normal) fields.report_invalid(name, normal.error().context);
+  if (normal && normal->size() > wire::kMaxPurgeUrlBytes)
+    fields.report_invalid(name, "is too long in its normal form");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   target.value = *std::move(normal);
   // Reads the target as edges will. A URL whose query has a malformed escape keeps its other bytes as they
@@ -49,7 +49,7 @@ Result<PurgeTarget> parse_target(const Json& json, const std::string& path) {
 
 }  // namespace
 
-Result<std::string> normal_url(std::string_view url) {
+Result<std::string> normalize_purge_url(std::string_view url) {
   const std::size_t scheme_end = url.find("://");
   if (scheme_end == std::string_view::npos) return invalid("must begin with http:// or https://");
   std::string scheme(url.substr(0, scheme_end));
@@ -61,7 +61,7 @@ Result<std::string> normal_url(std::string_view url) {
   std::string path(rest.substr(path_begin));
   if (path.empty() || path[0] == '?') path.insert(0, "/");
   http::TargetKey key;
-  const http::UriError error = http::make_key(scheme, rest.substr(0, path_begin), path, {}, key);
+  const http::UriError error = http::make_cache_key(scheme, rest.substr(0, path_begin), path, {}, key);
   if (error != http::UriError::kNone)
     return invalid("is not an http(s) URL: " + std::string(token_of(error)));
   return key.text;
@@ -69,16 +69,16 @@ Result<std::string> normal_url(std::string_view url) {
 
 Result<wire::Purge> parse_purge_request(std::string_view body) {
   wire::JsonLimits limits;
-  limits.bytes = kMostPurgeBytes;
-  limits.values = 4 * wire::kMostPurgeTargets;
+  limits.bytes = kMaxPurgeBytes;
+  limits.values = 4 * wire::kMaxPurgeTargets;
   const Result<Json> json = Json::parse(body, limits);
   if (!json) return Failure(json.error());
-  JsonFields fields(*json, "");
+  JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   wire::Purge purge;
   const std::string mode = fields.text_or("mode", "hard", 16);
   if (mode == "soft") purge.mode = wire::PurgeMode::kSoft;
-  if (mode != "hard" && mode != "soft") fields.wrong("mode", "must be hard or soft");
+  if (mode != "hard" && mode != "soft") fields.report_invalid("mode", "must be hard or soft");
   if (!fields.has("targets")) {
     if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
     // Everything except the mode is the single target.
@@ -90,7 +90,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
     }
     writer.end_object();
     // The text may be longer than the body: a control character takes six bytes.
-    limits.bytes = kMostTargetBytes;
+    limits.bytes = kMaxTargetBytes;
     const Result<Json> rest = Json::parse(alone, limits);
     if (!rest) return Failure(rest.error());
     Result<PurgeTarget> target = parse_target(*rest, "");
@@ -98,12 +98,13 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
     purge.targets.push_back(*std::move(target));
     return purge;
   }
-  const Json* const targets = fields.array("targets", wire::kMostPurgeTargets);
-  if (fields.ok() && targets->items().empty()) fields.wrong("targets", "must have at least one member");
-  purge.challenge = wire::read_challenge(fields);
+  const Json* const targets = fields.array("targets", wire::kMaxPurgeTargets);
+  if (fields.ok() && targets->items().empty())
+    fields.report_invalid("targets", "must have at least one member");
+  purge.challenge = wire::read_purge_challenge(fields);
   const std::size_t beside = (fields.has("mode") ? 1U : 0U) + (fields.has("challenge") ? 1U : 0U);
   if (fields.ok() && json->names().size() > 1 + beside)
-    fields.wrong("targets", "may be combined only with mode and challenge");
+    fields.report_invalid("targets", "may be combined only with mode and challenge");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   for (const Json& item : targets->items()) {
     Result<PurgeTarget> target = parse_target(item, "targets[" + std::to_string(purge.targets.size()) + "]");
@@ -113,7 +114,7 @@ Result<wire::Purge> parse_purge_request(std::string_view body) {
   return purge;
 }
 
-std::string refusal_for(const Token& token, const wire::Purge& purge) {
+std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge) {
   if (token.role != Role::kPurger || token.sites.empty()) return {};
   for (const PurgeTarget& target : purge.targets) {
     const std::string& site = target.scope == PurgeScope::kSite ? target.value : target.site;
@@ -125,7 +126,8 @@ std::string refusal_for(const Token& token, const wire::Purge& purge) {
   return {};
 }
 
-std::string part_key(const Token& token, std::string_view key, std::size_t part, bool is_last) {
+std::string part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part,
+                                 bool is_last) {
   if (key.empty()) return {};
   return token.id + ":" + std::string(key) + "/" + std::to_string(part) + (is_last ? "." : "");
 }

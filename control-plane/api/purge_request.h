@@ -15,13 +15,13 @@ namespace meridian::control {
 [[nodiscard]] Result<wire::Purge> parse_purge_request(std::string_view body);
 
 // A URL, or the prefix of one, in the form of a cache key.
-[[nodiscard]] Result<std::string> normal_url(std::string_view url);
+[[nodiscard]] Result<std::string> normalize_purge_url(std::string_view url);
 
 // Why a token may not make a purge; "" when it may.
-std::string refusal_for(const Token& token, const wire::Purge& purge);
+std::string purge_denial_reason(const ApiToken& token, const wire::Purge& purge);
 
 // The idempotency key of one entry of a request: the caller's key with the token and the number of the part.
 // The key of the last part is marked, so that a request with more or fewer parts has other keys.
-std::string part_key(const Token& token, std::string_view key, std::size_t part, bool is_last);
+std::string part_idempotency_key(const ApiToken& token, std::string_view key, std::size_t part, bool is_last);
 
 }  // namespace meridian::control

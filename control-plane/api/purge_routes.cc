@@ -20,7 +20,7 @@ struct PurgeBatch {
   bool repeated = true;
   std::optional<Error> error;
 
-  void add(const Result<Receipt>& receipt) {
+  void add(const Result<AppendReceipt>& receipt) {
     --left;
     if (!receipt) {
       // An error that the caller can mend is worth more than a failure.
@@ -31,14 +31,14 @@ struct PurgeBatch {
     seq = std::max(seq, receipt->seq);
     repeated = repeated && receipt->repeated;
   }
-  ApiAnswer answer(wire::PurgeMode mode) const {
-    if (error) return problem_of(*error);
-    ApiAnswer answer;
+  ApiResponse answer(wire::PurgeMode mode) const {
+    if (error) return response_for_error(*error);
+    ApiResponse answer;
     answer.status = repeated ? 200 : 201;
     wire::JsonWriter writer(answer.body);
     writer.begin_object().key("seq").number(seq).key("first_seq").number(first_seq);
     writer.key("mode").string(name_of(mode)).key("targets").number(targets);
-    writer.key("repeated").flag(repeated).end_object();
+    writer.key("repeated").boolean(repeated).end_object();
     answer.body += '\n';
     return answer;
   }
@@ -47,14 +47,14 @@ struct PurgeBatch {
 // Larger bodies are read beside the loop: reading the largest takes some 100 ms, even when it is refused.
 constexpr std::size_t kSmallPurgeBytes = std::size_t{16} * 1024;
 
-Expected<PurgePayloads, ApiAnswer> read_purge(std::string_view body, const Token& token) {
+Expected<PurgePayloads, ApiResponse> read_purge(std::string_view body, const ApiToken& token) {
   Result<wire::Purge> purge = parse_purge_request(body);
   if (!purge) {
     const int status = purge.error().code == ErrorCode::kTooLarge ? 413 : 400;
-    return Unexpected(problem(status, "invalid-purge", purge.error().context));
+    return Unexpected(problem_response(status, "invalid-purge", purge.error().context));
   }
-  if (const std::string refusal = refusal_for(token, *purge); !refusal.empty())
-    return Unexpected(problem(403, "site", refusal));
+  if (const std::string refusal = purge_denial_reason(token, *purge); !refusal.empty())
+    return Unexpected(problem_response(403, "site", refusal));
   PurgePayloads payloads{purge->mode, purge->targets.size(), {}};
   for (const wire::Purge& part : split_purge(*std::move(purge))) payloads.entries.push_back(serialize(part));
   return payloads;
@@ -62,25 +62,25 @@ Expected<PurgePayloads, ApiAnswer> read_purge(std::string_view body, const Token
 
 // Whether a key has been used for another request: one with another part in the same place, or with more or
 // fewer parts. Checked before anything is appended, so that a refused request leaves nothing in the log.
-bool is_of_another(const std::vector<Command>& parts, const Token& token, const std::string& key,
-                   const State& state) {
+bool is_key_reused(const std::vector<LogCommand>& parts, const ApiToken& token, const std::string& key,
+                   const ClusterState& state) {
   for (std::size_t i = 0; !key.empty() && i < parts.size(); ++i) {
     const bool is_last = i + 1 == parts.size();
-    const auto use = state.keys().find(parts[i].key);
-    if (use && use->digest != State::digest_of(parts[i].kind, parts[i].payload)) return true;
-    if (state.keys().find(part_key(token, key, i, !is_last))) return true;
+    const auto use = state.idempotency_keys().find(parts[i].key);
+    if (use && use->digest != ClusterState::command_digest(parts[i].kind, parts[i].payload)) return true;
+    if (state.idempotency_keys().find(part_idempotency_key(token, key, i, !is_last))) return true;
   }
   return false;
 }
 
 // Where a purge comes from. An edge that passes on a client's purge names the client; the log shows that name
 // as it was sent, and always with the edge's own address.
-std::string from_of(const ApiCall& call) {
+std::string purge_source(const ApiCall& call) {
   const http::Field* const field = call.request().fields.find(wire::kPurgeClientField);
   const std::string_view client = field == nullptr ? std::string_view() : field->value;
-  const bool is_well = !client.empty() && client.size() <= wire::kMostPurgeClientBytes &&
+  const bool is_well = !client.empty() && client.size() <= wire::kMaxPurgeClientBytes &&
                        std::all_of(client.begin(), client.end(), [](char c) { return c >= ' ' && c < 0x7F; });
-  return is_well ? std::string(client) + " through " + call.from() : call.from();
+  return is_well ? std::string(client) + " through " + call.peer_ip() : call.peer_ip();
 }
 
 }  // namespace
@@ -89,36 +89,37 @@ void PurgeRoutes::handle(RouteId, const ApiRequest& request) {
   const auto read = [body = request.call->shared_body(), token = request.token] {
     return read_purge(*body, token);
   };
-  const auto go_on = [this, request](Expected<PurgePayloads, ApiAnswer> purge) {
-    if (!purge) return request.answer(purge.error());
-    append(request, *std::move(purge));
+  const auto go_on = [this, request](Expected<PurgePayloads, ApiResponse> purge) {
+    if (!purge) return request.respond(purge.error());
+    append_purge(request, *std::move(purge));
   };
   if (request.call->body().size() <= kSmallPurgeBytes) return go_on(read());
-  compute(reads_, thread_, request, read, go_on);
+  run_in_background(reads_, thread_, request, read, go_on);
 }
 
-void PurgeRoutes::append(const ApiRequest& request, PurgePayloads purge) {
+void PurgeRoutes::append_purge(const ApiRequest& request, PurgePayloads purge) {
   const http::FieldList& fields = request.call->request().fields;
   std::string scratch;
-  const auto key = http::parse_idempotency_key(fields.combined("Idempotency-Key", scratch));
-  if (!key) return request.answer(problem(400, "idempotency-key", key.error().context));
-  auto enough = rates_.on_targets(request.token.id, purge.targets, loop_.now_ms());
-  if (enough.refusal) return request.answer(*enough.refusal);
+  const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", scratch));
+  if (!key) return request.respond(problem_response(400, "idempotency-key", key.error().context));
+  auto enough = rates_.charge_purge_targets(request.token.id, purge.targets, loop_.now_ms());
+  if (enough.refusal) return request.respond(*enough.refusal);
   auto batch = std::make_shared<PurgeBatch>();
   batch->targets = purge.targets;
   batch->left = purge.entries.size();
-  std::vector<Command> commands;
+  std::vector<LogCommand> commands;
   for (std::size_t i = 0; i < purge.entries.size(); ++i) {
-    commands.push_back(command_for(request, "purge", std::move(purge.entries[i])));
-    commands.back().key = part_key(request.token, *key, i, i + 1 == purge.entries.size());
-    commands.back().from = from_of(*request.call);
+    commands.push_back(make_caller_command(request, "purge", std::move(purge.entries[i])));
+    commands.back().key = part_idempotency_key(request.token, *key, i, i + 1 == purge.entries.size());
+    commands.back().from = purge_source(*request.call);
   }
-  if (is_of_another(commands, request.token, *key, *log_.state()))
-    return request.answer(problem(422, "invalid", "this idempotency key was used for another command"));
-  for (Command& command : commands) {
-    log_.append(std::move(command), [request, batch, mode = purge.mode](Result<Receipt> receipt) {
+  if (is_key_reused(commands, request.token, *key, *log_.state()))
+    return request.respond(
+        problem_response(422, "invalid", "this idempotency key was used for another command"));
+  for (LogCommand& command : commands) {
+    log_.append(std::move(command), [request, batch, mode = purge.mode](Result<AppendReceipt> receipt) {
       batch->add(receipt);
-      if (batch->left == 0) request.answer(batch->answer(mode));
+      if (batch->left == 0) request.respond(batch->answer(mode));
     });
   }
 }

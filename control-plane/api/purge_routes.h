@@ -23,17 +23,17 @@ class PurgeRoutes final : public RouteHandler {
  public:
   // `thread` reads large purges, and nothing else, so that they wait for no other computation; nullptr: on
   // the loop.
-  PurgeRoutes(EventLoop& loop, ClusterLog& log, RateLimits& rates, BlockingThread* thread)
+  PurgeRoutes(EventLoop& loop, ClusterLog& log, ApiRateLimiter& rates, BlockingThread* thread)
       : loop_(loop), log_(log), rates_(rates), thread_(thread) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void append(const ApiRequest& request, PurgePayloads purge);
+  void append_purge(const ApiRequest& request, PurgePayloads purge);
 
   EventLoop& loop_;
   ClusterLog& log_;
-  RateLimits& rates_;
+  ApiRateLimiter& rates_;
   BlockingThread* const thread_;
   // Without a limit of its own: the bodies of all calls have one together.
   WorkQueue reads_{SIZE_MAX};

@@ -2,50 +2,53 @@
 
 namespace meridian::control {
 
-PurgeTimes::PurgeTimes(EventLoop& loop, ClusterLog& log, EdgeReports& reports, stats::Sheet& sheet)
-    : loop_(loop), log_(log), reports_(reports), sheet_(sheet) {
-  log_.add(*this);
-  reports_.observe(*this);
+PurgeLatencyTracker::PurgeLatencyTracker(EventLoop& loop, ClusterLog& log, EdgeReports& reports,
+                                         stats::ThreadCounters& counters)
+    : loop_(loop), log_(log), reports_(reports), counters_(counters) {
+  log_.add_observer(*this);
+  reports_.add_observer(*this);
 }
 
-PurgeTimes::~PurgeTimes() {
-  reports_.forget(*this);
-  log_.remove(*this);
+PurgeLatencyTracker::~PurgeLatencyTracker() {
+  reports_.remove_observer(*this);
+  log_.remove_observer(*this);
 }
 
-void PurgeTimes::on_entries(const std::shared_ptr<const State>&, std::span<const Entry> entries) {
-  for (const Entry& entry : entries) {
-    if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMostWaiting) continue;
-    if (last_.empty() || reports_.is_silent(last_, loop_.now_ms())) look();
+void PurgeLatencyTracker::on_entries(const std::shared_ptr<const ClusterState>&,
+                                     std::span<const LogEntry> entries) {
+  for (const LogEntry& entry : entries) {
+    if (entry.kind != "purge" || entry.node != log_.node() || waiting_.size() >= kMaxWaiting) continue;
+    if (slowest_edge_.empty() || reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms()))
+      record_completed_purges();
     // Without edges there is nothing to measure, also not when some come back later.
-    if (!last_.empty()) waiting_.push_back({entry.seq, entry.time_ms});
+    if (!slowest_edge_.empty()) waiting_.push_back({entry.seq, entry.time_ms});
   }
 }
 
-void PurgeTimes::on_reset(const std::shared_ptr<const State>&) { waiting_.clear(); }
+void PurgeLatencyTracker::on_reset(const std::shared_ptr<const ClusterState>&) { waiting_.clear(); }
 
-void PurgeTimes::on_report(const std::string& edge) {
+void PurgeLatencyTracker::on_report(const std::string& edge) {
   if (waiting_.empty()) return;
-  if (last_.empty() || edge == last_) return look();
-  if (!reports_.is_silent(last_, loop_.now_ms())) return;
+  if (slowest_edge_.empty() || edge == slowest_edge_) return record_completed_purges();
+  if (!reports_.has_stopped_reporting(slowest_edge_, loop_.now_ms())) return;
   // Whoever was waited for will not report any more, and when the others were done is not known.
   waiting_.clear();
-  last_.clear();
+  slowest_edge_.clear();
 }
 
-void PurgeTimes::look() {
+void PurgeLatencyTracker::record_completed_purges() {
   const std::int64_t now_ms = loop_.now_ms();
-  last_.clear();
+  slowest_edge_.clear();
   std::uint64_t least = 0;
   for (const auto& [name, edge] : log_.state()->members().edges()) {
-    if (!edge.has_joined() || reports_.is_silent(name, now_ms)) continue;
+    if (!edge.has_joined() || reports_.has_stopped_reporting(name, now_ms)) continue;
     const std::uint64_t applied = reports_.find(name)->report.applied_seq;
-    if (!last_.empty() && applied >= least) continue;
-    last_ = name;
+    if (!slowest_edge_.empty() && applied >= least) continue;
+    slowest_edge_ = name;
     least = applied;
   }
   while (!waiting_.empty() && waiting_.front().seq <= least) {
-    sheet_.observe(stats::kControlPurgeTime, (loop_.wall_ms() - waiting_.front().accepted_ms) * 1000);
+    counters_.observe(stats::kControlPurgeTime, (loop_.wall_ms() - waiting_.front().accepted_ms) * 1000);
     waiting_.pop_front();
   }
 }

@@ -10,52 +10,55 @@ namespace {
 
 // The fields RateLimit-Policy and RateLimit of draft-ietf-httpapi-ratelimit-headers: the quota `q` of a
 // window of `w` seconds, of which `r` are left; the whole quota is available again after `t` seconds.
-RateLimits::Verdict verdict_of(const TokenBuckets& buckets, const RateVerdict& verdict,
-                               std::string_view policy) {
+ApiRateLimiter::Decision make_rate_decision(const TokenBuckets& buckets, const RateLimitResult& verdict,
+                                            std::string_view policy) {
   const RateLimit& limit = buckets.limit();
   const auto quota = static_cast<std::uint64_t>(limit.burst);
   const auto window_s =
       std::max<std::int64_t>(1, static_cast<std::int64_t>(std::ceil(limit.burst / limit.rate)));
   const std::string name = "\"" + std::string(policy) + "\"";
-  RateLimits::Verdict said;
-  http::append_field(said.fields, "RateLimit-Policy",
+  ApiRateLimiter::Decision decision;
+  http::append_field(decision.fields, "RateLimit-Policy",
                      name + ";q=" + std::to_string(quota) + ";w=" + std::to_string(window_s));
   http::append_field(
-      said.fields, "RateLimit",
+      decision.fields, "RateLimit",
       name + ";r=" + std::to_string(verdict.remaining) + ";t=" + std::to_string(verdict.full_again_s));
-  if (verdict.allowed) return said;
-  said.refusal = problem(429, "rate-limited",
-                         "The rate limit is exceeded (" + std::string(policy) + "). Try again in " +
-                             std::to_string(verdict.retry_after_s) + " s.");
-  http::append_field(said.refusal->fields, "Retry-After", std::to_string(verdict.retry_after_s));
-  return said;
+  if (verdict.allowed) return decision;
+  decision.refusal = problem_response(429, "rate-limited",
+                                      "The rate limit is exceeded (" + std::string(policy) +
+                                          "). Try again in " + std::to_string(verdict.retry_after_s) + " s.");
+  http::append_field(decision.refusal->fields, "Retry-After", std::to_string(verdict.retry_after_s));
+  return decision;
 }
 
 }  // namespace
 
-std::string caller_of(const SocketAddress& address) {
+std::string address_limit_key(const SocketAddress& address) {
   if (address.family() != AF_INET6) return address.ip();
   const auto* const v6 = reinterpret_cast<const sockaddr_in6*>(address.raw());
   if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) return address.ip();
   return "[" + std::string(reinterpret_cast<const char*>(&v6->sin6_addr), 8);
 }
 
-RateLimits::RateLimits(const Limits& limits)
+ApiRateLimiter::ApiRateLimiter(const Limits& limits)
     : requests_(limits.requests, limits.callers),
       addresses_(limits.addresses, limits.callers),
       targets_(limits.targets, limits.callers) {}
 
-RateLimits::Verdict RateLimits::on_request(std::string_view principal, std::int64_t now_ms) {
-  return verdict_of(requests_, requests_.take(principal, 1, now_ms), "requests");
+ApiRateLimiter::Decision ApiRateLimiter::charge_request(std::string_view principal, std::int64_t now_ms) {
+  return make_rate_decision(requests_, requests_.try_consume(principal, 1, now_ms), "requests");
 }
 
-RateLimits::Verdict RateLimits::on_stranger(const SocketAddress& address, std::int64_t now_ms) {
-  return verdict_of(addresses_, addresses_.take(caller_of(address), 1, now_ms), "address");
+ApiRateLimiter::Decision ApiRateLimiter::charge_anonymous_request(const SocketAddress& address,
+                                                                  std::int64_t now_ms) {
+  return make_rate_decision(addresses_, addresses_.try_consume(address_limit_key(address), 1, now_ms),
+                            "address");
 }
 
-RateLimits::Verdict RateLimits::on_targets(std::string_view principal, std::size_t targets,
-                                           std::int64_t now_ms) {
-  return verdict_of(targets_, targets_.take(principal, static_cast<double>(targets), now_ms), "targets");
+ApiRateLimiter::Decision ApiRateLimiter::charge_purge_targets(std::string_view principal, std::size_t targets,
+                                                              std::int64_t now_ms) {
+  return make_rate_decision(targets_, targets_.try_consume(principal, static_cast<double>(targets), now_ms),
+                            "targets");
 }
 
 }  // namespace meridian::control

@@ -12,7 +12,7 @@ namespace meridian::control {
 
 // The rate limits of the API: for each token its requests and the targets of its purges, and for each address
 // the requests without a valid token. On the API's loop.
-class RateLimits {
+class ApiRateLimiter {
  public:
   struct Limits {
     RateLimit requests{1000, 2000};
@@ -20,17 +20,17 @@ class RateLimits {
     RateLimit targets{20'000, 100'000};
     std::size_t callers = 10'000;  // tokens, and addresses, with a limit of their own
   };
-  explicit RateLimits(const Limits& limits);
+  explicit ApiRateLimiter(const Limits& limits);
 
   // The header fields about the caller's limit, and the refusal when the limit is exceeded.
-  struct Verdict {
+  struct Decision {
     std::string fields;
-    std::optional<ApiAnswer> refusal;
+    std::optional<ApiResponse> refusal;
   };
-  Verdict on_request(std::string_view principal, std::int64_t now_ms);
+  Decision charge_request(std::string_view principal, std::int64_t now_ms);
   // All IPv6 addresses of one /64 network share a limit, because one caller may have the whole network.
-  Verdict on_stranger(const SocketAddress& address, std::int64_t now_ms);
-  Verdict on_targets(std::string_view principal, std::size_t targets, std::int64_t now_ms);
+  Decision charge_anonymous_request(const SocketAddress& address, std::int64_t now_ms);
+  Decision charge_purge_targets(std::string_view principal, std::size_t targets, std::int64_t now_ms);
 
   const TokenBuckets& requests() const { return requests_; }
   const TokenBuckets& addresses() const { return addresses_; }
@@ -43,6 +43,6 @@ class RateLimits {
 };
 
 // The address, or for IPv6 its /64 network.
-std::string caller_of(const SocketAddress& address);
+std::string address_limit_key(const SocketAddress& address);
 
 }  // namespace meridian::control

@@ -15,7 +15,7 @@ void write_votes(std::string_view name, const std::vector<wire::Vote>& votes, wi
   to.end_array();
 }
 
-void write_drain(const KeptDrain& kept, wire::JsonWriter& to) {
+void write_drain(const DrainRecord& kept, wire::JsonWriter& to) {
   to.key("drain").begin_object().key("since_ms").integer(kept.since_ms).key("by").string(kept.author);
   if (kept.drain.until_ms) to.key("until_ms").integer(*kept.drain.until_ms);
   to.key("seq").number(kept.seq).end_object();
@@ -23,11 +23,12 @@ void write_drain(const KeptDrain& kept, wire::JsonWriter& to) {
 
 }  // namespace
 
-void RegionRoutes::write(const RegionHealth& region, double requests_per_s, wire::JsonWriter& to) const {
-  const KeptVerdict* const kept = log_.state()->verdicts().find(region.name);
+void RegionRoutes::write_region_health(const RegionHealth& region, double requests_per_s,
+                                       wire::JsonWriter& to) const {
+  const VerdictRecord* const kept = log_.state()->verdicts().find(region.name);
   // Without edges it is not observed, and what was true of it may no longer be.
   const bool is_known =
-      health_.is_on() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
+      health_.is_enabled() && region.has_joined && (kept != nullptr || !region.count.votes.empty());
   const wire::Verdict in_force = kept == nullptr ? wire::Verdict() : kept->verdict;
   to.begin_object().key("region").string(region.name);
   to.key("state").string(is_known ? name_of(in_force.state) : "unknown");
@@ -41,9 +42,9 @@ void RegionRoutes::write(const RegionHealth& region, double requests_per_s, wire
   write_votes("votes", region.count.votes, to);
   to.key("abstain").begin_array();
   for (const std::string& edge : region.count.abstain) to.string(edge);
-  to.end_array().key("edges").number(region.edges).key("reporting").number(region.heard);
+  to.end_array().key("edges").number(region.edges).key("reporting").number(region.reporting_edges);
   to.key("requests_per_s").number(static_cast<std::uint64_t>(std::llround(requests_per_s)));
-  if (region.reaches_origin) to.key("reaches_origin").flag(*region.reaches_origin);
+  if (region.reaches_origin) to.key("reaches_origin").boolean(*region.reaches_origin);
   const auto& drains = log_.state()->steering().drains();
   if (const auto drain = drains.find(region.name); drain != drains.end()) write_drain(drain->second, to);
   to.end_object();
@@ -54,25 +55,26 @@ void RegionRoutes::handle(RouteId route, const ApiRequest& request) {
   std::map<std::string, double> requests_per_s;
   const std::int64_t now_ms = loop_.now_ms();
   for (const auto& [name, edge] : log_.state()->members().edges()) {
-    const EdgeReports::Known* const known = reports_.find(name);
-    if (known != nullptr && !reports_.is_silent(name, now_ms))
+    const EdgeReports::EdgeStatus* const known = reports_.find(name);
+    if (known != nullptr && !reports_.has_stopped_reporting(name, now_ms))
       requests_per_s[edge.region] += known->requests_per_s();
   }
-  ApiAnswer answer;
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   if (route == RouteId::kRegion) {
     const auto found = std::find_if(regions.begin(), regions.end(),
                                     [&](const RegionHealth& region) { return region.name == request.id; });
     if (found == regions.end())
-      return request.answer(problem(404, "no-such-region", "No edge belongs to this region."));
-    write(*found, requests_per_s[found->name], writer);
+      return request.respond(problem_response(404, "no-such-region", "No edge belongs to this region."));
+    write_region_health(*found, requests_per_s[found->name], writer);
   } else {
-    writer.begin_object().key("observed").flag(health_.is_on()).key("regions").begin_array();
-    for (const RegionHealth& region : regions) write(region, requests_per_s[region.name], writer);
+    writer.begin_object().key("observed").boolean(health_.is_enabled()).key("regions").begin_array();
+    for (const RegionHealth& region : regions)
+      write_region_health(region, requests_per_s[region.name], writer);
     writer.end_array().end_object();
   }
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
 }  // namespace meridian::control

@@ -18,7 +18,7 @@ class RegionRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void write(const RegionHealth& region, double requests_per_s, wire::JsonWriter& to) const;
+  void write_region_health(const RegionHealth& region, double requests_per_s, wire::JsonWriter& to) const;
 
   const EventLoop& loop_;
   const ClusterLog& log_;

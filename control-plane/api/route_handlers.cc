@@ -2,7 +2,7 @@
 
 namespace meridian::control {
 
-RouteHandlers::RouteHandlers(const Parts& parts)
+RouteHandlers::RouteHandlers(const Dependencies& parts)
     : node_(parts.loop, parts.log, parts.store, parts.registry),
       log_({parts.loop, parts.store, parts.log, parts.streams, parts.thread, parts.say}, parts.log_limits),
       purges_(parts.loop, parts.log, parts.rates, parts.purge_thread),
@@ -22,7 +22,7 @@ RouteHandlers::RouteHandlers(const Parts& parts)
       certificates_(parts.certificates),
       observers_(parts.observers) {}
 
-RouteHandlerTable RouteHandlers::by_group() {
+RouteHandlerTable RouteHandlers::table_by_group() {
   RouteHandlerTable table{};
   const auto set = [&table](RouteGroup group, RouteHandler* handler) {
     table[static_cast<std::size_t>(group)] = handler;

@@ -17,20 +17,20 @@ namespace meridian::control {
 // nothing of the log. On the log's loop.
 class RouteHandlers {
  public:
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
-    Store& store;
+    LogStore& store;
     ClusterLog& log;
     EdgeStreams& streams;
     stats::Registry& registry;
-    RateLimits& rates;
+    ApiRateLimiter& rates;
     RolloutController& rollout;
     BlockingThread* thread = nullptr;        // for long computations; nullptr: on the loop
     BlockingThread* purge_thread = nullptr;  // for large purges alone; nullptr: on the loop
     LogRoutes::Limits log_limits = {};
     std::size_t config_checks = 8;  // documents that may wait to be checked: to apply, and to plan
     // The addresses that origins of the fleet's configuration may have; nullptr: any.
-    std::shared_ptr<const AddressRules> origins = nullptr;
+    std::shared_ptr<const OutboundAddressRules> origins = nullptr;
     // Called with sentences for the operator.
     std::function<void(const std::string&)> say = nullptr;
     // Made elsewhere; nullptr: this node does not have their routes.
@@ -48,11 +48,11 @@ class RouteHandlers {
     ConfigRoutes::OldestNode oldest_node = nullptr;
     RouteHandler* observers = nullptr;
   };
-  explicit RouteHandlers(const Parts& parts);
+  explicit RouteHandlers(const Dependencies& parts);
 
-  RouteHandlerTable by_group();
-  const LogRoutes& log() const { return log_; }
-  const ConfigRoutes& config() const { return config_; }
+  RouteHandlerTable table_by_group();
+  const LogRoutes& log_routes() const { return log_; }
+  const ConfigRoutes& config_routes() const { return config_; }
 
  private:
   NodeRoutes node_;

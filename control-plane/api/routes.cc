@@ -12,22 +12,22 @@
 namespace meridian::control {
 namespace {
 
-constexpr Access kOpen = {};
-constexpr Access kViewer = {Role::kViewer};
-constexpr Access kSiteViewer = {Role::kViewer, false, true};
-constexpr Access kOperator = {Role::kOperator};
-constexpr Access kAdmin = {Role::kAdmin};
-constexpr Access kEdge = {std::nullopt, true};
-constexpr Access kViewerOrEdge = {Role::kViewer, true};
-constexpr Access kSitePurgerOrEdge = {Role::kPurger, true, true};
+constexpr RouteAccess kOpen = {};
+constexpr RouteAccess kViewer = {Role::kViewer};
+constexpr RouteAccess kSiteViewer = {Role::kViewer, false, true};
+constexpr RouteAccess kOperator = {Role::kOperator};
+constexpr RouteAccess kAdmin = {Role::kAdmin};
+constexpr RouteAccess kEdge = {std::nullopt, true};
+constexpr RouteAccess kViewerOrEdge = {Role::kViewer, true};
+constexpr RouteAccess kSitePurgerOrEdge = {Role::kPurger, true, true};
 
 constexpr std::size_t kNoBody = 0;
 // Holds a join token and a certificate request, and anybody may send it.
 constexpr std::size_t kJoinBody = std::size_t{16} * 1024;
 constexpr std::size_t kLinkBody = 1024;
 constexpr std::size_t kSmallBody = std::size_t{128} * 1024;
-constexpr std::size_t kReportBody = wire::kMostReportBytes;
-constexpr std::size_t kAnswerBody = live::kMostAnswerBytes;
+constexpr std::size_t kReportBody = wire::kMaxReportBytes;
+constexpr std::size_t kAnswerBody = live::kMaxAnswerBytes;
 // Limited by the parameter `body` alone.
 constexpr std::size_t kLargeBody = std::numeric_limits<std::size_t>::max();
 
@@ -38,7 +38,7 @@ constexpr auto kRoutes = std::to_array<Route>({
 #undef ROUTE
 });
 
-constexpr std::string_view kPlace = "{id}";
+constexpr std::string_view kIdPlaceholder = "{id}";
 
 bool decode(std::string_view text, std::string& to) {
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -57,9 +57,9 @@ bool decode(std::string_view text, std::string& to) {
 
 // Whether a path matches the pattern of a route. `id` gets the text in the place of {id}.
 bool matches(std::string_view pattern, std::string_view path, std::string& id) {
-  const std::size_t place = pattern.find(kPlace);
+  const std::size_t place = pattern.find(kIdPlaceholder);
   if (place == std::string_view::npos) return pattern == path;
-  const std::string_view behind = pattern.substr(place + kPlace.size());
+  const std::string_view behind = pattern.substr(place + kIdPlaceholder.size());
   if (!path.starts_with(pattern.substr(0, place)) || !path.ends_with(behind) ||
       path.size() <= place + behind.size())
     return false;
@@ -85,8 +85,8 @@ std::string_view method_name(http::Method method) {
 
 }  // namespace
 
-std::string text_of(const Access& access) {
-  if (access.is_open()) return "open";
+std::string describe_access(const RouteAccess& access) {
+  if (access.is_public()) return "open";
   std::string text(access.role ? name_of(*access.role) : "");
   if (access.edges) text += text.empty() ? "edge" : " or edge";
   return text;
@@ -112,8 +112,8 @@ RouteMatch find_route(http::Method method, std::string_view path) {
   return match;
 }
 
-Query query_value(std::string_view query, std::string_view name) {
-  Query found;
+QueryParam query_value(std::string_view query, std::string_view name) {
+  QueryParam found;
   while (!query.empty()) {
     const std::string_view pair = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(pair.size() + 1, query.size()));
@@ -129,9 +129,9 @@ Query query_value(std::string_view query, std::string_view name) {
 std::optional<std::map<std::string, std::string>> query_values(std::string_view query) {
   std::map<std::string, std::string> values;
   while (!query.empty()) {
-    std::string_view pair = wire::take_until("&", query);
+    std::string_view pair = wire::consume_until("&", query);
     if (pair.empty()) continue;
-    const std::string name(wire::take_until("=", pair));
+    const std::string name(wire::consume_until("=", pair));
     std::string value;
     if (!decode(pair, value) || !values.emplace(name, std::move(value)).second) return std::nullopt;
   }
@@ -139,8 +139,8 @@ std::optional<std::map<std::string, std::string>> query_values(std::string_view 
 }
 
 QueryNumber query_number(std::string_view query, std::string_view name) {
-  const Query found = query_value(query, name);
-  if (found.is_broken) return {{}, true};
+  const QueryParam found = query_value(query, name);
+  if (found.is_malformed) return {{}, true};
   if (!found.value) return {};
   const auto number = wire::parse_number(*found.value);
   return {number, !number};

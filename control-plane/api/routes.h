@@ -42,23 +42,23 @@ enum class RouteGroup : std::uint8_t {
 inline constexpr std::size_t kRouteGroups = 17;
 
 // The callers that may use a route.
-struct Access {
+struct RouteAccess {
   std::optional<Role> role;  // the least role of a token; nothing: tokens are not accepted
   bool edges = false;        // whether edges may use it, with their certificates
   // Whether site-scoped tokens may use it. The handler must then leave out everything about other sites.
   bool site_tokens = false;
-  bool is_open() const { return !role && !edges; }
+  bool is_public() const { return !role && !edges; }
 };
 // "viewer", "edge", "viewer or edge", "open".
-std::string text_of(const Access& access);
+std::string describe_access(const RouteAccess& access);
 
 struct Route {
   RouteId id;
   RouteGroup group;
   http::Method method;
   std::string_view path;
-  Access access;
-  std::size_t most_body_bytes;  // 0: a body is not read
+  RouteAccess access;
+  std::size_t max_body_bytes;  // 0: a body is not read
   std::string_view summary;
 };
 std::span<const Route> all_routes();
@@ -74,11 +74,11 @@ RouteMatch find_route(http::Method method, std::string_view path);
 
 // The value of a name in a query (application/x-www-form-urlencoded, without '+' for a space); nothing when
 // the name is absent, "" when it has no value. Broken: the name comes twice, or an escape is malformed.
-struct Query {
+struct QueryParam {
   std::optional<std::string> value;
-  bool is_broken = false;
+  bool is_malformed = false;
 };
-Query query_value(std::string_view query, std::string_view name);
+QueryParam query_value(std::string_view query, std::string_view name);
 
 // All names of a query with their values; nothing when a name comes twice, or an escape is malformed.
 std::optional<std::map<std::string, std::string>> query_values(std::string_view query);
@@ -86,7 +86,7 @@ std::optional<std::map<std::string, std::string>> query_values(std::string_view 
 // A number in a query; nothing when the name is absent. Broken: the value is not a number.
 struct QueryNumber {
   std::optional<std::uint64_t> value;
-  bool is_broken = false;
+  bool is_malformed = false;
 };
 QueryNumber query_number(std::string_view query, std::string_view name);
 

@@ -10,8 +10,8 @@
 namespace meridian::control {
 namespace {
 
-using steering::Map;
-using steering::Snapshot;
+using steering::SteeringMap;
+using steering::SteeringSnapshot;
 
 constexpr std::uint64_t kLongestMs = 365 * 24 * 3600 * std::uint64_t{1000};
 
@@ -26,57 +26,57 @@ Result<DrainRequest> parse_drain_request(std::string_view body) {
   if (body.empty()) return request;
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   if (fields.has("for_ms")) request.for_ms = fields.number("for_ms", kLongestMs);
-  if (request.for_ms == 0U) fields.wrong("for_ms", "must be at least 1");
-  request.force = fields.flag_or("force", false);
+  if (request.for_ms == 0U) fields.report_invalid("for_ms", "must be at least 1");
+  request.force = fields.boolean_or("force", false);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
 
-ApiAnswer no_steering(const State& state) {
+ApiResponse no_steering(const ClusterState& state) {
   const wire::Rollout* const rollout = state.config().fleet().rollout();
   const std::string what_helps =
       rollout == nullptr ? "Add both to the configuration."
                          : "Version " + std::to_string(rollout->document.version) +
                                " is still being rolled out, and applies once the roll-out has finished.";
-  return problem(
+  return problem_response(
       409, "no-steering",
       "The configuration in force has no `steering` with `regions`, so nothing decides which region "
       "serves whom. " +
           what_helps);
 }
 
-std::optional<ApiAnswer> refusal_to_restore(const std::string& region, const State& state) {
+std::optional<ApiResponse> refusal_to_restore(const std::string& region, const ClusterState& state) {
   if (state.steering().drains().contains(region)) return std::nullopt;
-  return problem(409, "not-draining",
-                 "This region is not being drained. If its edges are, see `meridian edge undrain`.");
+  return problem_response(409, "not-draining",
+                          "This region is not being drained. If its edges are, see `meridian edge undrain`.");
 }
 
 void write_region(const steering::Region& region, wire::JsonWriter& to) {
   to.begin_object().key("region").string(region.name).key("state").string(name_of(region.health));
   to.key("relapses").number(region.relapses).key("unreachable_from").begin_array();
   for (const std::string& from : region.unreachable_from) to.string(from);
-  to.end_array().key("draining").flag(region.draining).end_object();
+  to.end_array().key("draining").boolean(region.draining).end_object();
 }
 
 }  // namespace
 
 void SteeringRoutes::handle(RouteId route, const ApiRequest& request) {
   // A drain outlives the configuration that it was made for.
-  if (route == RouteId::kRestoreRegion) return restore(request);
-  if (!maps_.is_on()) return request.answer(no_steering(*log_.state()));
-  if (route == RouteId::kDrainRegion) return drain(request);
-  show(request);
+  if (route == RouteId::kRestoreRegion) return restore_region(request);
+  if (!maps_.is_enabled()) return request.respond(no_steering(*log_.state()));
+  if (route == RouteId::kDrainRegion) return drain_region(request);
+  show_map(request);
 }
 
-void SteeringRoutes::show(const ApiRequest& request) const {
-  const State& state = *log_.state();
-  const SteeringLog& logged = state.steering();
+void SteeringRoutes::show_map(const ApiRequest& request) const {
+  const ClusterState& state = *log_.state();
+  const SteeringState& logged = state.steering();
   if (logged.map().text() == nullptr)
-    return request.answer(
-        problem(503, "no-map", "The leader has not made a map yet. Try again in a few seconds."));
-  ApiAnswer answer;
+    return request.respond(
+        problem_response(503, "no-map", "The leader has not made a map yet. Try again in a few seconds."));
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("seq").number(logged.map_seq()).key("since_ms").integer(logged.map_since_ms());
   writer.key("version").number(maps_.version()).key("regions").begin_array();
@@ -85,53 +85,54 @@ void SteeringRoutes::show(const ApiRequest& request) const {
   if (!maps_.load().empty()) writer.key("load").raw(maps_.load().to_text());
   writer.key("map").raw(*logged.map().text()).end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void SteeringRoutes::drain(const ApiRequest& request) {
+void SteeringRoutes::drain_region(const ApiRequest& request) {
   const Result<DrainRequest> wanted = parse_drain_request(request.call->body());
-  if (!wanted) return request.answer(problem(400, "invalid-request", wanted.error().context));
-  const Snapshot now = maps_.snapshot();
+  if (!wanted) return request.respond(problem_response(400, "invalid-request", wanted.error().context));
+  const SteeringSnapshot now = maps_.snapshot();
   const bool is_known =
       std::any_of(now.regions.begin(), now.regions.end(),
                   [&](const steering::Region& region) { return region.name == request.id; });
   if (!is_known)
-    return request.answer(
-        problem(404, "no-such-region", "The fleet's configuration has no region '" + request.id + "'."));
+    return request.respond(problem_response(404, "no-such-region",
+                                            "The fleet's configuration has no region '" + request.id + "'."));
   wire::RegionDrain drain{request.id, true, std::nullopt};
   if (wanted->for_ms) drain.until_ms = now.now_ms + static_cast<std::int64_t>(*wanted->for_ms);
-  if (wanted->force) return append(request, drain);
+  if (wanted->force) return append_drain_entry(request, drain);
   const auto check = [now, text = log_.state()->steering().map().text(), region = request.id] {
-    return steering::check_drain(current_map(text, now), now, region);
+    return steering::check_drain_capacity(current_steering_map(text, now), now, region);
   };
-  compute(checks_, thread_, request, check, [this, request, drain](const Result<void>& carried) {
-    if (carried) return append(request, drain);
-    request.answer(
-        problem(409, "no-room",
-                carried.error().context + ". To drain it anyway, use --force, in the API \"force\": true."));
+  run_in_background(checks_, thread_, request, check, [this, request, drain](const Result<void>& carried) {
+    if (carried) return append_drain_entry(request, drain);
+    request.respond(problem_response(
+        409, "no-room",
+        carried.error().context + ". To drain it anyway, use --force, in the API \"force\": true."));
   });
 }
 
-void SteeringRoutes::restore(const ApiRequest& request) {
-  if (const auto refusal = refusal_to_restore(request.id, *log_.state())) return request.answer(*refusal);
-  append(request, {request.id, false, std::nullopt});
+void SteeringRoutes::restore_region(const ApiRequest& request) {
+  if (const auto refusal = refusal_to_restore(request.id, *log_.state())) return request.respond(*refusal);
+  append_drain_entry(request, {request.id, false, std::nullopt});
 }
 
-void SteeringRoutes::append(const ApiRequest& request, const wire::RegionDrain& drain) {
-  log_.append(command_for(request, std::string(wire::kRegionDrainKind), serialize(drain)),
-              [this, request, drain](const Result<Receipt>& receipt) {
+void SteeringRoutes::append_drain_entry(const ApiRequest& request, const wire::RegionDrain& drain) {
+  log_.append(make_caller_command(request, std::string(wire::kRegionDrainKind), serialize(drain)),
+              [this, request, drain](const Result<AppendReceipt>& receipt) {
                 if (!receipt) {
-                  return answer_failed(log_, request, receipt.error(), [drain](const State& state) {
-                    return drain.draining ? std::nullopt : refusal_to_restore(drain.region, state);
-                  });
+                  return respond_to_failed_command(
+                      log_, request, receipt.error(), [drain](const ClusterState& state) {
+                        return drain.draining ? std::nullopt : refusal_to_restore(drain.region, state);
+                      });
                 }
-                ApiAnswer answer;
+                ApiResponse answer;
                 wire::JsonWriter writer(answer.body);
                 writer.begin_object();
                 write_members(drain, writer);
                 writer.key("seq").number(receipt->seq).end_object();
                 answer.body += '\n';
-                request.answer(answer);
+                request.respond(answer);
               });
 }
 

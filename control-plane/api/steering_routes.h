@@ -12,23 +12,23 @@ namespace meridian::control {
 class SteeringRoutes final : public RouteHandler {
  public:
   // `thread` computes who could serve the clients of a region; nullptr: the loop does.
-  SteeringRoutes(ClusterLog& log, const MapController& maps, BlockingThread* thread)
+  SteeringRoutes(ClusterLog& log, const SteeringMapController& maps, BlockingThread* thread)
       : log_(log), maps_(maps), thread_(thread) {}
 
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  static constexpr std::size_t kMostWaiting = 20;
+  static constexpr std::size_t kMaxWaiting = 20;
 
-  void show(const ApiRequest& request) const;
-  void drain(const ApiRequest& request);
-  void restore(const ApiRequest& request);
-  void append(const ApiRequest& request, const wire::RegionDrain& drain);
+  void show_map(const ApiRequest& request) const;
+  void drain_region(const ApiRequest& request);
+  void restore_region(const ApiRequest& request);
+  void append_drain_entry(const ApiRequest& request, const wire::RegionDrain& drain);
 
   ClusterLog& log_;
-  const MapController& maps_;
+  const SteeringMapController& maps_;
   BlockingThread* const thread_;
-  WorkQueue checks_{kMostWaiting};
+  WorkQueue checks_{kMaxWaiting};
 };
 
 }  // namespace meridian::control

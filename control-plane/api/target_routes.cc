@@ -41,14 +41,15 @@ void write_target(const EdgeRecord& edge, const MetricsTarget& target, wire::Jso
 }
 
 // The refusal of a region that no edge is in; nothing when there is no edge at all, which is no mistake.
-std::optional<ApiAnswer> why_not_region(const std::string& region, const Membership::Edges& edges) {
+std::optional<ApiResponse> check_region_exists(const std::string& region, const Membership::Edges& edges) {
   std::set<std::string_view> regions;
   for (const auto& [name, edge] : edges) regions.insert(edge.region);
   if (regions.empty() || regions.contains(region)) return std::nullopt;
   std::string known;
   for (const std::string_view each : regions) known.append(known.empty() ? "" : ", ").append(each);
-  return problem(400, "no-such-region",
-                 "No edge belongs to the region \"" + region + "\". There are edges in: " + known + ".");
+  return problem_response(
+      400, "no-such-region",
+      "No edge belongs to the region \"" + region + "\". There are edges in: " + known + ".");
 }
 
 }  // namespace
@@ -73,32 +74,34 @@ std::optional<MetricsTarget> metrics_target(const std::string& metrics, const st
   return target;
 }
 
-void TargetRoutes::handle(RouteId, const ApiRequest& request) {
-  const Query region = query_value(request.query, "region");
-  if (region.is_broken)
-    return request.answer(problem(400, "query", "The query may have one region: /v1/targets?region=NAME."));
+void PrometheusTargetRoutes::handle(RouteId, const ApiRequest& request) {
+  const QueryParam region = query_value(request.query, "region");
+  if (region.is_malformed)
+    return request.respond(
+        problem_response(400, "query", "The query may have one region: /v1/targets?region=NAME."));
   const Membership::Edges& edges = log_.state()->members().edges();
   if (region.value) {
-    if (const auto refusal = why_not_region(*region.value, edges)) return request.answer(*refusal);
+    if (const auto refusal = check_region_exists(*region.value, edges)) return request.respond(*refusal);
   }
   const bool is_complete = loop_.now_ms() >= complete_ms_;
-  ApiAnswer answer;
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_array();
   for (const auto& [name, edge] : edges) {
     if (!edge.has_joined() || (region.value && edge.region != *region.value)) continue;
-    const EdgeReports::Known* const known = reports_.find(name);
+    const EdgeReports::EdgeStatus* const known = reports_.find(name);
     // Prometheus keeps its last list when there is no answer, and forgets what is missing in one.
     if (known == nullptr && !is_complete)
-      return request.answer(problem(503, "starting",
-                                    "This node has just started, and not every edge has reported to it yet. "
-                                    "Ask again in a few seconds."));
+      return request.respond(
+          problem_response(503, "starting",
+                           "This node has just started, and not every edge has reported to it yet. "
+                           "Ask again in a few seconds."));
     const auto target = known == nullptr ? std::nullopt : metrics_target(known->report.metrics, known->from);
     if (target) write_target(edge, *target, writer);
   }
   writer.end_array();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
 }  // namespace meridian::control

@@ -22,10 +22,11 @@ struct MetricsTarget {
 std::optional<MetricsTarget> metrics_target(const std::string& metrics, const std::string& reports_from);
 
 // Lists the edges for Prometheus (https://prometheus.io/docs/prometheus/latest/http_sd/). On the log's loop.
-class TargetRoutes final : public RouteHandler {
+class PrometheusTargetRoutes final : public RouteHandler {
  public:
   // `silence_ms`: within this time after the start every edge that runs has reported.
-  TargetRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports, std::int64_t silence_ms)
+  PrometheusTargetRoutes(EventLoop& loop, const ClusterLog& log, const EdgeReports& reports,
+                         std::int64_t silence_ms)
       : loop_(loop), log_(log), reports_(reports), complete_ms_(loop.now_ms() + silence_ms) {}
 
   // GET /v1/targets

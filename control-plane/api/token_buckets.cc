@@ -11,12 +11,12 @@ void TokenBuckets::refill(Bucket& bucket, std::int64_t now_ms) const {
   bucket.since_ms = now_ms;
 }
 
-TokenBuckets::Bucket& TokenBuckets::bucket_of(std::string_view caller, std::int64_t now_ms) {
+TokenBuckets::Bucket& TokenBuckets::find_or_add_bucket(std::string_view caller, std::int64_t now_ms) {
   if (const auto found = buckets_.find(caller); found != buckets_.end()) {
     order_.splice(order_.begin(), order_, found->second);
     return *found->second;
   }
-  if (order_.size() >= most_callers_) {
+  if (order_.size() >= max_callers_) {
     refill(order_.back(), now_ms);
     if (order_.back().tokens < limit_.burst) {
       ++shared_count_;
@@ -32,22 +32,22 @@ TokenBuckets::Bucket& TokenBuckets::bucket_of(std::string_view caller, std::int6
   return order_.front();
 }
 
-RateVerdict TokenBuckets::take(std::string_view caller, double cost, std::int64_t now_ms) {
-  Bucket& bucket = bucket_of(caller, now_ms);
+RateLimitResult TokenBuckets::try_consume(std::string_view caller, double cost, std::int64_t now_ms) {
+  Bucket& bucket = find_or_add_bucket(caller, now_ms);
   refill(bucket, now_ms);
-  RateVerdict verdict;
-  verdict.allowed = bucket.tokens >= cost;
-  if (verdict.allowed) {
+  RateLimitResult result;
+  result.allowed = bucket.tokens >= cost;
+  if (result.allowed) {
     bucket.tokens -= cost;
   } else {
-    ++refused_;
+    ++rejected_count_;
     const double missing = std::min(cost, limit_.burst) - bucket.tokens;
-    verdict.retry_after_s =
+    result.retry_after_s =
         std::max<std::int64_t>(1, static_cast<std::int64_t>(std::ceil(missing / limit_.rate)));
   }
-  verdict.remaining = static_cast<std::uint64_t>(bucket.tokens);
-  verdict.full_again_s = static_cast<std::int64_t>(std::ceil((limit_.burst - bucket.tokens) / limit_.rate));
-  return verdict;
+  result.remaining = static_cast<std::uint64_t>(bucket.tokens);
+  result.full_again_s = static_cast<std::int64_t>(std::ceil((limit_.burst - bucket.tokens) / limit_.rate));
+  return result;
 }
 
 }  // namespace meridian::control

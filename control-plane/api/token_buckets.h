@@ -15,7 +15,7 @@ struct RateLimit {
 };
 
 // The outcome of a request, with the numbers for the header fields of the answer.
-struct RateVerdict {
+struct RateLimitResult {
   bool allowed = true;
   std::uint64_t remaining = 0;     // of the burst
   std::int64_t full_again_s = 0;   // until the whole burst is available again
@@ -27,18 +27,17 @@ struct RateVerdict {
 // gain nothing. The caller gives the time. Plain values; on one thread.
 class TokenBuckets {
  public:
-  TokenBuckets(const RateLimit& limit, std::size_t most_callers)
-      : limit_(limit), most_callers_(most_callers) {}
+  TokenBuckets(const RateLimit& limit, std::size_t max_callers) : limit_(limit), max_callers_(max_callers) {}
 
   // Takes `cost` from the bucket of `caller`, or refuses and takes nothing. A cost above the burst is always
   // refused.
-  RateVerdict take(std::string_view caller, double cost, std::int64_t now_ms);
+  RateLimitResult try_consume(std::string_view caller, double cost, std::int64_t now_ms);
 
   const RateLimit& limit() const { return limit_; }
-  std::size_t callers() const { return buckets_.size(); }
-  std::uint64_t refused() const { return refused_; }
+  std::size_t caller_count() const { return buckets_.size(); }
+  std::uint64_t rejected_count() const { return rejected_count_; }
   // How often a new caller had to share a bucket, because the table was full.
-  std::uint64_t shared() const { return shared_count_; }
+  std::uint64_t shared_bucket_uses() const { return shared_count_; }
 
  private:
   struct Bucket {
@@ -46,17 +45,17 @@ class TokenBuckets {
     double tokens = 0;
     std::int64_t since_ms = 0;
   };
-  Bucket& bucket_of(std::string_view caller, std::int64_t now_ms);
+  Bucket& find_or_add_bucket(std::string_view caller, std::int64_t now_ms);
   void refill(Bucket& bucket, std::int64_t now_ms) const;
 
   const RateLimit limit_;
-  const std::size_t most_callers_;
+  const std::size_t max_callers_;
   std::list<Bucket> order_;  // the latest caller first
   std::unordered_map<std::string_view, std::list<Bucket>::iterator>
       buckets_;  // by caller, a name in the list
   Bucket shared_;
   bool has_shared_ = false;
-  std::uint64_t refused_ = 0;
+  std::uint64_t rejected_count_ = 0;
   std::uint64_t shared_count_ = 0;
 };
 

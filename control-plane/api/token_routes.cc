@@ -16,51 +16,53 @@ struct TokenRequest {
 Result<TokenRequest> parse_token_request(std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   TokenRequest request;
-  request.name = fields.text("name", 1, kMostNameBytes);
-  if (fields.ok() && !is_token_name(request.name)) fields.wrong("name", "must be printable");
+  request.name = fields.text("name", 1, kMaxNameBytes);
+  if (fields.ok() && !is_valid_token_name(request.name)) fields.report_invalid("name", "must be printable");
   const Result<Role> role = parse_role(fields.text("role", 1, 16));
   if (role) {
     request.role = *role;
   } else {
-    fields.wrong("role", "must be viewer, purger, operator or admin");
+    fields.report_invalid("role", "must be viewer, purger, operator or admin");
   }
   if (fields.has("sites")) {
     request.sites = parse_sites(fields);
-    if (request.role != Role::kPurger) fields.wrong("sites", "apply to the role purger only");
+    if (request.role != Role::kPurger) fields.report_invalid("sites", "apply to the role purger only");
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
 
 // Why the state cannot take a token. When that changes while the command waits, the log refuses the command.
-std::optional<ApiAnswer> refusal_to_make(const Token& token, const State& state) {
+std::optional<ApiResponse> refusal_to_make(const ApiToken& token, const ClusterState& state) {
   if (state.has_token_named(token.name))
-    return problem(409, "name-taken",
-                   "A token already has this name; revoke it first, or choose another name.");
-  if (state.has_room_for(token)) return std::nullopt;
-  return problem(422, "too-many-tokens", "The cluster has reached its limit of tokens; revoke one first.");
+    return problem_response(409, "name-taken",
+                            "A token already has this name; revoke it first, or choose another name.");
+  if (state.can_add_token(token)) return std::nullopt;
+  return problem_response(422, "too-many-tokens",
+                          "The cluster has reached its limit of tokens; revoke one first.");
 }
 
-std::optional<ApiAnswer> refusal_to_revoke(const std::string& id, const State& state) {
-  if (state.token(id) == nullptr) return problem(404, "no-such-token", "No token has this id.");
+std::optional<ApiResponse> refusal_to_revoke(const std::string& id, const ClusterState& state) {
+  if (state.token(id) == nullptr) return problem_response(404, "no-such-token", "No token has this id.");
   if (!state.is_last_admin(id)) return std::nullopt;
-  return problem(409, "last-admin", "This is the last admin token. Make another one before you revoke it.");
+  return problem_response(409, "last-admin",
+                          "This is the last admin token. Make another one before you revoke it.");
 }
 
 }  // namespace
 
 void TokenRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kMakeToken) return make(request);
-  if (route == RouteId::kRevokeToken) return revoke(request);
-  list(request);
+  if (route == RouteId::kMakeToken) return create_token(request);
+  if (route == RouteId::kRevokeToken) return revoke_token(request);
+  list_tokens(request);
 }
 
-void TokenRoutes::list(const ApiRequest& request) {
-  const Paging paging = paging_of(request.query);
-  if (paging.is_broken) return request.answer(broken_paging());
-  ApiAnswer answer;
+void TokenRoutes::list_tokens(const ApiRequest& request) {
+  const Paging paging = parse_paging(request.query);
+  if (paging.is_malformed) return request.respond(invalid_paging_response());
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("tokens").begin_array();
   const auto& all = log_.state()->tokens();
@@ -74,49 +76,50 @@ void TokenRoutes::list(const ApiRequest& request) {
   }
   writer.end_array();
   end_page(each != all.end(), last, writer);
-  if (each != all.end()) link_next("/v1/tokens", request.query, last, answer);
+  if (each != all.end()) add_next_page_link("/v1/tokens", request.query, last, answer);
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void TokenRoutes::make(const ApiRequest& request) {
+void TokenRoutes::create_token(const ApiRequest& request) {
   Result<TokenRequest> wanted = parse_token_request(request.call->body());
-  if (!wanted) return request.answer(problem(400, "invalid-token", wanted.error().context));
+  if (!wanted) return request.respond(problem_response(400, "invalid-token", wanted.error().context));
   const NewToken made = make_token(std::move(wanted->name), wanted->role, std::move(wanted->sites));
-  if (const auto refusal = refusal_to_make(made.token, *log_.state())) return request.answer(*refusal);
-  log_.append(command_for(request, "token", serialize(made.token)), [this, request,
-                                                                     made](const Result<Receipt>& receipt) {
-    if (!receipt) {
-      return answer_failed(log_, request, receipt.error(), [token = made.token](const State& state) {
-        return refusal_to_make(token, state);
-      });
-    }
-    ApiAnswer answer;
-    answer.status = 201;
-    wire::JsonWriter writer(answer.body);
-    writer.begin_object();
-    write_members(made.token, writer);
-    writer.key("seq").number(receipt->seq).key("token").string(made.text).end_object();
-    answer.body += '\n';
-    request.answer(answer);
-  });
+  if (const auto refusal = refusal_to_make(made.token, *log_.state())) return request.respond(*refusal);
+  log_.append(make_caller_command(request, "token", serialize(made.token)),
+              [this, request, made](const Result<AppendReceipt>& receipt) {
+                if (!receipt) {
+                  return respond_to_failed_command(log_, request, receipt.error(),
+                                                   [token = made.token](const ClusterState& state) {
+                                                     return refusal_to_make(token, state);
+                                                   });
+                }
+                ApiResponse answer;
+                answer.status = 201;
+                wire::JsonWriter writer(answer.body);
+                writer.begin_object();
+                write_members(made.token, writer);
+                writer.key("seq").number(receipt->seq).key("token").string(made.text).end_object();
+                answer.body += '\n';
+                request.respond(answer);
+              });
 }
 
-void TokenRoutes::revoke(const ApiRequest& request) {
-  if (const auto refusal = refusal_to_revoke(request.id, *log_.state())) return request.answer(*refusal);
+void TokenRoutes::revoke_token(const ApiRequest& request) {
+  if (const auto refusal = refusal_to_revoke(request.id, *log_.state())) return request.respond(*refusal);
   std::string payload;
   wire::JsonWriter(payload).begin_object().key("id").string(request.id).end_object();
-  log_.append(command_for(request, "token-revoked", std::move(payload)),
-              [this, request](const Result<Receipt>& receipt) {
+  log_.append(make_caller_command(request, "token-revoked", std::move(payload)),
+              [this, request](const Result<AppendReceipt>& receipt) {
                 if (!receipt) {
-                  return answer_failed(log_, request, receipt.error(), [id = request.id](const State& state) {
-                    return refusal_to_revoke(id, state);
-                  });
+                  return respond_to_failed_command(
+                      log_, request, receipt.error(),
+                      [id = request.id](const ClusterState& state) { return refusal_to_revoke(id, state); });
                 }
-                ApiAnswer answer;
+                ApiResponse answer;
                 wire::JsonWriter(answer.body).begin_object().key("seq").number(receipt->seq).end_object();
                 answer.body += '\n';
-                request.answer(answer);
+                request.respond(answer);
               });
 }
 

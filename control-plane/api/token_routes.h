@@ -13,9 +13,9 @@ class TokenRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void list(const ApiRequest& request);
-  void make(const ApiRequest& request);
-  void revoke(const ApiRequest& request);
+  void list_tokens(const ApiRequest& request);
+  void create_token(const ApiRequest& request);
+  void revoke_token(const ApiRequest& request);
 
   ClusterLog& log_;
 };

@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-using wire::FirstBytes;
+using wire::FirstByteHistogram;
 using wire::SiteCounts;
 
 constexpr std::pair<std::string_view, std::uint64_t SiteCounts::*> kRates[] = {
@@ -18,7 +18,7 @@ constexpr std::pair<std::string_view, std::uint64_t SiteCounts::*> kRates[] = {
     {"client_errors_per_s", &SiteCounts::client_errors}, {"edge_errors_per_s", &SiteCounts::edge_errors},
     {"origin_errors_per_s", &SiteCounts::origin_errors},
 };
-constexpr std::pair<std::string_view, FirstBytes SiteCounts::*> kFirstBytes[] = {
+constexpr std::pair<std::string_view, FirstByteHistogram SiteCounts::*> kFirstBytes[] = {
     {"from_cache", &SiteCounts::from_cache}, {"from_origin", &SiteCounts::from_origin}};
 constexpr std::pair<std::string_view, double> kShares[] = {{"p50_ms", 0.5}, {"p99_ms", 0.99}};
 
@@ -34,7 +34,7 @@ void write_rate(std::uint64_t count, std::int64_t span_ms, wire::JsonWriter& to)
 
 }  // namespace
 
-std::optional<double> first_byte_ms(const FirstBytes& counts, double share) {
+std::optional<double> ttfb_quantile_ms(const FirstByteHistogram& counts, double share) {
   double all = 0;
   for (const std::uint64_t count : counts) all += static_cast<double>(count);
   if (all == 0) return std::nullopt;
@@ -52,35 +52,39 @@ std::optional<double> first_byte_ms(const FirstBytes& counts, double share) {
 }
 
 void TrafficRoutes::handle(RouteId route, const ApiRequest& request) {
-  if (route == RouteId::kTraffic) return list(request);
-  if (!request.token.covers(request.id))
-    return request.answer(problem(403, "site", "The token is limited to other sites."));
-  show(request);
+  if (route == RouteId::kTraffic) return list_sites(request);
+  if (!request.token.allows_site(request.id))
+    return request.respond(problem_response(403, "site", "The token is limited to other sites."));
+  show_site(request);
 }
 
-void TrafficRoutes::list(const ApiRequest& request) const {
-  const std::int64_t span_ms = history_.recent_ms();
-  ApiAnswer answer;
+void TrafficRoutes::list_sites(const ApiRequest& request) const {
+  const std::int64_t span_ms = history_.recent_window_ms();
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
-  writer.begin_object().key("until_ms").integer(history_.until_ms()).key("span_ms").integer(span_ms);
+  writer.begin_object()
+      .key("until_ms")
+      .integer(history_.last_interval_end_ms())
+      .key("span_ms")
+      .integer(span_ms);
   writer.key("sites").begin_array();
   history_.for_each_recent([&](const std::string& site, const SiteCounts& counts) {
-    if (!request.token.covers(site)) return;
+    if (!request.token.allows_site(site)) return;
     writer.begin_object().key("site").string(site);
     for (const auto& [name, number] : kRates) write_rate(counts.*number, span_ms, writer.key(name));
     writer.end_object();
   });
   writer.end_array().end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
-void TrafficRoutes::show(const ApiRequest& request) const {
-  const std::vector<SiteCounts> steps = history_.steps_of(request.id);
-  ApiAnswer answer;
+void TrafficRoutes::show_site(const ApiRequest& request) const {
+  const std::vector<SiteCounts> steps = history_.counts_per_interval(request.id);
+  ApiResponse answer;
   wire::JsonWriter writer(answer.body);
   writer.begin_object().key("site").string(request.id).key("step_ms").integer(SiteHistory::kStepMs);
-  writer.key("until_ms").integer(history_.until_ms());
+  writer.key("until_ms").integer(history_.last_interval_end_ms());
   for (const auto& [name, number] : kRates) {
     writer.key(name).begin_array();
     for (const SiteCounts& step : steps) write_rate(step.*number, SiteHistory::kStepMs, writer);
@@ -91,7 +95,7 @@ void TrafficRoutes::show(const ApiRequest& request) const {
     for (const auto& [percentile, share] : kShares) {
       writer.key(percentile).begin_array();
       for (const SiteCounts& step : steps) {
-        const std::optional<double> ms = first_byte_ms(step.*counts, share);
+        const std::optional<double> ms = ttfb_quantile_ms(step.*counts, share);
         if (ms) {
           write_number(*ms, writer);
         } else {
@@ -104,7 +108,7 @@ void TrafficRoutes::show(const ApiRequest& request) const {
   }
   writer.end_object();
   answer.body += '\n';
-  request.answer(answer);
+  request.respond(answer);
 }
 
 }  // namespace meridian::control

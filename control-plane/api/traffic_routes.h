@@ -14,14 +14,14 @@ class TrafficRoutes final : public RouteHandler {
   void handle(RouteId route, const ApiRequest& request) override;
 
  private:
-  void list(const ApiRequest& request) const;
-  void show(const ApiRequest& request) const;
+  void list_sites(const ApiRequest& request) const;
+  void show_site(const ApiRequest& request) const;
 
   const SiteHistory& history_;
 };
 
 // The time within which this share of first bytes came, in milliseconds, between the bounds as if they had
 // come evenly; nothing: there were none.
-std::optional<double> first_byte_ms(const wire::FirstBytes& counts, double share);
+std::optional<double> ttfb_quantile_ms(const wire::FirstByteHistogram& counts, double share);
 
 }  // namespace meridian::control

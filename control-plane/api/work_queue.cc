@@ -4,8 +4,8 @@ namespace meridian::control {
 
 bool WorkQueue::push(Job job) {
   std::erase_if(waiting_, [](const Job& waiting) { return !waiting.is_wanted(); });
-  if (is_busy_ && waiting_.size() >= most_waiting_) {
-    ++refused_;
+  if (is_busy_ && waiting_.size() >= max_waiting_) {
+    ++rejected_count_;
     return false;
   }
   waiting_.push_back(std::move(job));
@@ -23,7 +23,7 @@ void WorkQueue::start_next() {
   }
 }
 
-void WorkQueue::end_one() {
+void WorkQueue::finish_job() {
   is_busy_ = false;
   start_next();
 }

@@ -15,19 +15,19 @@ namespace meridian::cli {
 namespace {
 
 // A new file that only its owner can read. Removed, unless it has got its final name.
-class FreshFile {
+class TemporaryFile {
  public:
-  explicit FreshFile(std::string path) : path_(std::move(path)) {
+  explicit TemporaryFile(std::string path) : path_(std::move(path)) {
     ::unlink(path_.c_str());
     fd_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   }
-  ~FreshFile() {
+  ~TemporaryFile() {
     if (fd_ < 0) return;
     ::close(fd_);
     ::unlink(path_.c_str());
   }
-  FreshFile(const FreshFile&) = delete;
-  FreshFile& operator=(const FreshFile&) = delete;
+  TemporaryFile(const TemporaryFile&) = delete;
+  TemporaryFile& operator=(const TemporaryFile&) = delete;
 
   const std::string& path() const { return path_; }
   bool is_open() const { return fd_ >= 0; }
@@ -42,7 +42,7 @@ class FreshFile {
   bool move_to(const std::string& path) {
     const std::size_t slash = path.rfind('/');
     return ::fsync(fd_) == 0 && ::rename(path_.c_str(), path.c_str()) == 0 &&
-           sync_folder(slash == std::string::npos ? "." : path.substr(0, slash + 1));
+           sync_directory(slash == std::string::npos ? "." : path.substr(0, slash + 1));
   }
 
  private:
@@ -52,21 +52,21 @@ class FreshFile {
 
 }  // namespace
 
-Result<void> save_backup(Session& session, const Options& options) {
-  FreshFile file(options.file + ".new");
+Result<void> save_backup(ApiSession& session, const Options& options) {
+  TemporaryFile file(options.file + ".new");
   const auto cannot_write = [&] {
-    return wrong("cannot write " + options.file + ": " + std::strerror(errno));
+    return user_error("cannot write " + options.file + ": " + std::strerror(errno));
   };
   if (!file.is_open()) return cannot_write();
   Result<void> written;
-  auto got = session.bytes("/v1/backup", [&](std::string_view bytes) {
+  auto got = session.stream_body("/v1/backup", [&](std::string_view bytes) {
     if (!file.write(bytes)) written = cannot_write();
     return written.has_value();
   });
   if (!written) return written;
   if (!got) return got;
   const Result<std::uint64_t> seq = control::check_backup(file.path());
-  if (!seq) return wrong("the received backup is damaged, and was not saved: " + seq.error().context);
+  if (!seq) return user_error("the received backup is damaged, and was not saved: " + seq.error().context);
   if (!file.move_to(options.file)) return cannot_write();
   print("saved the log up to entry " + std::to_string(*seq) + " in " + options.file + "\n");
   return {};

@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // Saves a backup of the log in a file, which it replaces only by a whole and sound one.
-[[nodiscard]] Result<void> save_backup(Session& session, const Options& options);
+[[nodiscard]] Result<void> save_backup(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

@@ -14,36 +14,36 @@ using Certificates = std::vector<wire::Json>;
 Result<Certificates> certificates_of_fleet(const Options& options) {
   const auto session = open_session(options);
   if (!session) return Failure(session.error());
-  return (*session)->list("/v1/certificates", "certificates");
+  return (*session)->fetch_all_pages("/v1/certificates", "certificates");
 }
 
 Result<Certificates> certificates_of_edge(const Options& options) {
   // An admin listener with TLS shows the certificate of the cluster, which names no host.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
-  const auto session = Session::open({{options.edge}, "", options.ca_file}, name);
+  const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());
   wire::JsonLimits limits;
   limits.bytes = std::size_t{64} * 1024 * 1024;
   limits.values = 1'000'000;
   std::string body;
-  const Result<void> asked = (*session)->bytes(
+  const Result<void> asked = (*session)->stream_body(
       "/certificates", [&](std::string_view piece) { return body.append(piece).size() <= limits.bytes; });
   if (!asked) return Failure(asked.error());
   const Result<wire::Json> answer = wire::Json::parse(body, limits);
   const wire::Json* const list = answer ? answer->find("certificates") : nullptr;
   if (list == nullptr)
-    return wrong(options.edge + " is not the admin address of an edge; see `admin.address`");
+    return user_error(options.edge + " is not the admin address of an edge; see `admin.address`");
   return list->items();
 }
 
 std::string certificate_time(const wire::Json& certificate, std::string_view name) {
   const wire::Json* const ms = certificate.find(name);
-  return ms == nullptr ? "-" : time_text(static_cast<std::int64_t>(ms->number(INT64_MAX).value_or(0)));
+  return ms == nullptr ? "-" : format_utc_time(static_cast<std::int64_t>(ms->number(INT64_MAX).value_or(0)));
 }
 
 // The host of its directory.
 std::string issuer_of(const wire::Json& certificate) {
-  const std::string url = text_of(certificate, "authority");
+  const std::string url = json_member_text(certificate, "authority");
   const std::size_t scheme = url.find("://");
   return scheme == std::string::npos ? "-" : url.substr(scheme + 3, url.find('/', scheme + 3) - scheme - 3);
 }
@@ -66,13 +66,14 @@ Result<void> show_certificates(const Options& options) {
   std::vector<std::vector<std::string>> rows = {
       {"HOST", "STATE", "AUTHORITY", "UNTIL (UTC)", "NEXT RENEWAL (UTC)", "LAST ERROR"}};
   for (const wire::Json& each : *all) {
-    rows.push_back({text_of(each, "host"), text_of(each, "state"), issuer_of(each),
-                    certificate_time(each, "until_ms"),
-                    text_of(each, "ordering") == "true" ? "running" : certificate_time(each, "renew_ms"),
-                    text_of(each, "error")});
+    rows.push_back(
+        {json_member_text(each, "host"), json_member_text(each, "state"), issuer_of(each),
+         certificate_time(each, "until_ms"),
+         json_member_text(each, "ordering") == "true" ? "running" : certificate_time(each, "renew_ms"),
+         json_member_text(each, "error")});
   }
   print(all->empty() ? "no host gets its certificate by ACME; see `acme` in the configuration\n"
-                     : table(rows));
+                     : format_table(rows));
   return {};
 }
 

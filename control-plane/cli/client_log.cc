@@ -9,11 +9,11 @@
 
 namespace meridian::cli {
 
-Result<ClientLog> ClientLog::read(const std::string& file) {
+Result<AccessLogClients> AccessLogClients::read(const std::string& file) {
   std::ifstream stream;
   if (file != "-") stream.open(file, std::ios::binary);
-  if (file != "-" && !stream) return wrong("cannot read " + file);
-  ClientLog log;
+  if (file != "-" && !stream) return user_error("cannot read " + file);
+  AccessLogClients log;
   std::istream& input = file == "-" ? std::cin : stream;
   std::string buffer(std::size_t{1024} * 1024, '\0');
   while (input.getline(buffer.data(), static_cast<std::streamsize>(buffer.size()))) {
@@ -21,27 +21,28 @@ Result<ClientLog> ClientLog::read(const std::string& file) {
                                 static_cast<std::size_t>(input.gcount()) - (input.eof() ? 0 : 1));
     constexpr std::string_view kGzip = "\x1F\x8B";
     if (log.requests_.empty() && line.starts_with(kGzip))
-      return wrong(std::string(file)
-                       .append(" is compressed; unpack it: zcat ")
-                       .append(file)
-                       .append(" | meridian map diff ... --log -"));
-    log.add(line);
-    if (log.requests_.size() > kMostClients)
-      return wrong(file + " has more than " + std::to_string(kMostClients) + " clients; give a part of it");
+      return user_error(std::string(file)
+                            .append(" is compressed; unpack it: zcat ")
+                            .append(file)
+                            .append(" | meridian map diff ... --log -"));
+    log.add_line(line);
+    if (log.requests_.size() > kMaxClients)
+      return user_error(file + " has more than " + std::to_string(kMaxClients) +
+                        " clients; give a part of it");
   }
-  if (!input.eof() && !input.bad()) return wrong(file + ": a line is larger than the limit of 1 MiB");
+  if (!input.eof() && !input.bad()) return user_error(file + ": a line is larger than the limit of 1 MiB");
   if (log.requests_.empty())
-    return wrong(file + " names no client; allowed: the access log of an edge, in either format");
+    return user_error(file + " names no client; allowed: the access log of an edge, in either format");
   return log;
 }
 
-void ClientLog::add(std::string_view line) {
+void AccessLogClients::add_line(std::string_view line) {
   if (line.find_first_not_of(" \t\r") == std::string_view::npos) return;
   std::string client(line.substr(0, line.find(' '))), site;
   if (line.starts_with('{')) {
     const Result<wire::Json> json = wire::Json::parse(line);
-    client = json ? text_of(*json, "client") : "";
-    site = json ? text_of(*json, "site") : "";
+    client = json ? json_member_text(*json, "client") : "";
+    site = json ? json_member_text(*json, "site") : "";
   }
   if (SocketAddress::from_ip(client, 0)) {
     ++requests_[{std::move(client), std::move(site)}];

@@ -11,20 +11,20 @@
 namespace meridian::cli {
 
 // The clients of an edge's access log, in either of its formats.
-class ClientLog {
+class AccessLogClients {
  public:
-  static constexpr std::size_t kMostClients = 5'000'000;
+  static constexpr std::size_t kMaxClients = 5'000'000;
 
   // `file`: "-" stands for standard input.
-  [[nodiscard]] static Result<ClientLog> read(const std::string& file);
+  [[nodiscard]] static Result<AccessLogClients> read(const std::string& file);
 
   // Requests by client and site. A log in the combined format names no sites.
   const std::map<std::pair<std::string, std::string>, std::uint64_t>& requests() const { return requests_; }
   // Lines that name no client.
-  std::uint64_t skipped() const { return skipped_; }
+  std::uint64_t skipped_lines() const { return skipped_; }
 
  private:
-  void add(std::string_view line);
+  void add_line(std::string_view line);
 
   std::map<std::pair<std::string, std::string>, std::uint64_t> requests_;
   std::uint64_t skipped_ = 0;

@@ -48,16 +48,16 @@ Result<void> print_list(std::string_view name, const std::vector<wire::Json>& it
 constexpr std::int64_t kLoginMs = 5000;
 
 // Tries the token at one node.
-Result<void> try_login(Login login, const std::string& server) {
+Result<void> try_login(SavedLogin login, const std::string& server) {
   const bool has_others = login.servers.size() > 1;
   login.servers = {server};
-  const auto session = Session::open(login);
+  const auto session = ApiSession::open(login);
   if (!session) return Failure(session.error());
-  if (has_others) (*session)->limit_time(kLoginMs);
-  const auto state = (*session)->ask("GET", "/v1/state");
+  if (has_others) (*session)->set_timeout(kLoginMs);
+  const auto state = (*session)->request_json("GET", "/v1/state");
   if (state) return {};
   Error error = state.error();
-  error.context = why_no_login(login, server, error);
+  error.context = explain_login_failure(login, server, error);
   return Failure(std::move(error));
 }
 
@@ -65,7 +65,7 @@ Result<void> try_login(Login login, const std::string& server) {
 Result<void> login(const Options& options, const std::string& path) {
   Result<std::string> token = read_token(options.token_file);
   if (!token) return Failure(token.error());
-  Login login{options.servers, *std::move(token), options.ca_file, ""};
+  SavedLogin login{options.servers, *std::move(token), options.ca_file, ""};
   if (!options.ca_fingerprint.empty()) {
     Result<std::string> pin = parse_fingerprint(options.ca_fingerprint);
     if (!pin) return Failure(pin.error());
@@ -83,25 +83,25 @@ Result<void> login(const Options& options, const std::string& path) {
   if (good.empty()) return Failure(errors.front());
   if (auto written = write_login(path, login); !written) return written;
   for (const Error& error : errors)
-    std::fprintf(stderr, "meridian: warning: %s\n", without_controls(error.context, '?').c_str());
+    std::fprintf(stderr, "meridian: warning: %s\n", replace_control_chars(error.context, '?').c_str());
   print("logged in at " + good + "\n");
   return {};
 }
 
-Result<void> show_state(Session& session, const Options& options) {
+Result<void> show_state(ApiSession& session, const Options& options) {
   const auto state =
-      session.ask("GET", "/v1/state" + (options.at ? "?at=" + std::to_string(*options.at) : ""));
+      session.request_json("GET", "/v1/state" + (options.at ? "?at=" + std::to_string(*options.at) : ""));
   if (!state) return Failure(state.error());
   if (options.json) {
     print_json(*state);
   } else {
-    print(state_text(*state));
+    print(format_cluster_state(*state));
   }
   return {};
 }
 
-Result<void> list_tokens(Session& session, const Options& options) {
-  const auto tokens = session.list("/v1/tokens", "tokens");
+Result<void> list_tokens(ApiSession& session, const Options& options) {
+  const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
   if (!tokens) return Failure(tokens.error());
   if (options.json) return print_list("tokens", *tokens);
   std::vector<std::vector<std::string>> rows = {{"ID", "NAME", "ROLE", "SITES", "SINCE"}};
@@ -113,11 +113,11 @@ Result<void> list_tokens(Session& session, const Options& options) {
       row.push_back(value == nullptr ? "" : is_list ? value->to_text() : value->text());
     }
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
-Result<void> make_token(Session& session, const Options& options) {
+Result<void> make_token(ApiSession& session, const Options& options) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("name").string(options.name).key("role").string(options.role);
@@ -127,7 +127,7 @@ Result<void> make_token(Session& session, const Options& options) {
     writer.end_array();
   }
   writer.end_object();
-  const auto made = session.ask("POST", "/v1/tokens", body);
+  const auto made = session.request_json("POST", "/v1/tokens", body);
   if (!made) return Failure(made.error());
   const wire::Json* const text = made->find("token");
   if (options.json || text == nullptr) {
@@ -139,21 +139,21 @@ Result<void> make_token(Session& session, const Options& options) {
 }
 
 // The id of the token that has this id or name.
-Result<std::string> token_id_of(Session& session, const std::string& text) {
-  const auto tokens = session.list("/v1/tokens", "tokens");
+Result<std::string> token_id_of(ApiSession& session, const std::string& text) {
+  const auto tokens = session.fetch_all_pages("/v1/tokens", "tokens");
   if (!tokens) return Failure(tokens.error());
   for (const std::string_view member : {"id", "name"}) {
     for (const wire::Json& token : *tokens) {
-      if (text_of(token, member) == text) return text_of(token, "id");
+      if (json_member_text(token, member) == text) return json_member_text(token, "id");
     }
   }
-  return wrong("no token has the id or name '" + text + "'; see `meridian token list`");
+  return user_error("no token has the id or name '" + text + "'; see `meridian token list`");
 }
 
-Result<void> revoke_token(Session& session, const Options& options) {
+Result<void> revoke_token(ApiSession& session, const Options& options) {
   const auto id = token_id_of(session, options.id);
   if (!id) return Failure(id.error());
-  const auto revoked = session.ask("DELETE", "/v1/tokens/" + encoded(*id));
+  const auto revoked = session.request_json("DELETE", "/v1/tokens/" + url_encode(*id));
   if (!revoked) return Failure(revoked.error());
   if (options.json) {
     print_json(*revoked);
@@ -166,8 +166,8 @@ Result<void> revoke_token(Session& session, const Options& options) {
 }  // namespace
 
 int exit_status_of(const Error& error) {
-  if (is_over_budget(error)) return 6;
-  if (is_only_forecast(error)) return 7;
+  if (is_drill_over_budget(error)) return 6;
+  if (is_unconfirmed_drill(error)) return 7;
   switch (error.code) {
     case ErrorCode::kInvalid:
       return 1;
@@ -183,19 +183,19 @@ int exit_status_of(const Error& error) {
 Result<void> run(const Options& options) {
   const std::string path = options.login_file.empty() ? login_file() : options.login_file;
   if (options.command == Options::Command::kCompletion) {
-    print(completion_for(options.shell, command_text()));
+    print(completion_script(options.shell, describe_commands()));
     return {};
   }
   if (options.command == Options::Command::kLogin) return login(options, path);
   if (options.command == Options::Command::kConsole) return open_console(options);
   if (options.command == Options::Command::kStoreMigrate) return migrate_store(options);
   if (options.command == Options::Command::kConfigCheck) return check_config(options);
-  if (is_geo_command(options.command)) return run_geo(options);
+  if (is_geo_command(options.command)) return run_geo_command(options);
   if (options.command == Options::Command::kMapShow) return show_map(options);
   if (options.command == Options::Command::kMapDiff) return compare_maps(options);
-  if (options.command == Options::Command::kExplain) return explain(options);
+  if (options.command == Options::Command::kExplain) return explain_steering(options);
   if (options.command == Options::Command::kDrillRegion) return run_drill(options);
-  if (options.command == Options::Command::kBird) return show_bird(options);
+  if (options.command == Options::Command::kBird) return print_bird_config(options);
   if (options.command == Options::Command::kDoctor) return run_doctor(options);
   if (options.command == Options::Command::kDnsExport) return export_dns(options);
   if (options.command == Options::Command::kSign) return run_sign(options);
@@ -232,12 +232,12 @@ Result<void> run(const Options& options) {
     case Options::Command::kRegionRestore:
       return restore_region(**session, options);
     case Options::Command::kWhy:
-      return show_why(**session, options);
+      return explain_region_health(**session, options);
     case Options::Command::kNames:
       return print_names(**session, options);
     default:
-      if (is_edge_command(options.command)) return run_edge(**session, options);
-      return run_config(**session, options);
+      if (is_edge_command(options.command)) return run_edge_command(**session, options);
+      return run_config_command(**session, options);
   }
 }
 

@@ -138,7 +138,7 @@ struct Options {
   std::string access_log;
   bool areas = false;
   std::string url;
-  drill::Plan drill;
+  drill::DrillOptions drill;
   // logs, top: the query of the API, by name; what is empty is not sent
   std::map<std::string, std::string> live;
   // bird, doctor
@@ -166,11 +166,11 @@ inline constexpr ErrorCode kNotEverywhere = ErrorCode::kCancelled;  // not every
 inline constexpr ErrorCode kNotProven =
     ErrorCode::kNotFound;  // not every edge has proven that it is in force
 // Whether a drill failed because the impact on its users exceeded the budget.
-inline bool is_over_budget(const Error& error) {
+inline bool is_drill_over_budget(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kClient;
 }
 // Whether a drill did not run because nobody confirmed it.
-inline bool is_only_forecast(const Error& error) {
+inline bool is_unconfirmed_drill(const Error& error) {
   return error.code == ErrorCode::kRefused && error.source == ErrorSource::kOperator;
 }
 

@@ -7,14 +7,15 @@
 namespace meridian::cli {
 namespace {
 
-using config::CommandText;
-using config::OptionText;
+using config::CommandDescription;
+using config::OptionDescription;
 
 // Calls `see` for a command and all below it, with its path: " token make".
-void each_command(const CommandText& command, const std::string& path,
-                  const std::function<void(const CommandText&, const std::string&)>& see) {
-  see(command, path);
-  for (const CommandText& below : command.commands) each_command(below, path + " " + below.name, see);
+void each_command(const CommandDescription& command, const std::string& path,
+                  const std::function<void(const CommandDescription&, const std::string&)>& visit) {
+  visit(command, path);
+  for (const CommandDescription& below : command.commands)
+    each_command(below, path + " " + below.name, visit);
 }
 
 std::string joined(const std::vector<std::string>& words, std::string_view between) {
@@ -24,14 +25,14 @@ std::string joined(const std::vector<std::string>& words, std::string_view betwe
 }
 
 // Within single quotes of a shell.
-std::string shell_word(std::string_view text) {
+std::string shell_quote(std::string_view text) {
   std::string out = "'";
   for (const char c : text) c == '\'' ? out += "'\\''" : out += c;
   return out + "'";
 }
 
 // What `meridian names` prints for a value of this type: "edge" for EDGE; "" when it knows no names of such.
-std::string kind_of_names(const OptionText& option) {
+std::string kind_of_names(const OptionDescription& option) {
   for (const auto& [value, kind] : {std::pair{"EDGE", "edge"}, std::pair{"REGION", "region"},
                                     std::pair{"SITE", "site"}, std::pair{"TOKEN", "token"}}) {
     if (option.value == value) return kind;
@@ -40,8 +41,8 @@ std::string kind_of_names(const OptionText& option) {
 }
 
 // Of the argument of a command; "" when it is none.
-std::string kind_of_argument(const CommandText& command) {
-  for (const OptionText& option : command.options) {
+std::string kind_of_argument(const CommandDescription& command) {
+  for (const OptionDescription& option : command.options) {
     if (option.is_argument && !kind_of_names(option).empty()) return kind_of_names(option);
   }
   return {};
@@ -49,41 +50,43 @@ std::string kind_of_argument(const CommandText& command) {
 
 // What may stand at the end of a command: commands below it, the choices of its argument, options of it and
 // of the program.
-std::vector<std::string> words_of(const CommandText& program, const CommandText& command) {
+std::vector<std::string> words_of(const CommandDescription& program, const CommandDescription& command) {
   std::vector<std::string> words;
-  for (const CommandText& below : command.commands) words.push_back(below.name);
-  for (const OptionText& option : command.options) {
+  for (const CommandDescription& below : command.commands) words.push_back(below.name);
+  for (const OptionDescription& option : command.options) {
     if (option.is_argument) {
       words.insert(words.end(), option.choices.begin(), option.choices.end());
     } else {
       words.push_back(option.long_name());
     }
   }
-  for (const OptionText& option : program.options) {
+  for (const OptionDescription& option : program.options) {
     if (&command != &program && option.long_name() != "--help") words.push_back(option.long_name());
   }
   return words;
 }
 
-bool takes_a_file(const CommandText& command) {
-  return std::any_of(command.options.begin(), command.options.end(),
-                     [](const OptionText& option) { return option.is_argument && option.names_a_file(); });
+bool takes_a_file(const CommandDescription& command) {
+  return std::any_of(command.options.begin(), command.options.end(), [](const OptionDescription& option) {
+    return option.is_argument && option.expects_file_path();
+  });
 }
 
 // A pattern of the shell for an option behind its command: ' log --kind'. The same name may mean something
 // else to another command. An option of a command that has others below it may stand behind these, too.
-std::string pattern_of(const CommandText& command, const std::string& path, const OptionText& option) {
+std::string pattern_of(const CommandDescription& command, const std::string& path,
+                       const OptionDescription& option) {
   const std::string name = " " + option.long_name();
-  if (command.commands.empty()) return shell_word(path + name);
-  return (path.empty() ? "*" : shell_word(path) + "*") + shell_word(name);
+  if (command.commands.empty()) return shell_quote(path + name);
+  return (path.empty() ? "*" : shell_quote(path) + "*") + shell_quote(name);
 }
 
 // The parts that bash and zsh have in common: how the commands before the cursor are found, and which options
 // have a value. In `at` stands the path, in `prev` the word before the cursor.
-struct Parts {
+struct CasePatterns {
   struct Valued {
     std::string pattern;
-    const OptionText* option;
+    const OptionDescription* option;
   };
   std::vector<std::string> paths;       // ' token'
   std::vector<std::string> with_value;  // patterns
@@ -91,11 +94,11 @@ struct Parts {
   std::vector<Valued> choices;          // the value is one of these
   std::vector<Valued> names;            // the value is a name that the control plane knows
 };
-Parts parts_of(const CommandText& program) {
-  Parts parts;
-  each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    if (!path.empty()) parts.paths.push_back(shell_word(path));
-    for (const OptionText& option : command.options) {
+CasePatterns case_patterns(const CommandDescription& program) {
+  CasePatterns parts;
+  each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
+    if (!path.empty()) parts.paths.push_back(shell_quote(path));
+    for (const OptionDescription& option : command.options) {
       if (option.is_argument || option.value.empty()) continue;
       const std::string pattern = pattern_of(command, path, option);
       parts.with_value.push_back(pattern);
@@ -103,7 +106,7 @@ Parts parts_of(const CommandText& program) {
         parts.choices.push_back({pattern, &option});
       } else if (!kind_of_names(option).empty()) {
         parts.names.push_back({pattern, &option});
-      } else if (option.names_a_file()) {
+      } else if (option.expects_file_path()) {
         parts.with_file.push_back(pattern);
       }
     }
@@ -111,7 +114,7 @@ Parts parts_of(const CommandText& program) {
   return parts;
 }
 
-std::string find_command(const Parts& parts, std::string_view word_at_i) {
+std::string find_command(const CasePatterns& parts, std::string_view word_at_i) {
   std::string text;
   text.append("    word=").append(word_at_i).append("\n    case \"$at $word\" in\n");
   text.append("      ").append(joined(parts.with_value, "|")).append(") ((++i)); continue ;;\n");
@@ -119,8 +122,8 @@ std::string find_command(const Parts& parts, std::string_view word_at_i) {
   return text;
 }
 
-std::string bash(const CommandText& program) {
-  const Parts parts = parts_of(program);
+std::string bash(const CommandDescription& program) {
+  const CasePatterns parts = case_patterns(program);
   std::string text =
       "# Completion of " + program.name + " for bash: source <(" + program.name + " completion bash)\n";
   // A shell that cannot be told of file names, or is not completing, goes without.
@@ -135,11 +138,11 @@ std::string bash(const CommandText& program) {
       "  local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD-1]} at='' words='' word i\n"
       "  for ((i = 1; i < COMP_CWORD; ++i)); do\n";
   text += find_command(parts, "${COMP_WORDS[i]}") + "  done\n  case \"$at $prev\" in\n";
-  for (const Parts::Valued& each : parts.choices) {
+  for (const CasePatterns::Valued& each : parts.choices) {
     text.append("    ").append(each.pattern).append(") COMPREPLY=($(compgen -W ");
-    text.append(shell_word(joined(each.option->choices, " "))).append(" -- \"$cur\")); return ;;\n");
+    text.append(shell_quote(joined(each.option->choices, " "))).append(" -- \"$cur\")); return ;;\n");
   }
-  for (const Parts::Valued& each : parts.names) {
+  for (const CasePatterns::Valued& each : parts.names) {
     text.append("    ").append(each.pattern).append(") _" + program.name + "_names ");
     text.append(kind_of_names(*each.option)).append(" \"$cur\"; return ;;\n");
   }
@@ -147,9 +150,9 @@ std::string bash(const CommandText& program) {
       .append(joined(parts.with_file, "|"))
       .append(") _" + program.name + "_files \"$cur\"; return ;;\n");
   text.append("    ").append(joined(parts.with_value, "|")).append(") return ;;\n  esac\n  case $at in\n");
-  each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    text.append("    ").append(shell_word(path)).append(") words=");
-    text.append(shell_word(joined(words_of(program, command), " ")));
+  each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
+    text.append("    ").append(shell_quote(path)).append(") words=");
+    text.append(shell_quote(joined(words_of(program, command), " ")));
     if (takes_a_file(command))
       text.append("; [[ $cur == -* ]] || { _" + program.name + "_files \"$cur\"; return; }");
     if (const std::string kind = kind_of_argument(command); !kind.empty())
@@ -171,32 +174,32 @@ std::string described(std::string_view name, std::string_view about) {
     if (c == ':') text += '\\';
     text += c;
   }
-  return shell_word(text);
+  return shell_quote(text);
 }
 
-std::string zsh(const CommandText& program) {
-  const Parts parts = parts_of(program);
+std::string zsh(const CommandDescription& program) {
+  const CasePatterns parts = case_patterns(program);
   std::string text = "#compdef " + program.name + "\n_" + program.name + "() {\n";
   text +=
       "  local prev=${words[CURRENT-1]} at='' word i\n  local -a items\n"
       "  for ((i = 2; i < CURRENT; ++i)); do\n";
   text += find_command(parts, "${words[i]}") + "  done\n  case \"$at $prev\" in\n";
-  for (const Parts::Valued& each : parts.choices) {
+  for (const CasePatterns::Valued& each : parts.choices) {
     text.append("    ").append(each.pattern).append(") compadd -- ");
     text.append(joined(each.option->choices, " ")).append("; return ;;\n");
   }
   const auto names = [&](const std::string& kind) {
     return "compadd -- ${(f)\"$(" + program.name + " names " + kind + " 2>/dev/null)\"}; return";
   };
-  for (const Parts::Valued& each : parts.names)
+  for (const CasePatterns::Valued& each : parts.names)
     text.append("    ").append(each.pattern).append(") " + names(kind_of_names(*each.option)) + " ;;\n");
   text.append("    ").append(joined(parts.with_file, "|")).append(") _files; return ;;\n");
   text.append("    ").append(joined(parts.with_value, "|")).append(") return ;;\n  esac\n  case $at in\n");
-  each_command(program, "", [&](const CommandText& command, const std::string& path) {
-    text.append("    ").append(shell_word(path)).append(") items=(");
-    for (const CommandText& below : command.commands)
+  each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
+    text.append("    ").append(shell_quote(path)).append(") items=(");
+    for (const CommandDescription& below : command.commands)
       text.append(described(below.name, below.about)).append(" ");
-    for (const OptionText& option : command.options) {
+    for (const OptionDescription& option : command.options) {
       if (option.is_argument) {
         for (const std::string& choice : option.choices)
           text.append(described(choice, option.about)).append(" ");
@@ -219,9 +222,9 @@ std::string zsh(const CommandText& program) {
       .append("\n");
 }
 
-std::string fish(const CommandText& program) {
+std::string fish(const CommandDescription& program) {
   std::string text = "complete -c " + program.name + " -f\n";
-  each_command(program, "", [&](const CommandText& command, const std::string& path) {
+  each_command(program, "", [&](const CommandDescription& command, const std::string& path) {
     std::string condition = "__fish_use_subcommand";
     if (!path.empty()) {
       // Every command of the path, and none that is below it.
@@ -236,38 +239,38 @@ std::string fish(const CommandText& program) {
       }
     }
     std::vector<std::string> below;
-    for (const CommandText& each : command.commands) below.push_back(each.name);
+    for (const CommandDescription& each : command.commands) below.push_back(each.name);
     const std::string alone = below.empty() || path.empty()
                                   ? condition
                                   : condition + "; and not __fish_seen_subcommand_from " + joined(below, " ");
-    for (const CommandText& each : command.commands) {
+    for (const CommandDescription& each : command.commands) {
       text.append("complete -c ")
           .append(program.name)
           .append(" -n ")
-          .append(shell_word(alone))
+          .append(shell_quote(alone))
           .append(" -a ");
-      text.append(each.name).append(" -d ").append(shell_word(each.about)).append("\n");
+      text.append(each.name).append(" -d ").append(shell_quote(each.about)).append("\n");
     }
-    for (const OptionText& option : command.options) {
+    for (const OptionDescription& option : command.options) {
       text.append("complete -c ").append(program.name);
-      if (!path.empty()) text.append(" -n ").append(shell_word(condition));
+      if (!path.empty()) text.append(" -n ").append(shell_quote(condition));
       const std::string kind = kind_of_names(option);
-      const std::string names = shell_word("(" + program.name + " names " + kind + " 2>/dev/null)");
+      const std::string names = shell_quote("(" + program.name + " names " + kind + " 2>/dev/null)");
       if (option.is_argument) {
-        text.append(" -a ").append(kind.empty() ? shell_word(joined(option.choices, " ")) : names);
+        text.append(" -a ").append(kind.empty() ? shell_quote(joined(option.choices, " ")) : names);
       } else {
         text.append(" -l ").append(option.long_name().substr(2));
       }
       if (!option.choices.empty() && !option.is_argument) {
-        text.append(" -x -a ").append(shell_word(joined(option.choices, " ")));
+        text.append(" -x -a ").append(shell_quote(joined(option.choices, " ")));
       } else if (!kind.empty()) {
         text.append(option.is_argument ? "" : " -x -a " + names);
-      } else if (option.names_a_file()) {
+      } else if (option.expects_file_path()) {
         text.append(option.is_argument ? " -F" : " -r -F");
       } else if (!option.value.empty() && !option.is_argument) {
         text.append(" -x");
       }
-      text.append(" -d ").append(shell_word(option.about)).append("\n");
+      text.append(" -d ").append(shell_quote(option.about)).append("\n");
     }
   });
   return text;
@@ -275,7 +278,7 @@ std::string fish(const CommandText& program) {
 
 }  // namespace
 
-std::string completion_for(std::string_view shell, const CommandText& program) {
+std::string completion_script(std::string_view shell, const CommandDescription& program) {
   if (shell == "bash") return bash(program);
   return shell == "zsh" ? zsh(program) : fish(program);
 }

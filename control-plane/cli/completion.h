@@ -8,6 +8,6 @@
 namespace meridian::cli {
 
 // The script with which a shell (bash, zsh or fish) completes the command lines of a program.
-std::string completion_for(std::string_view shell, const config::CommandText& program);
+std::string completion_script(std::string_view shell, const config::CommandDescription& program);
 
 }  // namespace meridian::cli

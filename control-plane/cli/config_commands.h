@@ -9,11 +9,11 @@ namespace meridian::cli {
 
 // The commands `meridian config ...`. config check needs no server.
 [[nodiscard]] Result<void> check_config(const Options& options);
-[[nodiscard]] Result<void> run_config(Session& session, const Options& options);
+[[nodiscard]] Result<void> run_config_command(ApiSession& session, const Options& options);
 
 // A plan of the API as text: the changes, and the edges that they affect.
-std::string plan_as_text(const wire::Json& plan);
+std::string format_config_plan(const wire::Json& plan);
 // The progress of a roll-out as text.
-std::string status_as_text(const wire::Json& status);
+std::string format_rollout_status(const wire::Json& status);
 
 }  // namespace meridian::cli

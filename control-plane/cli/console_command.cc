@@ -20,15 +20,15 @@ namespace {
 constexpr std::int64_t kNodeMs = 5000;
 
 // Only the node that makes a link knows it, so the link leads there.
-Result<std::string> link_from(Login login, const std::string& server) {
+Result<std::string> link_from(SavedLogin login, const std::string& server) {
   login.servers = {server};
-  const auto session = Session::open(login);
+  const auto session = ApiSession::open(login);
   if (!session) return Failure(session.error());
-  (*session)->limit_time(kNodeMs);
-  const auto made = (*session)->ask("POST", "/v1/session/link");
+  (*session)->set_timeout(kNodeMs);
+  const auto made = (*session)->request_json("POST", "/v1/session/link");
   if (!made) return Failure(made.error());
   const std::string base = server.ends_with('/') ? server.substr(0, server.size() - 1) : server;
-  return base + "/#link=" + text_of(*made, "code");
+  return base + "/#link=" + json_member_text(*made, "code");
 }
 
 bool has_browser() {
@@ -61,7 +61,7 @@ void open_in_browser(const std::string& link, const std::string& file) {
 
 Result<void> open_console(const Options& options) {
   const std::string path = options.login_file.empty() ? login_file() : options.login_file;
-  const Result<Login> login = read_login(path);
+  const Result<SavedLogin> login = read_login(path);
   if (!login) return Failure(login.error());
   Result<std::string> link = link_from(*login, login->servers.front());
   for (std::size_t i = 1; !link && i < login->servers.size(); ++i)

@@ -23,20 +23,21 @@ using ExportFiles = std::map<std::string, std::string>;
 
 // Returns the name in lower case without a trailing dot, or "" if the text is not a host name.
 std::string canonical_host_name(const std::string& text) {
-  const auto name = config::parse_member(config::AddressesOrNames{}, text);
+  const auto name = config::parse_list_item(config::AddressesOrNames{}, text);
   return name && !SocketAddress::from_ip(*name, 0) ? *name : "";
 }
 
 Result<dns_export::ExportSettings> export_settings(const Options& options) {
   const DnsExportOptions& given = options.dns_export;
-  if (given.format == "route53" && options.to.empty()) return wrong("--format route53 needs --to FOLDER");
+  if (given.format == "route53" && options.to.empty())
+    return user_error("--format route53 needs --to FOLDER");
   if (given.format != "route53" &&
       !(given.current_file.empty() && given.aliases.empty() && given.reference.empty()))
-    return wrong("--current, --alias and --reference need --format route53");
+    return user_error("--current, --alias and --reference need --format route53");
   dns_export::ExportSettings settings;
   settings.zone = canonical_host_name(given.zone);
   if (settings.zone.empty())
-    return wrong("--zone " + given.zone + " is not a domain name such as example.com");
+    return user_error("--zone " + given.zone + " is not a domain name such as example.com");
   settings.site = options.site;
   settings.uses_https = given.protocol == "https";
   settings.port = static_cast<std::uint16_t>(given.port.value_or(settings.uses_https ? 443 : 80));
@@ -45,7 +46,7 @@ Result<dns_export::ExportSettings> export_settings(const Options& options) {
 }
 
 Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::ExportPlan& plan) {
-  constexpr std::size_t kMostListBytes = std::size_t{16} << 20U;
+  constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
   dns_export::Route53Settings settings{{}, given.reference};
   for (const std::string& alias : given.aliases) {
     const std::size_t mark = alias.find('=');
@@ -53,12 +54,13 @@ Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::Ex
     const std::string id = mark == std::string::npos ? "" : alias.substr(mark + 1);
     if (id.empty() || id.size() > 32 ||
         id.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != std::string::npos)
-      return wrong("--alias " + alias + ": expected HOST=ID with a hosted zone ID such as Z32O12XQLNTSW2");
+      return user_error("--alias " + alias +
+                        ": expected HOST=ID with a hosted zone ID such as Z32O12XQLNTSW2");
     const auto has_host = [&](const auto& region) {
       return std::count(region.second.host_names.begin(), region.second.host_names.end(), host) > 0;
     };
     if (std::none_of(plan.regions.begin(), plan.regions.end(), has_host))
-      return wrong("--alias " + alias + ": no region has this host name in `addresses`");
+      return user_error("--alias " + alias + ": no region has this host name in `addresses`");
     settings.alias_zones[host] = id;
   }
   const auto records = dns_export::route53_records(plan, settings);
@@ -68,10 +70,10 @@ Result<ExportFiles> export_route53(const DnsExportOptions& given, dns_export::Ex
         "without --current nothing is deleted: existing records of these names will conflict or stay in use");
     return dns_export::route53_files(*records, {});
   }
-  const Result<std::string> text = read_bounded_file(given.current_file, kMostListBytes);
-  if (!text) return wrong(text.error().context);
+  const Result<std::string> text = read_bounded_file(given.current_file, kMaxListBytes);
+  if (!text) return user_error(text.error().context);
   const auto current = dns_export::parse_current_records(*text, plan.settings.zone);
-  if (!current) return wrong(given.current_file + ": " + current.error().context);
+  if (!current) return user_error(given.current_file + ": " + current.error().context);
   return dns_export::route53_files(*records, *current);
 }
 
@@ -92,13 +94,13 @@ Result<void> write_export(const std::filesystem::path& folder, const ExportFiles
       std::ifstream old(path);
       std::getline(old, first);
       if (first != text.substr(0, text.find('\n')))
-        return wrong(path.string() + " was not written by this command; export to a folder of its own");
+        return user_error(path.string() + " was not written by this command; export to a folder of its own");
     }
     std::filesystem::create_directories(path.parent_path(), error);
     std::ofstream file(path, std::ios::binary);
     file << text;
     file.close();
-    if (!file) return wrong("cannot write " + path.string() + (error ? ": " + error.message() : ""));
+    if (!file) return user_error("cannot write " + path.string() + (error ? ": " + error.message() : ""));
   }
   return {};
 }
@@ -108,16 +110,16 @@ Result<void> write_export(const std::filesystem::path& folder, const ExportFiles
 Result<void> export_dns(const Options& options) {
   const auto settings = export_settings(options);
   if (!settings) return Failure(settings.error());
-  const Result<FleetMap> fleet = map_of(options, options.file);
+  const Result<FleetSteeringMap> fleet = load_steering_map(options, options.file);
   if (!fleet) return Failure(fleet.error());
   if (!options.site.empty()) {
     if (const auto site = site_named(fleet->fleet, options.site); !site) return Failure(site.error());
   }
-  control::steering::Snapshot healthy = control::steering::snapshot_of(fleet->fleet);
+  control::steering::SteeringSnapshot healthy = control::steering::make_steering_snapshot(fleet->fleet);
   healthy.now_ms = fleet->now.now_ms;
-  fleet->load.apply(healthy);
+  fleet->load.apply_to_snapshot(healthy);
   auto plan = dns_export::plan_export(fleet->fleet, std::move(healthy), *settings);
-  if (!plan) return wrong(name_of_document(fleet->source) + ": " + plan.error().context);
+  if (!plan) return user_error(file_display_name(fleet->source) + ": " + plan.error().context);
   const bool is_route53 = options.dns_export.format == "route53";
   const Result<ExportFiles> files =
       is_route53 ? export_route53(options.dns_export, *plan) : export_octodns(*plan);

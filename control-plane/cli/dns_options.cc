@@ -4,7 +4,7 @@
 
 namespace meridian::cli {
 
-void add_dns(CLI::App& app, Options& options) {
+void add_dns_commands(CLI::App& app, Options& options) {
   CLI::App* const dns = app.add_subcommand("dns", "steer clients with your own DNS provider");
   dns->require_subcommand(1);
   CLI::App* const command =

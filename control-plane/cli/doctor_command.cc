@@ -14,22 +14,24 @@ namespace {
 // A node that hangs is not waited for long.
 constexpr std::int64_t kAnswersMs = 15'000;
 
-Result<void> examine_fleet(const std::string& login_path, doctor::Diagnosis& to) {
-  const Result<Login> login = read_login(login_path);
+Result<void> examine_fleet(const std::string& login_path, doctor::DoctorReport& to) {
+  const Result<SavedLogin> login = read_login(login_path);
   if (!login) return Failure(login.error());
-  const auto session = Session::open(*login);
+  const auto session = ApiSession::open(*login);
   if (!session) return Failure(session.error());
-  (*session)->limit_time(kAnswersMs);
+  (*session)->set_timeout(kAnswersMs);
   TlsClientOptions trust;
   trust.ca_file = login->ca_file;
   trust.pin = login->pin;
-  const doctor::FleetCalls calls = {
-      [&](const std::string& target) { return (*session)->ask("GET", target); },
-      [&](const std::string& target, std::string_view name) { return (*session)->list(target, name); }};
+  const doctor::FleetApiCallbacks calls = {
+      [&](const std::string& target) { return (*session)->request_json("GET", target); },
+      [&](const std::string& target, std::string_view name) {
+        return (*session)->fetch_all_pages(target, name);
+      }};
   return doctor::examine_fleet(login->servers, trust, calls, to);
 }
 
-Result<void> examine(const Options& options, doctor::Diagnosis& to) {
+Result<void> examine(const Options& options, doctor::DoctorReport& to) {
   for (const std::string& file : options.files) {
     if (auto examined = doctor::examine_file(file, to); !examined) return examined;
   }
@@ -42,12 +44,12 @@ Result<void> examine(const Options& options, doctor::Diagnosis& to) {
   if (has_login && (fleet || to.examined.empty())) return fleet;
   if (!fleet) {
     // What was found on this machine is worth telling all the same.
-    to.findings.begin("login", doctor::kFleet);
-    to.findings.wrong(fleet.error().context, "The fleet cannot be checked.",
-                      "Correct that, or log in again with `meridian login`.");
+    to.findings.begin_check("login", doctor::kFleet);
+    to.findings.add_error(fleet.error().context, "The fleet cannot be checked.",
+                          "Correct that, or log in again with `meridian login`.");
   }
   if (!to.examined.empty()) return {};
-  return wrong(
+  return user_error(
       "there is nothing to look at: no program of Meridian runs on this machine, and you are not logged in "
       "to a fleet. "
       "Name a configuration: meridian doctor --file edge.yaml");
@@ -58,7 +60,7 @@ std::string for_terminals(const std::string& text) {
   std::string clean;
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
-    clean.append(without_controls(std::string_view(text).substr(begin, end - begin), '?'));
+    clean.append(replace_control_chars(std::string_view(text).substr(begin, end - begin), '?'));
     if (end < text.size()) clean += '\n';
     begin = end + 1;
   }
@@ -68,12 +70,13 @@ std::string for_terminals(const std::string& text) {
 }  // namespace
 
 Result<void> run_doctor(const Options& options) {
-  doctor::Diagnosis found;
+  doctor::DoctorReport found;
   if (auto examined = examine(options, found); !examined) return examined;
-  const std::string end = for_terminals(doctor::summary(found.findings, found.examined, options.verbose));
+  const std::string end =
+      for_terminals(doctor::summary_line(found.findings, found.examined, options.verbose));
   print(options.json ? doctor::to_json(found.findings, found.examined)
                      : for_terminals(doctor::to_text(found.findings, options.verbose)));
-  if (found.findings.count(doctor::Level::kWrong) > 0) return wrong(end);
+  if (found.findings.count(doctor::Severity::kError) > 0) return user_error(end);
   if (!options.json) print(end + "\n");
   return {};
 }

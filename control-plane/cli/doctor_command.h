@@ -10,7 +10,7 @@ class App;
 namespace meridian::cli {
 
 // `meridian doctor`.
-void add_doctor(CLI::App& app, Options& options);
+void add_doctor_command(CLI::App& app, Options& options);
 [[nodiscard]] Result<void> run_doctor(const Options& options);
 
 }  // namespace meridian::cli

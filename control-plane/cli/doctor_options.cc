@@ -4,7 +4,7 @@
 
 namespace meridian::cli {
 
-void add_doctor(CLI::App& app, Options& options) {
+void add_doctor_command(CLI::App& app, Options& options) {
   CLI::App* const doctor = app.add_subcommand("doctor",
                                               "find out what is wrong with this machine and the fleet, what "
                                               "that means, and what to do; exit status 1: "

@@ -26,7 +26,7 @@ std::size_t origin_length(std::string_view url) {
   return std::min(url.find_first_of("/?", scheme == std::string_view::npos ? 0 : scheme + 3), url.size());
 }
 
-Result<http::ClientServer> server_of_url(const std::string& url, const std::string& ca_file) {
+Result<http::ServerEndpoint> server_of_url(const std::string& url, const std::string& ca_file) {
   std::shared_ptr<TlsClientContext> tls;
   if (url.starts_with("https://")) {
     TlsClientOptions options;
@@ -35,7 +35,7 @@ Result<http::ClientServer> server_of_url(const std::string& url, const std::stri
     if (!made) return Failure(made.error());
     tls = *std::move(made);
   }
-  return http::parse_server(std::string_view(url).substr(0, origin_length(url)), tls);
+  return http::parse_server_url(std::string_view(url).substr(0, origin_length(url)), tls);
 }
 
 Result<http::ClientRequest> request_for_url(const std::string& url) {
@@ -43,8 +43,8 @@ Result<http::ClientRequest> request_for_url(const std::string& url) {
   request.target = url.substr(origin_length(url));
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
   if (std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
-    return wrong("the URL has spaces or characters that are not ASCII");
-  request.timeout_ms = request.silence_ms = kDownloadSilenceMs;
+    return user_error("the URL has spaces or characters that are not ASCII");
+  request.timeout_ms = request.idle_timeout_ms = kDownloadSilenceMs;
   http::append_field(request.fields, "User-Agent", user_agent("meridian"));
   return request;
 }
@@ -52,7 +52,7 @@ Result<http::ClientRequest> request_for_url(const std::string& url) {
 Result<Downloaded> download_once(const std::string& url, const std::string& ca_file, std::size_t max_bytes) {
   Result<http::ClientRequest> request = request_for_url(url);
   if (!request) return Failure(request.error());
-  Result<http::ClientServer> server = server_of_url(url, ca_file);
+  Result<http::ServerEndpoint> server = server_of_url(url, ca_file);
   if (!server) return Failure(server.error());
   const Result<std::unique_ptr<EventLoop>> made = EventLoop::create();
   if (!made) return Failure(made.error());
@@ -73,12 +73,12 @@ Result<Downloaded> download_once(const std::string& url, const std::string& ca_f
   };
   handlers.on_bytes = [&](std::string_view piece) {
     if (response.body.size() + piece.size() > max_bytes)
-      finish(wrong("the response has more than " + std::to_string(max_bytes) + " bytes"));
+      finish(user_error("the response has more than " + std::to_string(max_bytes) + " bytes"));
     else if (!end)
       response.body.append(piece);
   };
   handlers.on_end = finish;
-  const auto operation = client.stream(*std::move(request), std::move(handlers));
+  const auto operation = client.send_streaming(*std::move(request), std::move(handlers));
   while (!end) loop.run();
   if (!*end) return Failure(end->error());
   return response;
@@ -97,10 +97,10 @@ Result<std::string> follow_redirects(std::string url, const std::string& ca_file
     }
     std::string next = resolve_location(url, response->location);
     if (url.starts_with("https://") && !next.starts_with("https://"))
-      return wrong("the server redirects from https to a URL without TLS");
+      return user_error("the server redirects from https to a URL without TLS");
     url = std::move(next);
   }
-  return wrong("more than " + std::to_string(kMaxRedirects) + " redirects");
+  return user_error("more than " + std::to_string(kMaxRedirects) + " redirects");
 }
 
 }  // namespace

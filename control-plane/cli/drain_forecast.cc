@@ -14,29 +14,30 @@
 namespace meridian::cli {
 namespace {
 
-using control::steering::Snapshot;
-using control::steering::World;
-using steering::Map;
+using control::steering::SteeringModel;
+using control::steering::SteeringSnapshot;
+using steering::SteeringMap;
 
-Result<void> check(const FleetMap& fleet, const std::vector<drill::RegionSight>& sight,
+Result<void> check(const FleetSteeringMap& fleet, const std::vector<drill::RegionView>& views,
                    const std::string& region) {
   std::string names;
   for (const auto& each : fleet.now.regions) names.append(names.empty() ? "" : ", ").append(each.name);
   const auto has_name = [&](const auto& each) { return each.name == region; };
   if (std::none_of(fleet.now.regions.begin(), fleet.now.regions.end(), has_name))
-    return wrong("the fleet has no region '" + region + "'; it has " + names);
-  if (const std::string danger = danger_in(sight, region); !danger.empty())
-    return wrong(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
-  const auto drained = std::find_if(sight.begin(), sight.end(), has_name);
-  if (drained != sight.end() && drained->drain_seq != 0)
-    return wrong(region + " is already being drained by " + drained->drained_by);
+    return user_error("the fleet has no region '" + region + "'; it has " + names);
+  if (const std::string danger = find_drain_hazard(views, region); !danger.empty())
+    return user_error(danger + "; a drill needs a healthy fleet (see `meridian region list`)");
+  const auto drained = std::find_if(views.begin(), views.end(), has_name);
+  if (drained != views.end() && drained->drain_seq != 0)
+    return user_error(region + " is already being drained by " + drained->drained_by);
   for (const auto& each : fleet.now.regions) {
-    if (each.draining) return wrong("all edges of " + each.name + " drain (see `meridian edge list`)");
+    if (each.draining) return user_error("all edges of " + each.name + " drain (see `meridian edge list`)");
   }
-  return check_drain(fleet.map, fleet.now, region);
+  return check_drain_capacity(fleet.map, fleet.now, region);
 }
 
-std::vector<std::string> doubts_about(const FleetMap& fleet, const std::vector<drill::RegionSight>& sight,
+std::vector<std::string> doubts_about(const FleetSteeringMap& fleet,
+                                      const std::vector<drill::RegionView>& views,
                                       const std::string& region) {
   std::vector<std::string> doubts;
   if (fleet.load.empty())
@@ -45,56 +46,57 @@ std::vector<std::string> doubts_about(const FleetMap& fleet, const std::vector<d
   for (const auto& each : fleet.now.regions) {
     if (each.name == region) continue;
     if (each.capacity <= 0) without_limit.push_back(each.name);
-    const bool is_observed = std::any_of(sight.begin(), sight.end(), [&](const drill::RegionSight& seen) {
+    const bool is_observed = std::any_of(views.begin(), views.end(), [&](const drill::RegionView& seen) {
       return seen.name == each.name && seen.state != "unknown";
     });
     if (!is_observed) unobserved.push_back(each.name);
   }
   if (!without_limit.empty())
-    doubts.push_back(
-        "These regions have no `capacity`, so their spare room is unknown: " + some_of(without_limit) + ".");
+    doubts.push_back("These regions have no `capacity`, so their spare room is unknown: " +
+                     abbreviated_list(without_limit) + ".");
   if (!unobserved.empty())
-    doubts.push_back("The health of these regions is not observed: " + some_of(unobserved) + ".");
+    doubts.push_back("The health of these regions is not observed: " + abbreviated_list(unobserved) + ".");
   return doubts;
 }
 
 // Adds who goes where.
-void add_moves(const Map& before, const Map& after, const World& world, DrainForecast& to) {
+void add_moves(const SteeringMap& before, const SteeringMap& after, const SteeringModel& world,
+               DrainForecast& to) {
   for (std::size_t i = 0; i < world.classes().size(); ++i) {
-    const auto of = static_cast<Map::ClassId>(i);
-    for (const auto& move : control::steering::moves(before, of, after, of)) {
+    const auto of = static_cast<SteeringMap::ClassId>(i);
+    for (const auto& move : control::steering::list_client_moves(before, of, after, of)) {
       const double load = world.classes()[i].demand[move.area] * move.parts;
       (move.from == to.region ? to.moved : to.moved_elsewhere) += load;
       const auto region = std::find_if(to.regions.begin(), to.regions.end(),
                                        [&](const auto& each) { return each.name == move.to; });
       if (region != to.regions.end() && load > 0)
-        region->gets[geo::areas()[move.area].country.text()] += load;
+        region->gained_by_country[geo::areas()[move.area].country.text()] += load;
     }
   }
 }
 
 }  // namespace
 
-Result<DrainForecast> forecast_drain(const FleetMap& fleet, const std::vector<drill::RegionSight>& sight,
-                                     const std::string& region) {
-  if (const Result<void> possible = check(fleet, sight, region); !possible) return Failure(possible.error());
-  Snapshot drained = fleet.now;
+Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
+                                     const std::vector<drill::RegionView>& views, const std::string& region) {
+  if (const Result<void> possible = check(fleet, views, region); !possible) return Failure(possible.error());
+  SteeringSnapshot drained = fleet.now;
   for (auto& each : drained.regions) each.draining = each.name == region;
-  const Map after = settled(fleet.map, drained);
-  const World world(fleet.now);
+  const SteeringMap after = converged_map(fleet.map, drained);
+  const SteeringModel world(fleet.now);
   DrainForecast forecast;
   forecast.region = region;
   // See steering::next().
-  forecast.least_ms = fleet.now.ttl_ms * (Map::kParts / control::steering::kStep);
-  const std::vector<ServedClients> now = served(fleet.map, world, std::nullopt),
-                                   then = served(after, world, std::nullopt);
+  forecast.min_duration_ms = fleet.now.ttl_ms * (SteeringMap::kParts / control::steering::kMaxPartsPerStep);
+  const std::vector<RegionClientStats> now = client_stats_by_region(fleet.map, world, std::nullopt),
+                                       then = client_stats_by_region(after, world, std::nullopt);
   for (std::size_t i = 0; i < now.size(); ++i) {
     const auto& each = *world.regions()[i];
     forecast.regions.push_back({each.name, now[i].load, then[i].load, each.capacity});
     forecast.all += now[i].load;
   }
   add_moves(fleet.map, after, world, forecast);
-  forecast.doubts = doubts_about(fleet, sight, region);
+  forecast.caveats = doubts_about(fleet, views, region);
   return forecast;
 }
 
@@ -102,7 +104,7 @@ std::string to_text(const DrainForecast& forecast) {
   const double all = std::max(forecast.all, 1e-9);
   std::string text = "Draining " + forecast.region + " would move " + percent_text(forecast.moved / all) +
                      " of all clients. That takes at least " +
-                     drill::duration_text(forecast.least_ms * 1000) + ".\n";
+                     drill::format_duration_us(forecast.min_duration_ms * 1000) + ".\n";
   if (forecast.moved_elsewhere / all > 0.0005)
     text += percent_text(forecast.moved_elsewhere / all) +
             " would move between the other regions, to make room.\n";
@@ -112,27 +114,31 @@ std::string to_text(const DrainForecast& forecast) {
     rows.push_back({each.name, percent_text(each.now / all), percent_text(each.then / all),
                     each.capacity > 0 ? load_text(each.then, each.capacity) : "no limit known",
                     each.capacity > 0 ? percent_text(each.then / each.capacity) : "-",
-                    each.gets.empty() ? "-" : countries_text(each.gets)});
+                    each.gained_by_country.empty() ? "-" : countries_text(each.gained_by_country)});
   }
-  text += "\n" + table(rows);
-  if (!forecast.doubts.empty()) text += "\n";
-  for (const std::string& doubt : forecast.doubts) text += doubt + "\n";
+  text += "\n" + format_table(rows);
+  if (!forecast.caveats.empty()) text += "\n";
+  for (const std::string& doubt : forecast.caveats) text += doubt + "\n";
   return text;
 }
 
 std::string to_json(const DrainForecast& forecast) {
   std::string text;
   wire::JsonWriter to(text);
-  to.begin_object().key("region").string(forecast.region).key("load").number(whole(forecast.all));
-  to.key("moved").number(whole(forecast.moved));
-  to.key("moved_elsewhere").number(whole(forecast.moved_elsewhere));
-  to.key("least_ms").integer(forecast.least_ms).key("regions").begin_array();
+  to.begin_object().key("region").string(forecast.region).key("load").number(round_to_uint(forecast.all));
+  to.key("moved").number(round_to_uint(forecast.moved));
+  to.key("moved_elsewhere").number(round_to_uint(forecast.moved_elsewhere));
+  to.key("least_ms").integer(forecast.min_duration_ms).key("regions").begin_array();
   for (const DrainForecast::Region& each : forecast.regions) {
-    to.begin_object().key("name").string(each.name).key("load_now").number(whole(each.now));
-    to.key("load_then").number(whole(each.then)).key("capacity").number(whole(each.capacity)).end_object();
+    to.begin_object().key("name").string(each.name).key("load_now").number(round_to_uint(each.now));
+    to.key("load_then")
+        .number(round_to_uint(each.then))
+        .key("capacity")
+        .number(round_to_uint(each.capacity))
+        .end_object();
   }
   to.end_array().key("doubts").begin_array();
-  for (const std::string& doubt : forecast.doubts) to.string(doubt);
+  for (const std::string& doubt : forecast.caveats) to.string(doubt);
   to.end_array().end_object();
   return text + "\n";
 }

@@ -14,23 +14,23 @@ namespace meridian::cli {
 struct DrainForecast {
   struct Region {
     std::string name;
-    double now = 0, then = 0;                 // requests/s
-    double capacity = 0;                      // 0: no limit is known
-    std::map<std::string, double> gets = {};  // requests/s of its new clients, by country
+    double now = 0, then = 0;                              // requests/s
+    double capacity = 0;                                   // 0: no limit is known
+    std::map<std::string, double> gained_by_country = {};  // requests/s of its new clients, by country
   };
   std::string region;
   std::vector<Region> regions;
-  double all = 0;                   // requests/s of all clients
-  double moved = 0;                 // of those who leave the region
-  double moved_elsewhere = 0;       // of others, who make room
-  std::int64_t least_ms = 0;        // the shortest time in which all clients can move
-  std::vector<std::string> doubts;  // the unknowns of the forecast
+  double all = 0;                    // requests/s of all clients
+  double moved = 0;                  // of those who leave the region
+  double moved_elsewhere = 0;        // of others, who make room
+  std::int64_t min_duration_ms = 0;  // the shortest time in which all clients can move
+  std::vector<std::string> caveats;  // the unknowns of the forecast
 };
 
 // An error says why the region should not be drained now: another one is lost, drains, or has no room.
 // `sight`: the regions as the control plane sees them.
-[[nodiscard]] Result<DrainForecast> forecast_drain(const FleetMap& fleet,
-                                                   const std::vector<drill::RegionSight>& sight,
+[[nodiscard]] Result<DrainForecast> forecast_drain(const FleetSteeringMap& fleet,
+                                                   const std::vector<drill::RegionView>& views,
                                                    const std::string& region);
 
 std::string to_text(const DrainForecast& forecast);

@@ -8,7 +8,7 @@ namespace meridian::cli {
 
 // Replaces a duration in the format of configurations by milliseconds. Returns an error message, or "". A
 // bare number is refused, as it would be taken for seconds.
-inline std::string take_duration(std::string& text) {
+inline std::string convert_duration_to_ms(std::string& text) {
   if (const auto ms = config::parse(config::Milliseconds{}, text)) {
     text = std::to_string(*ms);
     return {};

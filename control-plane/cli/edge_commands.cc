@@ -18,7 +18,7 @@ std::string words_of(const wire::Json& json, std::string_view name) {
 }
 
 std::string path_of(const Options& options, std::string_view behind = "") {
-  return "/v1/edges/" + encoded(options.name) + std::string(behind);
+  return "/v1/edges/" + url_encode(options.name) + std::string(behind);
 }
 
 std::string region_query(const Options& options) { return options.is_new_region ? "?new_region=true" : ""; }
@@ -47,7 +47,7 @@ Result<std::string> edge_body(const Options& options, bool is_new) {
     writer.key("labels").begin_object();
     for (const std::string& label : options.labels) {
       const std::size_t equals = label.find('=');
-      if (equals == std::string::npos) return wrong("--label " + label + ": must be name=value");
+      if (equals == std::string::npos) return user_error("--label " + label + ": must be name=value");
       writer.key(label.substr(0, equals));
       if (!is_new && equals + 1 == label.size()) {
         writer.raw("null");
@@ -73,56 +73,58 @@ Result<void> show_token(const Options& options, const Result<wire::Json>& made) 
       stderr,
       "Write this join token to the file that control.join_token names on the edge. The token admits this "
       "edge alone, works once, and is not shown again.\n");
-  print(text_of(*made, "token") + "\n");
+  print(json_member_text(*made, "token") + "\n");
   return {};
 }
 
-Result<void> add_edge(Session& session, const Options& options) {
+Result<void> add_edge(ApiSession& session, const Options& options) {
   const auto body = edge_body(options, true);
   if (!body) return Failure(body.error());
-  return show_token(options, session.ask("POST", "/v1/edges" + region_query(options), *body));
+  return show_token(options, session.request_json("POST", "/v1/edges" + region_query(options), *body));
 }
 
-Result<void> set_edge(Session& session, const Options& options) {
+Result<void> set_edge(ApiSession& session, const Options& options) {
   const auto body = edge_body(options, false);
   if (!body) return Failure(body.error());
-  if (*body == "{}") return wrong("name what to change: --region, --address, --peer, --label or --weight");
-  return show(options, session.ask("PATCH", path_of(options, region_query(options)), *body),
+  if (*body == "{}")
+    return user_error("name what to change: --region, --address, --peer, --label or --weight");
+  return show(options, session.request_json("PATCH", path_of(options, region_query(options)), *body),
               options.name + " was changed\n");
 }
 
-Result<void> show_edge(Session& session, const Options& options) {
-  const auto edge = session.ask("GET", path_of(options));
+Result<void> show_edge(ApiSession& session, const Options& options) {
+  const auto edge = session.request_json("GET", path_of(options));
   if (!edge || options.json) return show(options, edge, "");
   std::vector<std::vector<std::string>> rows;
   const auto add = [&](std::string name, std::string value) {
     if (!value.empty()) rows.push_back({std::move(name), std::move(value)});
   };
   for (const std::string_view name : {"name", "region", "state", "peer", "weight", "draining"})
-    add(std::string(name), text_of(*edge, name));
+    add(std::string(name), json_member_text(*edge, name));
   add("addresses", words_of(*edge, "addresses"));
   const wire::Json* const labels = edge->find("labels");
   for (std::size_t i = 0; labels != nullptr && i < labels->names().size(); ++i)
     add("label", labels->names()[i] + "=" + labels->items()[i].text());
-  add("applied", text_of(*edge, "applied_seq"));
-  add("lag", text_of(*edge, "lag"));
+  add("applied", json_member_text(*edge, "applied_seq"));
+  add("lag", json_member_text(*edge, "lag"));
   if (const wire::Json* const report = edge->find("report")) {
     const wire::Json* const config = report->find("config");
     const wire::Json* const refused = config == nullptr ? nullptr : config->find("refused");
-    if (config != nullptr) add("configuration", text_of(*config, "version"));
-    if (refused != nullptr) add("refuses", text_of(*refused, "version") + ": " + text_of(*refused, "why"));
-    add("release", text_of(*report, "version"));
-    add("requests/s", text_of(*report, "requests_per_s"));
-    add("errors/s", text_of(*report, "errors_per_s"));
-    add("hit ratio", text_of(*report, "hit_ratio"));
+    if (config != nullptr) add("configuration", json_member_text(*config, "version"));
+    if (refused != nullptr)
+      add("refuses", json_member_text(*refused, "version") + ": " + json_member_text(*refused, "why"));
+    add("release", json_member_text(*report, "version"));
+    add("requests/s", json_member_text(*report, "requests_per_s"));
+    add("errors/s", json_member_text(*report, "errors_per_s"));
+    add("hit ratio", json_member_text(*report, "hit_ratio"));
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
-Result<void> list_edges(Session& session, const Options& options) {
-  const std::string query = options.region.empty() ? "" : "?region=" + encoded(options.region);
-  const auto edges = session.list("/v1/edges" + query, "edges");
+Result<void> list_edges(ApiSession& session, const Options& options) {
+  const std::string query = options.region.empty() ? "" : "?region=" + url_encode(options.region);
+  const auto edges = session.fetch_all_pages("/v1/edges" + query, "edges");
   if (!edges) return Failure(edges.error());
   if (options.json) {
     std::string text;
@@ -140,33 +142,35 @@ Result<void> list_edges(Session& session, const Options& options) {
     const wire::Json* const report = edge.find("report");
     const wire::Json& said = report == nullptr ? kNothing : *report;
     const wire::Json* const config = said.find("config");
-    rows.push_back({text_of(edge, "name"), text_of(edge, "region"), text_of(edge, "state"),
-                    text_of(edge, "applied_seq"), text_of(edge, "lag"),
-                    config == nullptr ? "" : text_of(*config, "version"), text_of(said, "hit_ratio"),
-                    text_of(said, "requests_per_s"), text_of(said, "version"), words_of(edge, "addresses")});
+    rows.push_back({json_member_text(edge, "name"), json_member_text(edge, "region"),
+                    json_member_text(edge, "state"), json_member_text(edge, "applied_seq"),
+                    json_member_text(edge, "lag"),
+                    config == nullptr ? "" : json_member_text(*config, "version"),
+                    json_member_text(said, "hit_ratio"), json_member_text(said, "requests_per_s"),
+                    json_member_text(said, "version"), words_of(edge, "addresses")});
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
-Result<void> show_authorities(Session& session, const Options& options) {
-  const auto answer = session.ask("GET", "/v1/authority");
+Result<void> show_authorities(ApiSession& session, const Options& options) {
+  const auto answer = session.request_json("GET", "/v1/authority");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"NUMBER", "STATE", "UNTIL (UTC)", "FINGERPRINT"}};
   const wire::Json* const all = answer->find("authorities");
   for (std::size_t i = 0; all != nullptr && i < all->items().size(); ++i) {
     const wire::Json& each = all->items()[i];
-    const bool signs = text_of(each, "number") == text_of(*answer, "signs");
+    const bool signs = json_member_text(each, "number") == json_member_text(*answer, "signs");
     const wire::Json* const until = each.find("until_ms");
     const auto until_ms =
         static_cast<std::int64_t>(until == nullptr ? 0 : until->number(INT64_MAX).value_or(0));
-    rows.push_back({text_of(each, "number"),
-                    signs                                  ? "signs"
-                    : text_of(each, "announced") == "true" ? "trusted"
-                                                           : "being announced",
-                    time_text(until_ms), text_of(each, "fingerprint")});
+    rows.push_back({json_member_text(each, "number"),
+                    signs                                           ? "signs"
+                    : json_member_text(each, "announced") == "true" ? "trusted"
+                                                                    : "being announced",
+                    format_utc_time(until_ms), json_member_text(each, "fingerprint")});
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
@@ -176,8 +180,8 @@ bool is_edge_command(Options::Command command) {
   return command >= Options::Command::kEdgeAdd && command <= Options::Command::kAuthorityRotate;
 }
 
-Result<void> show_dead_letters(Session& session, const Options& options) {
-  const auto answer = session.ask("GET", "/v1/dead-letters");
+Result<void> show_dead_letters(ApiSession& session, const Options& options) {
+  const auto answer = session.request_json("GET", "/v1/dead-letters");
   if (!answer || options.json) return show(options, answer, "");
   std::vector<std::vector<std::string>> rows = {{"TIME (UTC)", "PURGE", "EDGE", "APPLIED AS", "WHY"}};
   const wire::Json* const all = answer->find("dead_letters");
@@ -185,14 +189,14 @@ Result<void> show_dead_letters(Session& session, const Options& options) {
     const wire::Json& each = all->items()[i];
     const wire::Json* const time = each.find("time_ms");
     const auto time_ms = static_cast<std::int64_t>(time == nullptr ? 0 : time->number(INT64_MAX).value_or(0));
-    rows.push_back({time_text(time_ms), text_of(each, "purge"), text_of(each, "edge"), text_of(each, "to"),
-                    text_of(each, "why")});
+    rows.push_back({format_utc_time(time_ms), json_member_text(each, "purge"), json_member_text(each, "edge"),
+                    json_member_text(each, "to"), json_member_text(each, "why")});
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
-Result<void> run_edge(Session& session, const Options& options) {
+Result<void> run_edge_command(ApiSession& session, const Options& options) {
   using Command = Options::Command;
   switch (options.command) {
     case Command::kEdgeAdd:
@@ -202,27 +206,27 @@ Result<void> run_edge(Session& session, const Options& options) {
     case Command::kEdgeShow:
       return show_edge(session, options);
     case Command::kEdgeToken:
-      return show_token(options, session.ask("POST", path_of(options, "/token")));
+      return show_token(options, session.request_json("POST", path_of(options, "/token")));
     case Command::kEdgeList:
       return list_edges(session, options);
     case Command::kEdgeDrain:
-      return show(options, session.ask("PATCH", path_of(options), R"({"draining":true})"),
+      return show(options, session.request_json("PATCH", path_of(options), R"({"draining":true})"),
                   options.name + " is being drained\n");
     case Command::kEdgeUndrain:
-      return show(options, session.ask("PATCH", path_of(options), R"({"draining":false})"),
+      return show(options, session.request_json("PATCH", path_of(options), R"({"draining":false})"),
                   options.name + " is no longer drained\n");
     case Command::kEdgeRemove:
-      return show(options, session.ask("DELETE", path_of(options)), options.name + " was removed\n");
+      return show(options, session.request_json("DELETE", path_of(options)), options.name + " was removed\n");
     case Command::kEdgeRevoke:
-      return show(options, session.ask("POST", path_of(options, "/revoke")),
+      return show(options, session.request_json("POST", path_of(options, "/revoke")),
                   "the certificates of " + options.name + " are revoked\n");
     case Command::kAuthorityShow:
       return show_authorities(session, options);
     default: {
-      const auto made = session.ask("POST", "/v1/authority/rotate");
+      const auto made = session.request_json("POST", "/v1/authority/rotate");
       return show(options, made,
-                  made ? "authority " + text_of(*made, "number") +
-                             " signs from now on: " + text_of(*made, "fingerprint") + "\n"
+                  made ? "authority " + json_member_text(*made, "number") +
+                             " signs from now on: " + json_member_text(*made, "fingerprint") + "\n"
                        : "");
     }
   }

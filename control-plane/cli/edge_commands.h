@@ -6,10 +6,10 @@
 namespace meridian::cli {
 
 // The commands about edges and the cluster's authority.
-[[nodiscard]] Result<void> run_edge(Session& session, const Options& options);
+[[nodiscard]] Result<void> run_edge_command(ApiSession& session, const Options& options);
 bool is_edge_command(Options::Command command);
 
 // Lists the purges that edges had to widen.
-[[nodiscard]] Result<void> show_dead_letters(Session& session, const Options& options);
+[[nodiscard]] Result<void> show_dead_letters(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

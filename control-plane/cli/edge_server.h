@@ -12,11 +12,12 @@ namespace meridian::cli {
 
 // Where clients reach an edge (a member of GET /v1/edges) by the URL's scheme; "" when the edge has declared
 // no such address.
-std::string address_for(const wire::Json& edge, std::string_view url);
+std::string edge_address_for_url(const wire::Json& edge, std::string_view url);
 // The target of a URL, such as "/a?b".
-std::string target_of(std::string_view url);
+std::string url_request_target(std::string_view url);
 // The server at this address, asked for the site of the URL.
-[[nodiscard]] Result<http::ClientServer> server_for(const std::string& address, std::string_view url,
-                                                    const std::shared_ptr<TlsClientContext>& tls);
+[[nodiscard]] Result<http::ServerEndpoint> edge_server_for_url(const std::string& address,
+                                                               std::string_view url,
+                                                               const std::shared_ptr<TlsClientContext>& tls);
 
 }  // namespace meridian::cli

@@ -19,35 +19,35 @@
 namespace meridian::cli {
 namespace {
 
-using control::steering::Map;
 using control::steering::Region;
-using control::steering::Snapshot;
+using control::steering::SteeringMap;
+using control::steering::SteeringSnapshot;
 
 Result<std::string> host_in(const std::string& url) {
   const std::size_t mark = url.find("://");
   const std::string_view rest = std::string_view(url).substr(mark == std::string::npos ? 0 : mark + 3);
   std::string host;
-  if (!http::host_of(rest.substr(0, rest.find_first_of("/?#")), host) || host.empty())
-    return wrong("'" + url +
-                 "' has no host; allowed: a URL such as https://www.example.test/shop, or a host");
+  if (!http::extract_host(rest.substr(0, rest.find_first_of("/?#")), host) || host.empty())
+    return user_error("'" + url +
+                      "' has no host; allowed: a URL such as https://www.example.test/shop, or a host");
   return host;
 }
 
 using Lines = std::vector<std::pair<std::string, std::string>>;
 
-std::string place_text(const geo::Located& found, const geo::Area& area) {
-  if (found.place.country.unknown() && !found.place.at)
+std::string place_text(const geo::LocatedNetwork& found, const geo::Area& area) {
+  if (found.place.country.is_unknown() && !found.place.at)
     return "unknown; --geo FILE names a database file that may know it";
   return found.place.country.text() + ", area " + std::string(area.name) + ", as all of " +
          found.network.to_string();
 }
 
 // What is said of the region that a client is sent to.
-void explain_region(const Map& map, const Snapshot& now, Map::ClassId of, geo::AreaId area,
-                    const std::string& name, Lines& to) {
+void explain_region(const SteeringMap& map, const SteeringSnapshot& now, SteeringMap::ClassId of,
+                    geo::AreaId area, const std::string& name, Lines& to) {
   const Region& region = *std::find_if(now.regions.begin(), now.regions.end(),
                                        [&](const Region& each) { return each.name == name; });
-  const auto passed = passed_over(map, now, of, area, name);
+  const auto passed = explain_skipped_regions(map, now, of, area, name);
   const bool is_first =
       std::find(region.first_for.begin(), region.first_for.end(), area) != region.first_for.end();
   to.emplace_back("decided by", is_first         ? "`first_for` of the region, which names the area"
@@ -57,22 +57,23 @@ void explain_region(const Map& map, const Snapshot& now, Map::ClassId of, geo::A
 }
 
 // Any edge of the region may get the request. What each has stored decides where the response comes from.
-Result<void> name_edges(Session& session, const std::string& region, const std::string& url, Lines& to) {
-  Result<std::vector<wire::Json>> edges = session.list("/v1/edges?region=" + encoded(region), "edges");
+Result<void> name_edges(ApiSession& session, const std::string& region, const std::string& url, Lines& to) {
+  Result<std::vector<wire::Json>> edges =
+      session.fetch_all_pages("/v1/edges?region=" + url_encode(region), "edges");
   if (!edges) return Failure(edges.error());
   std::erase_if(*edges, [](const wire::Json& edge) {
-    const std::string state = text_of(edge, "state");
+    const std::string state = json_member_text(edge, "state");
     return state != "up" && state != "late";
   });
   if (edges->empty()) to.emplace_back("edges", "no edge of the region reports");
   if (url.find("://") == std::string::npos) {
     for (const wire::Json& edge : *edges)
-      to.emplace_back("edge " + text_of(edge, "name"), "may get the request");
+      to.emplace_back("edge " + json_member_text(edge, "name"), "may get the request");
     return {};
   }
-  const Result<std::vector<StoredCopy>> copies = stored_copies(*edges, url);
+  const Result<std::vector<EdgeCacheStatus>> copies = probe_edge_caches(*edges, url);
   if (!copies) return Failure(copies.error());
-  for (const StoredCopy& copy : *copies) to.emplace_back("edge " + copy.edge, copy.copy);
+  for (const EdgeCacheStatus& copy : *copies) to.emplace_back("edge " + copy.edge, copy.copy);
   return {};
 }
 
@@ -80,7 +81,7 @@ void print_lines(const Lines& lines, bool as_json) {
   if (!as_json) {
     std::vector<std::vector<std::string>> rows;
     for (const auto& [name, value] : lines) rows.push_back({name, value});
-    return print(table(rows));
+    return print(format_table(rows));
   }
   std::string text;
   wire::JsonWriter to(text);
@@ -92,19 +93,21 @@ void print_lines(const Lines& lines, bool as_json) {
 
 }  // namespace
 
-Result<void> explain(const Options& options) {
+Result<void> explain_steering(const Options& options) {
   const Result<SocketAddress> client = SocketAddress::from_ip(options.address, 0);
   if (!client)
-    return wrong("--client: '" + options.address + "' is not an address; allowed: one such as 192.0.2.7");
+    return user_error("--client: '" + options.address +
+                      "' is not an address; allowed: one such as 192.0.2.7");
   const Result<std::string> host = host_in(options.url);
   if (!host) return Failure(host.error());
-  std::unique_ptr<Session> session;
+  std::unique_ptr<ApiSession> session;
   if (options.file.empty()) {
-    Result<std::unique_ptr<Session>> opened = open_session(options);
+    Result<std::unique_ptr<ApiSession>> opened = open_session(options);
     if (!opened) return Failure(opened.error());
     session = *std::move(opened);
   }
-  const Result<FleetMap> served = session != nullptr ? live_map(*session) : map_of_file(options.file);
+  const Result<FleetSteeringMap> served =
+      session != nullptr ? fetch_current_map(*session) : map_from_config_file(options.file);
   if (!served) return Failure(served.error());
   const config::FleetConfig& fleet = served->fleet;
   std::vector<std::string> regions;
@@ -112,19 +115,20 @@ Result<void> explain(const Options& options) {
   const config::RegionHosts region_hosts(fleet.sites, regions);
   const auto named = region_hosts.find(*host);
   const config::SiteConfig* const site = site_of_host(fleet, named ? std::string(named->host) : *host);
-  if (site == nullptr) return wrong("no site in " + served->source + " has the host " + *host);
-  const Result<geo::Locator> locator = locator_of(fleet, options.databases);
+  if (site == nullptr) return user_error("no site in " + served->source + " has the host " + *host);
+  const Result<geo::Locator> locator = build_geo_locator(fleet, options.databases);
   if (!locator) return Failure(locator.error());
 
-  const Snapshot& now = served->now;
-  const Map& map = served->map;
-  const Map::ClassId of = map.class_of(control::steering::fence_of(*site)).value_or(0);
-  const geo::Located found = locator->find(*client);
-  const geo::AreaId area = geo::area_of(found.place.country, found.place.at);
+  const SteeringSnapshot& now = served->now;
+  const SteeringMap& map = served->map;
+  const SteeringMap::ClassId of =
+      map.find_site_class(control::steering::site_region_constraint(*site)).value_or(0);
+  const geo::LocatedNetwork found = locator->find(*client);
+  const geo::AreaId area = geo::nearest_area(found.place.country, found.place.at);
   // While the region takes no clients, its name leads to where the site's own host does.
-  const Region* const by_host = named ? region_by_hand(now, map.classes()[of], named->region) : nullptr;
+  const Region* const by_host = named ? find_pinned_region(now, map.classes()[of], named->region) : nullptr;
   const Region* const by_hand =
-      by_host != nullptr ? by_host : region_by_hand(now, map.classes()[of], found.place.region);
+      by_host != nullptr ? by_host : find_pinned_region(now, map.classes()[of], found.place.region);
   const std::string region =
       by_hand != nullptr ? by_hand->name
                          : map.regions()[map.region_for(of, area, steering::network_hash(*client))].name;
@@ -137,7 +141,7 @@ Result<void> explain(const Options& options) {
   } else {
     explain_region(map, now, of, area, region, lines);
   }
-  const std::string sent_to = named ? "" : region_hosts.name_of(region, *host);
+  const std::string sent_to = named ? "" : region_hosts.regional_name(region, *host);
   if (!sent_to.empty() && config::redirects_to_regions(*site))
     lines.emplace_back("redirect", "edges of other regions send the client to " + sent_to +
                                        " where `region_redirect` is enabled");

@@ -6,6 +6,6 @@
 namespace meridian::cli {
 
 // `meridian explain`: to which region a client is sent, and why.
-[[nodiscard]] Result<void> explain(const Options& options);
+[[nodiscard]] Result<void> explain_steering(const Options& options);
 
 }  // namespace meridian::cli

@@ -14,30 +14,33 @@ std::string with_one_digit(double number) {
 
 }  // namespace
 
-std::uint64_t whole(double number) { return static_cast<std::uint64_t>(std::llround(std::max(0.0, number))); }
+std::uint64_t round_to_uint(double number) {
+  return static_cast<std::uint64_t>(std::llround(std::max(0.0, number)));
+}
 
 std::string percent_text(double share) { return with_one_digit(share * 100) + " %"; }
 
-std::string kilometres_text(double kilometres) { return std::to_string(whole(kilometres)) + " km"; }
+std::string kilometres_text(double kilometres) { return std::to_string(round_to_uint(kilometres)) + " km"; }
 
-std::string people_text(double thousands) {
+std::string population_text(double thousands) {
   constexpr double kMillion = 1000;
-  return thousands < kMillion ? std::to_string(whole(thousands)) + " k"
+  return thousands < kMillion ? std::to_string(round_to_uint(thousands)) + " k"
                               : with_one_digit(thousands / kMillion) + " M";
 }
 
 std::string load_text(double load, double capacity) {
-  return capacity > 0 ? std::to_string(whole(load)) + " of " + std::to_string(whole(capacity)) + "/s"
-                      : "no limit";
+  return capacity > 0
+             ? std::to_string(round_to_uint(load)) + " of " + std::to_string(round_to_uint(capacity)) + "/s"
+             : "no limit";
 }
 
-std::string some_of(const std::vector<std::string>& names) {
-  constexpr std::size_t kMostNamed = 8;
+std::string abbreviated_list(const std::vector<std::string>& names) {
+  constexpr std::size_t kMaxNamed = 8;
   std::string text;
-  for (std::size_t i = 0; i < names.size() && i < kMostNamed; ++i)
+  for (std::size_t i = 0; i < names.size() && i < kMaxNamed; ++i)
     text.append(text.empty() ? "" : ", ").append(names[i]);
-  return names.size() <= kMostNamed ? text
-                                    : text + " and " + std::to_string(names.size() - kMostNamed) + " more";
+  return names.size() <= kMaxNamed ? text
+                                   : text + " and " + std::to_string(names.size() - kMaxNamed) + " more";
 }
 
 }  // namespace meridian::cli

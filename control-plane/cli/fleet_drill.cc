@@ -32,9 +32,9 @@ std::string url_of(const config::FleetConfig& fleet) {
   return {};
 }
 
-Result<drill::World> world_of(const FleetMap& fleet, const DrainForecast& forecast, const drill::Ask& ask,
-                              const Options& options) {
-  const Result<std::vector<wire::Json>> edges = drill::edges_of(ask);
+Result<drill::DrillTopology> world_of(const FleetSteeringMap& fleet, const DrainForecast& forecast,
+                                      const drill::ApiRequestFn& ask, const Options& options) {
+  const Result<std::vector<wire::Json>> edges = drill::fetch_edges(ask);
   if (!edges) return Failure(edges.error());
   std::vector<drill::Region> regions;
   for (const DrainForecast::Region& each : forecast.regions) {
@@ -49,47 +49,49 @@ Result<drill::World> world_of(const FleetMap& fleet, const DrainForecast& foreca
       region.edges.push_back({"", address, ""});
     }
   }
-  Result<drill::World> world = fleet_world(std::move(regions), *edges, options.drill.name_servers);
+  Result<drill::DrillTopology> world =
+      topology_from_fleet(std::move(regions), *edges, options.drill.name_servers);
   if (world) world->login = options.login_file.empty() ? login_file() : options.login_file;
   return world;
 }
 
 }  // namespace
 
-Result<drill::Outcome> drill_fleet(const Options& options, const drill::OpenFleet& open_fleet,
-                                   bool has_colours) {
-  drill::Plan plan = options.drill;
-  if (const std::string why = why_only_in_labs(plan.kind); !why.empty()) return wrong(why);
-  if (plan.pace().rate > drill::kMostFleetRate)
-    return wrong("--rate " + std::to_string(plan.pace().rate) + ": a real fleet gets at most " +
-                 std::to_string(drill::kMostFleetRate) + " requests per second from each client");
+Result<drill::DrillResult> run_fleet_drill(const Options& options, const drill::ApiClientFactory& open_fleet,
+                                           bool has_colours) {
+  drill::DrillOptions plan = options.drill;
+  if (const std::string why = why_only_in_labs(plan.kind); !why.empty()) return user_error(why);
+  if (plan.schedule().rate > drill::kMaxFleetRate)
+    return user_error("--rate " + std::to_string(plan.schedule().rate) + ": a real fleet gets at most " +
+                      std::to_string(drill::kMaxFleetRate) + " requests per second from each client");
   const auto session = open_session(options);
   if (!session) return Failure(session.error());
-  const drill::Ask ask = [&](const std::string& method, const std::string& target, const std::string& body) {
-    return (*session)->ask(method, target, body);
+  const drill::ApiRequestFn ask = [&](const std::string& method, const std::string& target,
+                                      const std::string& body) {
+    return (*session)->request_json(method, target, body);
   };
-  const Result<FleetMap> fleet = live_map(**session);
+  const Result<FleetSteeringMap> fleet = fetch_current_map(**session);
   if (!fleet) return Failure(fleet.error());
-  const Result<std::vector<drill::RegionSight>> sight = drill::look(ask);
+  const Result<std::vector<drill::RegionView>> sight = drill::fetch_region_views(ask);
   if (!sight) return Failure(sight.error());
   Result<DrainForecast> forecast = forecast_drain(*fleet, *sight, plan.region);
   if (!forecast) return Failure(forecast.error());
-  if (plan.pace().for_ms < forecast->least_ms)
-    forecast->doubts.emplace_back("The drill ends before all clients have moved: use a longer --for.");
+  if (plan.schedule().for_ms < forecast->min_duration_ms)
+    forecast->caveats.emplace_back("The drill ends before all clients have moved: use a longer --for.");
   if (plan.url.empty()) plan.url = url_of(fleet->fleet);
-  if (plan.url.empty()) return wrong("no site of the fleet names a host: name one with --url");
+  if (plan.url.empty()) return user_error("no site of the fleet names a host: name one with --url");
   const std::string drain =
-      "drain " + plan.region + " for " + drill::duration_text(plan.pace().for_ms * 1000);
-  if (!plan.is_meant) {
+      "drain " + plan.region + " for " + drill::format_duration_us(plan.schedule().for_ms * 1000);
+  if (!plan.is_confirmed) {
     print(options.json ? to_json(*forecast) : to_text(*forecast));
     return fail(ErrorCode::kRefused, ErrorSource::kOperator,
                 "nothing was done; to " + drain + ", and to send requests to " + plan.url +
                     " meanwhile, add --i-mean-it");
   }
   std::fputs((to_text(*forecast) + "\n").c_str(), stderr);
-  Result<drill::World> world = world_of(*fleet, *forecast, ask, options);
+  Result<drill::DrillTopology> world = world_of(*fleet, *forecast, ask, options);
   if (!world) return Failure(world.error());
-  return drill::rehearse_in_fleet(plan, *std::move(world), open_fleet, has_colours);
+  return drill::run_drain_drill(plan, *std::move(world), open_fleet, has_colours);
 }
 
 }  // namespace meridian::cli

@@ -25,25 +25,25 @@ std::size_t fit_of(const config::HostPattern& pattern, const std::string& host) 
 
 }  // namespace
 
-Result<std::string> read_document(const std::string& file) {
+Result<std::string> read_config_file(const std::string& file) {
   // The limit of a YAML file. A control node accepts less (wire::kMostDocumentBytes).
   constexpr std::size_t kMaxBytes = 8 * config::kMiB;
-  Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, name_of_document(file), kMaxBytes)
+  Result<std::string> text = file == "-" ? read_bounded_fd(STDIN_FILENO, file_display_name(file), kMaxBytes)
                                          : read_bounded_file(file, kMaxBytes);
-  if (!text) return wrong(text.error().context);
+  if (!text) return user_error(text.error().context);
   return text;
 }
 
-std::string name_of_document(const std::string& file) { return file == "-" ? "standard input" : file; }
+std::string file_display_name(const std::string& file) { return file == "-" ? "standard input" : file; }
 
-Result<config::FleetConfig> load_fleet(const std::string& text, const std::string& file) {
-  return config::load_fleet_text(text, name_of_document(file));
+Result<config::FleetConfig> parse_fleet_config(const std::string& text, const std::string& file) {
+  return config::parse_fleet_config(text, file_display_name(file));
 }
 
-Result<config::FleetConfig> read_fleet(const std::string& file) {
-  const Result<std::string> text = read_document(file);
+Result<config::FleetConfig> read_fleet_config(const std::string& file) {
+  const Result<std::string> text = read_config_file(file);
   if (!text) return Failure(text.error());
-  return load_fleet(*text, file);
+  return parse_fleet_config(*text, file);
 }
 
 const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const std::string& host) {
@@ -59,20 +59,22 @@ const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const s
 }
 
 Result<const config::SiteConfig*> site_named(const config::FleetConfig& fleet, const std::string& name) {
-  constexpr std::size_t kMostNamed = 10;
+  constexpr std::size_t kMaxNamed = 10;
   std::string names;
   for (const config::SiteConfig& site : fleet.sites) {
     if (site.name == name) return &site;
-    if (&site - fleet.sites.data() < static_cast<std::ptrdiff_t>(kMostNamed))
+    if (&site - fleet.sites.data() < static_cast<std::ptrdiff_t>(kMaxNamed))
       names.append(names.empty() ? "" : ", ").append(site.name);
   }
-  return wrong("the document has no site '" + name + "'; it has " + names +
-               (fleet.sites.size() > kMostNamed ? " and others" : ""));
+  return user_error("the document has no site '" + name + "'; it has " + names +
+                    (fleet.sites.size() > kMaxNamed ? " and others" : ""));
 }
 
-Result<geo::Locator> locator_of(const config::FleetConfig& fleet, const std::vector<std::string>& databases) {
-  const geo::Keeper::Sources sources = config::geo_sources({}, fleet.places);
-  std::vector<std::shared_ptr<const geo::Layer>> layers = {geo::layer_by_hand(sources.by_hand)};
+Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,
+                                       const std::vector<std::string>& databases) {
+  const geo::DatabaseReloader::Sources sources = config::geo_sources({}, fleet.places);
+  std::vector<std::shared_ptr<const geo::LocationTable>> layers = {
+      geo::table_from_networks(sources.configured_networks)};
   for (const std::string& file : databases) {
     const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());

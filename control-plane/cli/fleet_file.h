@@ -11,12 +11,13 @@
 namespace meridian::cli {
 
 // `file`: "-" stands for standard input.
-[[nodiscard]] Result<std::string> read_document(const std::string& file);
+[[nodiscard]] Result<std::string> read_config_file(const std::string& file);
 // The name of the file in messages.
-std::string name_of_document(const std::string& file);
+std::string file_display_name(const std::string& file);
 // Errors name the file.
-[[nodiscard]] Result<config::FleetConfig> load_fleet(const std::string& text, const std::string& file);
-[[nodiscard]] Result<config::FleetConfig> read_fleet(const std::string& file);
+[[nodiscard]] Result<config::FleetConfig> parse_fleet_config(const std::string& text,
+                                                             const std::string& file);
+[[nodiscard]] Result<config::FleetConfig> read_fleet_config(const std::string& file);
 
 // The site that serves a host; nullptr: none does.
 const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const std::string& host);
@@ -25,7 +26,7 @@ const config::SiteConfig* site_of_host(const config::FleetConfig& fleet, const s
                                                            const std::string& name);
 
 // A locator for the places of the document and these database files.
-[[nodiscard]] Result<geo::Locator> locator_of(const config::FleetConfig& fleet,
-                                              const std::vector<std::string>& databases);
+[[nodiscard]] Result<geo::Locator> build_geo_locator(const config::FleetConfig& fleet,
+                                                     const std::vector<std::string>& databases);
 
 }  // namespace meridian::cli

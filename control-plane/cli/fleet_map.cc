@@ -13,18 +13,18 @@
 namespace meridian::cli {
 namespace {
 
-Failure not_a_map(const std::string& why) { return wrong("the server's answer is not a map: " + why); }
+Failure not_a_map(const std::string& why) { return user_error("the server's answer is not a map: " + why); }
 
 // What the control plane says of the regions.
-Result<void> take_regions(const wire::Json& answer, control::steering::Snapshot& to) {
+Result<void> apply_region_states(const wire::Json& answer, control::steering::SteeringSnapshot& to) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr) return not_a_map("`regions` is missing");
   std::vector<std::string> draining;
   for (const wire::Json& region : regions->items()) {
     const Result<wire::Verdict> verdict = wire::parse_verdict(region);
     if (!verdict) return not_a_map(verdict.error().context);
-    add_verdict(*verdict, to);
-    if (text_of(region, "draining") == "true") draining.push_back(verdict->region);
+    apply_health_verdict(*verdict, to);
+    if (json_member_text(region, "draining") == "true") draining.push_back(verdict->region);
   }
   set_draining(draining, to);
   return {};
@@ -32,41 +32,42 @@ Result<void> take_regions(const wire::Json& answer, control::steering::Snapshot&
 
 }  // namespace
 
-Result<FleetMap> map_of_file(const std::string& file) {
-  Result<config::FleetConfig> fleet = read_fleet(file);
+Result<FleetSteeringMap> map_from_config_file(const std::string& file) {
+  Result<config::FleetConfig> fleet = read_fleet_config(file);
   if (!fleet) return Failure(fleet.error());
-  if (fleet->regions.empty()) return wrong(file + " has no `regions`, so that any edge serves every client");
-  FleetMap made{file, *std::move(fleet), {}, {}};
-  made.now = control::steering::snapshot_of(made.fleet);
+  if (fleet->regions.empty())
+    return user_error(file + " has no `regions`, so that any edge serves every client");
+  FleetSteeringMap made{file, *std::move(fleet), {}, {}};
+  made.now = control::steering::make_steering_snapshot(made.fleet);
   made.now.now_ms = system_clock().wall_ms();
-  made.map = control::steering::next(steering::Map(), made.now);
+  made.map = control::steering::next_steering_map(steering::SteeringMap(), made.now);
   return made;
 }
 
-Result<FleetMap> live_map(Session& session) {
-  const auto answer = session.ask("GET", "/v1/map");
+Result<FleetSteeringMap> fetch_current_map(ApiSession& session) {
+  const auto answer = session.request_json("GET", "/v1/map");
   if (!answer) return Failure(answer.error());
-  const std::string version = text_of(*answer, "version");
-  const auto document = session.ask("GET", "/v1/config/versions/" + version);
+  const std::string version = json_member_text(*answer, "version");
+  const auto document = session.request_json("GET", "/v1/config/versions/" + version);
   if (!document) return Failure(document.error());
   const std::string source = "version " + version + " of the configuration";
-  Result<config::FleetConfig> fleet = load_fleet(text_of(*document, "document"), source);
+  Result<config::FleetConfig> fleet = parse_fleet_config(json_member_text(*document, "document"), source);
   if (!fleet) return Failure(fleet.error());
-  FleetMap made{source, *std::move(fleet), {}, {}};
-  made.now = control::steering::snapshot_of(made.fleet);
+  FleetSteeringMap made{source, *std::move(fleet), {}, {}};
+  made.now = control::steering::make_steering_snapshot(made.fleet);
   made.now.now_ms = system_clock().wall_ms();
-  if (auto taken = take_regions(*answer, made.now); !taken) return Failure(taken.error());
+  if (auto taken = apply_region_states(*answer, made.now); !taken) return Failure(taken.error());
   if (const wire::Json* const load = answer->find("load")) {
     Result<control::steering::ClientLoad> read = control::steering::ClientLoad::parse(load->to_text());
     if (!read) return not_a_map(read.error().context);
     made.load = *std::move(read);
-    made.load.apply(made.now);
+    made.load.apply_to_snapshot(made.now);
   }
   const wire::Json* const map = answer->find("map");
-  const Result<steering::Map> read = steering::parse_map(map == nullptr ? "" : map->to_text());
+  const Result<steering::SteeringMap> read = steering::parse_map(map == nullptr ? "" : map->to_text());
   if (!read) return not_a_map(read.error().context);
   // The document may be a newer one than that of the map.
-  made.map = without_dead(*read, made.now);
+  made.map = remove_dead_regions(*read, made.now);
   const wire::Json* const seq = answer->find("seq");
   const wire::Json* const since = answer->find("since_ms");
   made.seq = seq == nullptr ? 0 : seq->number().value_or(0);
@@ -74,24 +75,25 @@ Result<FleetMap> live_map(Session& session) {
   return made;
 }
 
-FleetMap with_document(FleetMap map, config::FleetConfig document) {
+FleetSteeringMap with_fleet_config(FleetSteeringMap map, config::FleetConfig document) {
   map.fleet = std::move(document);
-  map.now = control::steering::with_events_of(map.now, control::steering::snapshot_of(map.fleet));
-  map.load.apply(map.now);
+  map.now =
+      control::steering::with_runtime_state_of(map.now, control::steering::make_steering_snapshot(map.fleet));
+  map.load.apply_to_snapshot(map.now);
   return map;
 }
 
-Result<std::unique_ptr<Session>> open_session(const Options& options) {
+Result<std::unique_ptr<ApiSession>> open_session(const Options& options) {
   const auto kept = read_login(options.login_file.empty() ? login_file() : options.login_file);
   if (!kept) return Failure(kept.error());
-  return Session::open(*kept);
+  return ApiSession::open(*kept);
 }
 
-Result<FleetMap> map_of(const Options& options, const std::string& file) {
-  if (!file.empty()) return map_of_file(file);
+Result<FleetSteeringMap> load_steering_map(const Options& options, const std::string& file) {
+  if (!file.empty()) return map_from_config_file(file);
   const auto session = open_session(options);
   if (!session) return Failure(session.error());
-  return live_map(**session);
+  return fetch_current_map(**session);
 }
 
 }  // namespace meridian::cli

@@ -26,7 +26,7 @@ std::string degrees_text(float degrees) {
 Result<void> look_up(const Options& options) {
   const Result<SocketAddress> address = SocketAddress::from_ip(options.address, 0);
   if (!address) return Failure(address.error());
-  std::vector<std::shared_ptr<const geo::Layer>> layers;
+  std::vector<std::shared_ptr<const geo::LocationTable>> layers;
   for (const std::string& file : options.databases) {
     const Result<geo::Database> read = geo::read_database(file, UINT64_MAX);
     if (!read) return Failure(read.error());
@@ -35,7 +35,7 @@ Result<void> look_up(const Options& options) {
       std::cerr << "meridian: " << *old << '\n';
     layers.push_back(read->layer);
   }
-  const geo::Located found = geo::Locator(std::move(layers)).find(*address);
+  const geo::LocatedNetwork found = geo::Locator(std::move(layers)).find(*address);
   const geo::Place& place = found.place;
   std::vector<std::pair<std::string, std::string>> lines = {
       {"country", place.country.text()},
@@ -43,7 +43,7 @@ Result<void> look_up(const Options& options) {
       {"location",
        place.at ? degrees_text(place.at->latitude) + " " + degrees_text(place.at->longitude) : ""},
       {"asn", place.asn == 0 ? "" : std::to_string(place.asn)},
-      {"area", std::string(geo::areas()[geo::area_of(place.country, place.at)].name)},
+      {"area", std::string(geo::areas()[geo::nearest_area(place.country, place.at)].name)},
       {"network", found.network.to_string()}};
   if (options.json) {
     std::string text;
@@ -59,7 +59,7 @@ Result<void> look_up(const Options& options) {
   std::vector<std::vector<std::string>> rows;
   rows.reserve(lines.size());
   for (auto& [name, value] : lines) rows.push_back({name, value.empty() ? "unknown" : std::move(value)});
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
@@ -78,10 +78,10 @@ Error with_advice(Error error, const Options& options) {
 Result<void> show_status(const Options& options) {
   // An admin listener with TLS shows the certificate of the cluster, which names no host.
   const std::string name(options.ca_file.empty() ? "" : wire::kAnyEdge);
-  const auto session = Session::open({{options.edge}, "", options.ca_file}, name);
+  const auto session = ApiSession::open({{options.edge}, "", options.ca_file}, name);
   if (!session) return Failure(session.error());
   std::string body;
-  Result<void> asked = (*session)->bytes("/readyz", [&body](std::string_view piece) {
+  Result<void> asked = (*session)->stream_body("/readyz", [&body](std::string_view piece) {
     body.append(piece);
     return true;
   });
@@ -89,7 +89,8 @@ Result<void> show_status(const Options& options) {
   const Result<wire::Json> answer = wire::Json::parse(body);
   const wire::Json* const files = answer ? answer->find("geo") : nullptr;
   if (files == nullptr)
-    return wrong(options.edge + " is not the admin address of an edge with geo support; see `admin.address`");
+    return user_error(options.edge +
+                      " is not the admin address of an edge with geo support; see `admin.address`");
   if (options.json) {
     print(files->to_text() + "\n");
     return {};
@@ -101,13 +102,13 @@ Result<void> show_status(const Options& options) {
   std::vector<std::vector<std::string>> rows = {{"FILE", "TYPE", "BUILT", "NETWORKS", "TROUBLE"}};
   for (const wire::Json& file : files->items()) {
     std::int64_t built_s = 0;
-    const std::string built = text_of(file, "built_s");
+    const std::string built = json_member_text(file, "built_s");
     std::from_chars(built.data(), built.data() + built.size(), built_s);
-    rows.push_back({text_of(file, "file"), text_of(file, "type"),
-                    built_s == 0 ? "" : time_text(built_s * 1000).substr(0, 10), text_of(file, "networks"),
-                    text_of(file, "trouble")});
+    rows.push_back({json_member_text(file, "file"), json_member_text(file, "type"),
+                    built_s == 0 ? "" : format_utc_time(built_s * 1000).substr(0, 10),
+                    json_member_text(file, "networks"), json_member_text(file, "trouble")});
   }
-  print(table(rows));
+  print(format_table(rows));
   return {};
 }
 
@@ -118,10 +119,10 @@ bool is_geo_command(Options::Command command) {
          command == Options::Command::kGeoLookup;
 }
 
-Result<void> run_geo(const Options& options) {
+Result<void> run_geo_command(const Options& options) {
   if (options.command == Options::Command::kGeoLookup) return look_up(options);
   if (options.command == Options::Command::kGeoStatus) return show_status(options);
-  return fetch_places(options);
+  return fetch_geo_databases(options);
 }
 
 }  // namespace meridian::cli

@@ -6,7 +6,7 @@
 namespace meridian::cli {
 
 // The commands `meridian geo ...`, which need no control plane.
-[[nodiscard]] Result<void> run_geo(const Options& options);
+[[nodiscard]] Result<void> run_geo_command(const Options& options);
 bool is_geo_command(Options::Command command);
 
 }  // namespace meridian::cli

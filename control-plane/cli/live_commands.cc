@@ -24,20 +24,20 @@ constexpr std::array<std::size_t, 7> kRequestWidths = {12, 12, 15, 6, 12, 7, 10}
 std::string query_of(const Options& options, bool is_endless) {
   std::string query = is_endless ? "?follow=true" : "?follow=false";
   for (const auto& [name, value] : options.live) {
-    if (!value.empty()) query.append("&").append(name).append("=").append(encoded(value));
+    if (!value.empty()) query.append("&").append(name).append("=").append(url_encode(value));
   }
   return query;
 }
 
 // Tells which edges answer, whenever that has changed. On standard error, so that the output has
 // requests alone.
-class EdgeNews {
+class EdgeStatusPrinter {
  public:
-  void take(const wire::Json& edges) {
-    const std::string missing = missing_edges(edges);
+  void update(const wire::Json& edges) {
+    const std::string missing = describe_missing_edges(edges);
     std::string news =
-        missing.empty() ? text_of(edges, "answering") + " edges answer" : "warning: " + missing;
-    if (news != told_) std::fprintf(stderr, "meridian: %s\n", without_controls(news, '?').c_str());
+        missing.empty() ? json_member_text(edges, "answering") + " edges answer" : "warning: " + missing;
+    if (news != told_) std::fprintf(stderr, "meridian: %s\n", replace_control_chars(news, '?').c_str());
     told_ = std::move(news);
   }
 
@@ -53,15 +53,15 @@ Failure ended_by_server() {
 
 }  // namespace
 
-std::string missing_edges(const wire::Json& edges) {
+std::string describe_missing_edges(const wire::Json& edges) {
   std::vector<std::string> silent;
   if (const wire::Json* const names = edges.find("silent")) {
     for (const wire::Json& name : names->items()) silent.push_back(name.text());
   }
   std::string text;
   if (!silent.empty()) {
-    text = text_of(edges, "answering") + " of " + text_of(edges, "asked") +
-           " edges answer; these do not: " + some_of(silent);
+    text = json_member_text(edges, "answering") + " of " + json_member_text(edges, "asked") +
+           " edges answer; these do not: " + abbreviated_list(silent);
   }
   const wire::Json* const problems = edges.find("problems");
   for (std::size_t i = 0; problems != nullptr && i < problems->names().size(); ++i) {
@@ -73,65 +73,70 @@ std::string missing_edges(const wire::Json& edges) {
   return text;
 }
 
-std::string request_head() {
-  return columns({"TIME (UTC)", "EDGE", "CLIENT", "STATUS", "CACHE", "MS", "STANDS FOR", "REQUEST"},
-                 kRequestWidths);
+std::string request_table_header() {
+  return format_fixed_row({"TIME (UTC)", "EDGE", "CLIENT", "STATUS", "CACHE", "MS", "STANDS FOR", "REQUEST"},
+                          kRequestWidths);
 }
 
-std::string request_line(const wire::Json& request) {
+std::string format_request_row(const wire::Json& request) {
   // "2026-11-21T18:40:07.123Z"
-  const std::string time = text_of(request, "time");
-  const std::string error = text_of(request, "error");
-  return columns({time.size() > 12 ? time.substr(11, 12) : time, text_of(request, "edge"),
-                  text_of(request, "client"), text_of(request, "status"), text_of(request, "cache"),
-                  text_of(request, "duration_ms"), text_of(request, "weight"),
-                  text_of(request, "method") + " " + text_of(request, "host") + text_of(request, "path") +
-                      (error.empty() ? "" : "  (" + error + ")")},
-                 kRequestWidths);
+  const std::string time = json_member_text(request, "time");
+  const std::string error = json_member_text(request, "error");
+  return format_fixed_row(
+      {time.size() > 12 ? time.substr(11, 12) : time, json_member_text(request, "edge"),
+       json_member_text(request, "client"), json_member_text(request, "status"),
+       json_member_text(request, "cache"), json_member_text(request, "duration_ms"),
+       json_member_text(request, "weight"),
+       json_member_text(request, "method") + " " + json_member_text(request, "host") +
+           json_member_text(request, "path") + (error.empty() ? "" : "  (" + error + ")")},
+      kRequestWidths);
 }
 
-Result<void> show_requests(Session& session, const Options& options) {
+Result<void> show_requests(ApiSession& session, const Options& options) {
   if (const std::string& site = options.live.at("site"); !site.empty()) warn_of_unknown_site(session, site);
-  EdgeNews news;
+  EdgeStatusPrinter news;
   bool has_head = options.json;
-  auto end = session.lines("/v1/requests" + query_of(options, options.follow), [&](std::string_view line) {
-    const auto json = wire::Json::parse(line);
-    if (!json) return true;
-    if (const wire::Json* const edges = json->find("edges")) {
-      news.take(*edges);
-      return true;
-    }
-    if (!std::exchange(has_head, true)) print(request_head());
-    print(options.json ? std::string(line) + "\n" : request_line(*json));
-    return has_printed_all();
-  });
-  if (end && options.follow && has_printed_all()) return ended_by_server();
+  auto end =
+      session.stream_lines("/v1/requests" + query_of(options, options.follow), [&](std::string_view line) {
+        const auto json = wire::Json::parse(line);
+        if (!json) return true;
+        if (const wire::Json* const edges = json->find("edges")) {
+          news.update(*edges);
+          return true;
+        }
+        if (!std::exchange(has_head, true)) print(request_table_header());
+        print(options.json ? std::string(line) + "\n" : format_request_row(*json));
+        return is_stdout_ok();
+      });
+  if (end && options.follow && is_stdout_ok()) return ended_by_server();
   if (end && !has_head) std::fputs("meridian: no request matched these options in that time\n", stderr);
   return end;
 }
 
-std::string top_text(const wire::Json& top) {
-  const bool is_bytes = text_of(top, "by") == "bytes";
-  std::vector<std::vector<std::string>> rows = {{is_bytes ? "BYTES" : "REQUESTS", text_of(top, "by")}};
+std::string format_top_table(const wire::Json& top) {
+  const bool is_bytes = json_member_text(top, "by") == "bytes";
+  std::vector<std::vector<std::string>> rows = {
+      {is_bytes ? "BYTES" : "REQUESTS", json_member_text(top, "by")}};
   for (char& c : rows[0][1]) c = c == '-' ? ' ' : static_cast<char>(std::toupper(c));
   if (const wire::Json* const keys = top.find("top")) {
-    for (const wire::Json& key : keys->items()) rows.push_back({text_of(key, "count"), text_of(key, "key")});
+    for (const wire::Json& key : keys->items())
+      rows.push_back({json_member_text(key, "count"), json_member_text(key, "key")});
   }
   const wire::Json* const edges = top.find("edges");
-  const std::string missing = edges == nullptr ? "" : missing_edges(*edges);
-  return table(rows) + text_of(top, "requests") + " requests" +
-         (missing.empty() ? "" : "; " + without_controls(missing, '?')) + "\n";
+  const std::string missing = edges == nullptr ? "" : describe_missing_edges(*edges);
+  return format_table(rows) + json_member_text(top, "requests") + " requests" +
+         (missing.empty() ? "" : "; " + replace_control_chars(missing, '?')) + "\n";
 }
 
-Result<void> show_top(Session& session, const Options& options) {
+Result<void> show_top(ApiSession& session, const Options& options) {
   if (const std::string& site = options.live.at("site"); !site.empty()) warn_of_unknown_site(session, site);
   const bool is_live = !options.json && ::isatty(STDOUT_FILENO) == 1;
   const bool is_endless = is_live && options.live.at("for_ms").empty();
   std::string last;
-  auto end = session.lines("/v1/top" + query_of(options, is_endless), [&](std::string_view line) {
+  auto end = session.stream_lines("/v1/top" + query_of(options, is_endless), [&](std::string_view line) {
     last = line;
     const auto json = wire::Json::parse(line);
-    if (json && is_live) print(std::string(kClear).append(top_text(*json)).append(kWrap));
+    if (json && is_live) print(std::string(kClear).append(format_top_table(*json)).append(kWrap));
     return true;
   });
   if (!end) return end;
@@ -139,7 +144,7 @@ Result<void> show_top(Session& session, const Options& options) {
   if (is_live) return {};
   const auto json = wire::Json::parse(last);
   if (!json) return ended_by_server();
-  print(options.json ? last + "\n" : top_text(*json));
+  print(options.json ? last + "\n" : format_top_table(*json));
   return {};
 }
 

@@ -20,7 +20,7 @@ void add_filters(CLI::App& command, Options& options) {
   add("--cache", "cache", "only this result of the cache: hit, miss, pass, ..., or several: miss,pass");
   add("--slower", "slower_ms", "only requests that took longer than this")
       ->type_name("DURATION")
-      ->transform(CLI::Validator(take_duration, ""));
+      ->transform(CLI::Validator(convert_duration_to_ms, ""));
   add("--edge", "edge", "only requests at this edge")->type_name("EDGE");
   add("--region", "region", "only requests at edges of this region")->type_name("REGION");
 }
@@ -28,12 +28,12 @@ void add_filters(CLI::App& command, Options& options) {
 CLI::Option* add_for(CLI::App& command, Options& options, const std::string& about) {
   return command.add_option("--for", options.live["for_ms"], about)
       ->type_name("DURATION")
-      ->transform(CLI::Validator(take_duration, ""));
+      ->transform(CLI::Validator(convert_duration_to_ms, ""));
 }
 
 }  // namespace
 
-void add_live(CLI::App& app, Options& options) {
+void add_live_commands(CLI::App& app, Options& options) {
   CLI::App* const logs = app.add_subcommand(
       "logs", "show requests as the edges answer them, or a fair sample if there are many");
   add_filters(*logs, options);

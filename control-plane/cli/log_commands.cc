@@ -11,24 +11,24 @@ namespace {
 // The filters of `log`, as the end of a query.
 std::string filter_of(const Options& options) {
   std::string filter;
-  if (!options.kind.empty()) filter += "&kind=" + encoded(options.kind);
-  if (!options.author.empty()) filter += "&author=" + encoded(options.author);
+  if (!options.kind.empty()) filter += "&kind=" + url_encode(options.kind);
+  if (!options.author.empty()) filter += "&author=" + url_encode(options.author);
   return filter;
 }
 
-Result<void> follow_log(Session& session, const Options& options) {
+Result<void> follow_log(ApiSession& session, const Options& options) {
   std::string target = "/v1/log?follow=true";
   if (options.after) target += "&after=" + std::to_string(*options.after);
   target += filter_of(options);
   std::string last;
-  auto end = session.lines(target, [&](std::string_view line) {
+  auto end = session.stream_lines(target, [&](std::string_view line) {
     const auto entry = wire::Json::parse(line);
-    print(options.json || !entry ? std::string(line) + "\n" : entry_line(*entry));
+    print(options.json || !entry ? std::string(line) + "\n" : format_log_entry(*entry));
     const wire::Json* const seq = entry ? entry->find("seq") : nullptr;
     if (seq != nullptr) last = seq->text();
-    return has_printed_all();
+    return is_stdout_ok();
   });
-  if (!end || !has_printed_all()) return end;
+  if (!end || !is_stdout_ok()) return end;
   // The stream has no end of its own.
   return fail(ErrorCode::kClosed, ErrorSource::kOperator,
               "the server has ended the stream: the server restarts, the token was revoked, or the next "
@@ -37,61 +37,61 @@ Result<void> follow_log(Session& session, const Options& options) {
                   (last.empty() ? std::string("run the command again") : "continue with --after " + last));
 }
 
-struct Found {
+struct EntryTime {
   std::uint64_t seq = 0;  // 0: there is no such entry
   std::int64_t time_ms = INT64_MAX;
 };
-Result<Found> first_entry(Session& session, const std::string& query) {
-  const auto page = session.ask("GET", "/v1/log?limit=1" + query);
+Result<EntryTime> first_entry(ApiSession& session, const std::string& query) {
+  const auto page = session.request_json("GET", "/v1/log?limit=1" + query);
   if (!page) return Failure(page.error());
   const wire::Json* const entries = page->find("entries");
-  if (entries == nullptr || entries->items().empty()) return Found{};
+  if (entries == nullptr || entries->items().empty()) return EntryTime{};
   const wire::Json* const seq = entries->items()[0].find("seq");
   const wire::Json* const time = entries->items()[0].find("time_ms");
-  if (seq == nullptr || time == nullptr) return wrong("the server's answer is not a page of the log");
-  return Found{seq->number().value_or(0), static_cast<std::int64_t>(time->number(INT64_MAX).value_or(0))};
+  if (seq == nullptr || time == nullptr) return user_error("the server's answer is not a page of the log");
+  return EntryTime{seq->number().value_or(0), static_cast<std::int64_t>(time->number(INT64_MAX).value_or(0))};
 }
 
 // The number behind which the entries since a time begin. They are in the order of their times, as far as the
 // clocks of the nodes agree.
-Result<std::uint64_t> entry_before(Session& session, std::int64_t time_ms) {
-  const Result<Found> first = first_entry(session, "");
+Result<std::uint64_t> entry_before(ApiSession& session, std::int64_t time_ms) {
+  const Result<EntryTime> first = first_entry(session, "");
   if (!first) return Failure(first.error());
   if (first->time_ms >= time_ms) return first->seq - std::min<std::uint64_t>(first->seq, 1);
-  const auto state = session.ask("GET", "/v1/state");
+  const auto state = session.request_json("GET", "/v1/state");
   if (!state) return Failure(state.error());
   const wire::Json* const newest = state->find("seq");
   std::uint64_t older = first->seq;
   std::uint64_t younger = std::max(newest == nullptr ? 0 : newest->number().value_or(0), older) + 1;
   while (younger - older > 1) {
     const std::uint64_t middle = older + (younger - older) / 2;
-    const Result<Found> found = first_entry(session, "&after=" + std::to_string(middle - 1));
+    const Result<EntryTime> found = first_entry(session, "&after=" + std::to_string(middle - 1));
     if (!found) return Failure(found.error());
     (found->time_ms < time_ms ? older : younger) = middle;
   }
   return older;
 }
 
-Result<void> list_log(Session& session, const Options& options) {
+Result<void> list_log(ApiSession& session, const Options& options) {
   // Without one the first page begins at the first entry that is kept.
   std::string after = options.after ? "after=" + std::to_string(*options.after) : "";
-  std::vector<std::vector<std::string>> rows = {entry_head()};
+  std::vector<std::vector<std::string>> rows = {log_table_header()};
   for (bool has_more = true; has_more;) {
-    const auto page = session.ask("GET", "/v1/log?" + after + filter_of(options));
+    const auto page = session.request_json("GET", "/v1/log?" + after + filter_of(options));
     if (!page) return Failure(page.error());
     const wire::Json* const entries = page->find("entries");
     const wire::Json* const next = page->find("next");
     const wire::Json* const more = page->find("more");
     if (entries == nullptr || next == nullptr || more == nullptr)
-      return wrong("the server's answer is not a page of the log: the server may have another version");
+      return user_error("the server's answer is not a page of the log: the server may have another version");
     for (const wire::Json& entry : entries->items()) {
       if (options.json) print(entry.to_text() + "\n");
-      rows.push_back(entry_row(entry));
+      rows.push_back(log_entry_row(entry));
     }
     // Page by page, so that a long log needs no memory.
-    if (!options.json) print(table(rows));
+    if (!options.json) print(format_table(rows));
     after = "after=" + next->text();
-    has_more = more->flag() && has_printed_all();
+    has_more = more->as_bool() && is_stdout_ok();
     rows.clear();
   }
   return {};
@@ -99,7 +99,7 @@ Result<void> list_log(Session& session, const Options& options) {
 
 }  // namespace
 
-Result<void> show_log(Session& session, const Options& options) {
+Result<void> show_log(ApiSession& session, const Options& options) {
   Options wanted = options;
   if (options.since_ms) {
     const Result<std::uint64_t> before = entry_before(session, *options.since_ms);

@@ -7,6 +7,6 @@
 namespace meridian::cli {
 
 // Lists the entries of the log, or follows it.
-[[nodiscard]] Result<void> show_log(Session& session, const Options& options);
+[[nodiscard]] Result<void> show_log(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

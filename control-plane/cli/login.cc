@@ -17,15 +17,16 @@
 namespace meridian::cli {
 namespace {
 
-constexpr std::size_t kMostBytes = 64 * 1024;
-constexpr std::size_t kMostServers = 32;
+constexpr std::size_t kMaxBytes = 64 * 1024;
+constexpr std::size_t kMaxServers = 32;
 
 // Beside `server`, which older programs read too.
-void read_more_servers(wire::JsonFields& fields, Login& login) {
+void read_more_servers(wire::JsonObjectReader& fields, SavedLogin& login) {
   const wire::Json* const more =
-      fields.has("more_servers") ? fields.array("more_servers", kMostServers) : nullptr;
+      fields.has("more_servers") ? fields.array("more_servers", kMaxServers) : nullptr;
   for (std::size_t i = 0; more != nullptr && i < more->items().size(); ++i) {
-    if (!more->items()[i].is(wire::Json::Kind::kString)) fields.wrong("more_servers", "must be strings");
+    if (!more->items()[i].is(wire::Json::Kind::kString))
+      fields.report_invalid("more_servers", "must be strings");
     login.servers.push_back(more->items()[i].text());
   }
 }
@@ -38,20 +39,20 @@ std::string login_file() {
   return std::string(home == nullptr ? "." : home) + "/.config/meridian/login.json";
 }
 
-Result<Login> read_login(const std::string& path) {
+Result<SavedLogin> read_login(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0)
-    return wrong("not logged in; run: meridian login --server http://127.0.0.1:7400 --token-file FILE");
+    return user_error("not logged in; run: meridian login --server http://127.0.0.1:7400 --token-file FILE");
   if ((info.st_mode & 077U) != 0)
-    return wrong(path + ": other users can read this file; run: chmod 600 " + path);
-  const Result<std::string> text = read_bounded_file(path, kMostBytes);
-  if (!text) return wrong(text.error().context);
+    return user_error(path + ": other users can read this file; run: chmod 600 " + path);
+  const Result<std::string> text = read_bounded_file(path, kMaxBytes);
+  if (!text) return user_error(text.error().context);
   wire::JsonLimits limits;
-  limits.bytes = kMostBytes;
+  limits.bytes = kMaxBytes;
   const Result<wire::Json> json = wire::Json::parse(*text, limits);
-  if (!json) return wrong(path + ": " + json.error().context);
-  wire::JsonFields fields(*json, path);
-  Login login;
+  if (!json) return user_error(path + ": " + json.error().context);
+  wire::JsonObjectReader fields(*json, path);
+  SavedLogin login;
   login.servers = {fields.text("server", 1, 1024)};
   read_more_servers(fields, login);
   login.token = fields.text("token", 1, 1024);
@@ -61,7 +62,7 @@ Result<Login> read_login(const std::string& path) {
   return login;
 }
 
-Result<void> write_login(const std::string& path, const Login& login) {
+Result<void> write_login(const std::string& path, const SavedLogin& login) {
   std::error_code error;
   const std::filesystem::path folder = std::filesystem::path(path).parent_path();
   if (!folder.empty()) std::filesystem::create_directories(folder, error);
@@ -81,7 +82,7 @@ Result<void> write_login(const std::string& path, const Login& login) {
   return write_private_file(path, text + "\n");
 }
 
-std::string why_no_login(const Login& login, const std::string& server, const Error& error) {
+std::string explain_login_failure(const SavedLogin& login, const std::string& server, const Error& error) {
   const auto says = [&](std::string_view words) { return error.context.find(words) != std::string::npos; };
   const bool is_https = server.starts_with("https://");
   if (!is_https && error.code == ErrorCode::kClosed)
@@ -99,10 +100,10 @@ std::string why_no_login(const Login& login, const std::string& server, const Er
 Result<std::string> read_token(const std::string& path) {
   const Result<std::string> first_line =
       path == "-" ? read_first_line_fd(STDIN_FILENO, "standard input") : read_first_line(path);
-  if (!first_line) return wrong(first_line.error().context);
+  if (!first_line) return user_error(first_line.error().context);
   std::string line = *first_line;
   while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
-  if (line.empty()) return wrong(path + ": the first line holds no token");
+  if (line.empty()) return user_error(path + ": the first line holds no token");
   return line;
 }
 

@@ -13,7 +13,7 @@ int main(int argc, char** argv) {
     return line.exit_status;
   }
   auto done = meridian::cli::run(line.options);
-  if (done) done = meridian::cli::check_printed();
+  if (done) done = meridian::cli::check_stdout_errors();
   if (done) return 0;
   std::fprintf(stderr, "meridian: %s\n", done.error().context.c_str());
   return meridian::cli::exit_status_of(done.error());

@@ -17,35 +17,35 @@
 namespace meridian::cli {
 namespace {
 
-using control::steering::Map;
 using control::steering::Region;
-using control::steering::Share;
-using control::steering::Snapshot;
-using control::steering::World;
+using control::steering::SteeringMap;
+using control::steering::SteeringModel;
+using control::steering::SteeringShare;
+using control::steering::SteeringSnapshot;
 
-Result<Region*> region_named(Snapshot& now, const std::string& name) {
+Result<Region*> region_named(SteeringSnapshot& now, const std::string& name) {
   std::string names;
   for (Region& region : now.regions) {
     if (region.name == name) return &region;
     names.append(names.empty() ? "" : ", ").append(region.name);
   }
-  return wrong("the document has no region '" + name + "'; it has " + names);
+  return user_error("the document has no region '" + name + "'; it has " + names);
 }
 
 // What somebody asks to imagine.
-Result<Map> imagined(const Options& options, Map map, Snapshot& now) {
+Result<SteeringMap> simulate_outages(const Options& options, SteeringMap map, SteeringSnapshot& now) {
   for (const std::string& name : options.drained) {
     const auto region = region_named(now, name);
     if (!region) return Failure(region.error());
-    if (auto carried = check_drain(map, now, name); !carried) return Failure(carried.error());
+    if (auto carried = check_drain_capacity(map, now, name); !carried) return Failure(carried.error());
     (*region)->draining = true;
-    map = settled(map, now);
+    map = converged_map(map, now);
   }
   for (const std::string& name : options.dead) {
     const auto region = region_named(now, name);
     if (!region) return Failure(region.error());
     (*region)->health = control::steering::RegionState::kDead;
-    map = next(map, now);
+    map = next_steering_map(map, now);
   }
   return map;
 }
@@ -56,60 +56,63 @@ std::string state_text(const Region& region) {
 }
 
 // `with_states`: the health of the regions is known.
-std::string regions_text(const Map& map, const World& world, std::optional<Map::ClassId> only,
-                         bool with_states) {
-  const std::vector<ServedClients> all = served(map, world, only);
+std::string regions_text(const SteeringMap& map, const SteeringModel& world,
+                         std::optional<SteeringMap::ClassId> only, bool with_states) {
+  const std::vector<RegionClientStats> all = client_stats_by_region(map, world, only);
   double sum = 0;
-  for (const ServedClients& each : all) sum += each.clients;
+  for (const RegionClientStats& each : all) sum += each.clients;
   std::vector<std::vector<std::string>> rows = {{"REGION", "CLIENTS", "DISTANCE", "LOAD", "SERVES"}};
   if (with_states) rows.front().insert(rows.front().begin() + 1, "STATE");
   for (std::size_t i = 0; i < all.size(); ++i) {
     const Region& region = *world.regions()[i];
     const bool serves = all[i].clients > 0;
-    rows.push_back({region.name, percent_text(serves ? all[i].clients / sum : 0),
-                    serves && place_of(region) ? kilometres_text(all[i].kilometres / all[i].clients) : "-",
-                    load_text(all[i].load, region.capacity), countries_text(all[i].countries)});
+    rows.push_back(
+        {region.name, percent_text(serves ? all[i].clients / sum : 0),
+         serves && region_coordinates(region) ? kilometres_text(all[i].kilometres / all[i].clients) : "-",
+         load_text(all[i].load, region.capacity), countries_text(all[i].countries)});
     if (with_states) rows.back().insert(rows.back().begin() + 1, state_text(region));
   }
-  return table(rows);
+  return format_table(rows);
 }
 
 // "eu-west 60 % (610 km), us-east 40 % (5200 km)".
-std::string shares_text(const Map& map, const World& world, Map::ClassId of, geo::AreaId area) {
+std::string shares_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of,
+                        geo::AreaId area) {
   std::map<std::uint16_t, unsigned> parts;
-  for (const Share& share : map.shares(of, area)) parts[share.region] += share.parts;
+  for (const SteeringShare& share : map.shares(of, area)) parts[share.region] += share.parts;
   std::string text;
   for (const auto& [id, part] : parts) {
     const Region& region = *world.regions()[id];
-    const auto place = place_of(region);
+    const auto place = region_coordinates(region);
     text.append(text.empty() ? "" : ", ").append(region.name);
-    if (part < Map::kParts) text.append(" " + std::to_string(part) + " %");
-    if (place) text.append(" (" + kilometres_text(geo::kilometres(*place, geo::areas()[area].centre)) + ")");
+    if (part < SteeringMap::kParts) text.append(" " + std::to_string(part) + " %");
+    if (place) text.append(" (" + kilometres_text(geo::distance_km(*place, geo::areas()[area].centre)) + ")");
   }
   return text;
 }
 
-std::string areas_text(const Map& map, const World& world, Map::ClassId of) {
+std::string areas_text(const SteeringMap& map, const SteeringModel& world, SteeringMap::ClassId of) {
   std::vector<std::vector<std::string>> rows = {{"AREA", "PEOPLE", "SERVED BY"}};
-  for (std::size_t i = 0; i < world.areas(); ++i) {
+  for (std::size_t i = 0; i < world.area_count(); ++i) {
     const geo::Area& area = geo::areas()[i];
-    rows.push_back({std::string(area.name), people_text(area.people),
+    rows.push_back({std::string(area.name), population_text(area.users_thousands),
                     shares_text(map, world, of, static_cast<geo::AreaId>(i))});
   }
-  return table(rows);
+  return format_table(rows);
 }
 
-std::string as_json(const Map& map, const World& world, std::optional<Map::ClassId> only) {
-  const std::vector<ServedClients> all = served(map, world, only);
+std::string as_json(const SteeringMap& map, const SteeringModel& world,
+                    std::optional<SteeringMap::ClassId> only) {
+  const std::vector<RegionClientStats> all = client_stats_by_region(map, world, only);
   std::string text;
   wire::JsonWriter to(text);
   to.begin_object().key("regions").begin_array();
   for (std::size_t i = 0; i < all.size(); ++i) {
     const Region& region = *world.regions()[i];
     to.begin_object().key("name").string(region.name);
-    to.key("load").number(whole(all[i].load)).key("capacity").number(whole(region.capacity));
-    to.key("clients").number(whole(all[i].clients));
-    to.key("kilometres").number(whole(all[i].clients > 0 ? all[i].kilometres / all[i].clients : 0));
+    to.key("load").number(round_to_uint(all[i].load)).key("capacity").number(round_to_uint(region.capacity));
+    to.key("clients").number(round_to_uint(all[i].clients));
+    to.key("kilometres").number(round_to_uint(all[i].clients > 0 ? all[i].kilometres / all[i].clients : 0));
     to.end_object();
   }
   to.end_array().key("map").raw(to_text(map)).end_object();
@@ -119,19 +122,19 @@ std::string as_json(const Map& map, const World& world, std::optional<Map::Class
 }  // namespace
 
 Result<void> show_map(const Options& options) {
-  Result<FleetMap> shown = map_of(options, options.file);
+  Result<FleetSteeringMap> shown = load_steering_map(options, options.file);
   if (!shown) return Failure(shown.error());
-  Snapshot& now = shown->now;
-  const Result<Map> map = imagined(options, shown->map, now);
+  SteeringSnapshot& now = shown->now;
+  const Result<SteeringMap> map = simulate_outages(options, shown->map, now);
   if (!map) return Failure(map.error());
-  std::optional<Map::ClassId> only;
+  std::optional<SteeringMap::ClassId> only;
   if (!options.site.empty()) {
     const auto site = site_named(shown->fleet, options.site);
     if (!site) return Failure(site.error());
-    only = map->class_of(control::steering::fence_of(**site));
+    only = map->find_site_class(control::steering::site_region_constraint(**site));
   }
   if (auto checked = check_geo_data(shown->fleet, options.databases); !checked) return checked;
-  const World world(now);
+  const SteeringModel world(now);
   print(options.json    ? as_json(*map, world, only)
         : options.areas ? areas_text(*map, world, only.value_or(0))
                         : regions_text(*map, world, only, shown->seq.has_value()));

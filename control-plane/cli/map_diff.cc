@@ -18,32 +18,32 @@
 namespace meridian::cli {
 namespace {
 
-using control::steering::Fence;
-using control::steering::Map;
-using control::steering::Snapshot;
+using control::steering::RegionConstraint;
+using control::steering::SteeringMap;
+using control::steering::SteeringSnapshot;
 
 // A document, and the map that it leads to.
-struct Side : FleetMap {
+struct Side : FleetSteeringMap {
   geo::Locator locator;
-  std::map<std::string, Fence> fences = {};  // by site
+  std::map<std::string, RegionConstraint> fences = {};  // by site
 
-  Map::ClassId class_of(const std::string& site) const {
+  SteeringMap::ClassId class_of(const std::string& site) const {
     const auto found = fences.find(site);
-    return found == fences.end() ? Map::ClassId{0} : map.class_of(found->second).value_or(0);
+    return found == fences.end() ? SteeringMap::ClassId{0} : map.find_site_class(found->second).value_or(0);
   }
 };
 
-Result<Side> side_of(const Options& options, FleetMap map) {
-  Result<geo::Locator> locator = locator_of(map.fleet, options.databases);
+Result<Side> side_of(const Options& options, FleetSteeringMap map) {
+  Result<geo::Locator> locator = build_geo_locator(map.fleet, options.databases);
   if (!locator) return Failure(locator.error());
   Side side{std::move(map), *std::move(locator)};
   for (const config::SiteConfig& site : side.fleet.sites)
-    side.fences[site.name] = control::steering::fence_of(site);
+    side.fences[site.name] = control::steering::site_region_constraint(site);
   return side;
 }
 
 // Gives the clients of the log the whole load of the fleet, in place of all people.
-void take_demand(const ClientLog& log, Side& side) {
+void apply_logged_demand(const AccessLogClients& log, Side& side) {
   double load = 0, requests = 0;
   for (control::steering::SiteClass& each : side.now.classes) {
     for (double& demand : each.demand) load += demand, demand = 0;
@@ -52,22 +52,22 @@ void take_demand(const ClientLog& log, Side& side) {
   for (const auto& [key, count] : log.requests()) {
     const auto& [client, site] = key;
     const auto known = side.fences.find(site);
-    const Fence fence = known == side.fences.end() ? Fence() : known->second;
+    const RegionConstraint fence = known == side.fences.end() ? RegionConstraint() : known->second;
     auto of = std::find_if(side.now.classes.begin(), side.now.classes.end(),
                            [&](const auto& each) { return each.fence == fence; });
     if (of == side.now.classes.end())
       of = side.now.classes.insert(of, {fence, std::vector<double>(geo::areas().size())});
     const geo::Place place = side.locator.find(*SocketAddress::from_ip(client, 0)).place;
-    of->demand[geo::area_of(place.country, place.at)] += load * static_cast<double>(count) / requests;
+    of->demand[geo::nearest_area(place.country, place.at)] += load * static_cast<double>(count) / requests;
   }
 }
 
 std::string region_for(const Side& side, const SocketAddress& client, const std::string& site) {
   const geo::Place place = side.locator.find(client).place;
-  const Map::ClassId of = side.class_of(site);
-  if (const auto* by_hand = region_by_hand(side.now, side.map.classes()[of], place.region))
+  const SteeringMap::ClassId of = side.class_of(site);
+  if (const auto* by_hand = find_pinned_region(side.now, side.map.classes()[of], place.region))
     return by_hand->name;
-  const geo::AreaId area = geo::area_of(place.country, place.at);
+  const geo::AreaId area = geo::nearest_area(place.country, place.at);
   return side.map.regions()[side.map.region_for(of, area, steering::network_hash(client))].name;
 }
 
@@ -81,13 +81,13 @@ using Moves = std::map<std::pair<std::string, std::string>, Moved>;
 
 double all_people() {
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.people;
+  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
   return people;
 }
 
 Moves moves_of_people(const Side& before, const Side& after) {
   // Sites that are alike in both documents are looked at once.
-  std::map<std::pair<Map::ClassId, Map::ClassId>, double> sites;
+  std::map<std::pair<SteeringMap::ClassId, SteeringMap::ClassId>, double> sites;
   double all_sites = 0;
   for (const config::SiteConfig& site : after.fleet.sites) {
     if (!before.fences.contains(site.name)) continue;
@@ -96,17 +96,19 @@ Moves moves_of_people(const Side& before, const Side& after) {
   }
   Moves all;
   for (const auto& [classes, count] : sites) {
-    for (const auto& move : control::steering::moves(before.map, classes.first, after.map, classes.second)) {
+    for (const auto& move :
+         control::steering::list_client_moves(before.map, classes.first, after.map, classes.second)) {
       const geo::Area& area = geo::areas()[move.area];
       Moved& moved = all[{move.from, move.to}];
-      moved.clients += count / all_sites * area.people / all_people() * move.parts / Map::kParts;
-      moved.countries.insert(area.country.unknown() ? std::string(config::kUnknown) : area.country.text());
+      moved.clients +=
+          count / all_sites * area.users_thousands / all_people() * move.parts / SteeringMap::kParts;
+      moved.countries.insert(area.country.is_unknown() ? std::string(config::kUnknown) : area.country.text());
     }
   }
   return all;
 }
 
-Moves moves_of_clients(const Side& before, const Side& after, const ClientLog& log) {
+Moves moves_of_clients(const Side& before, const Side& after, const AccessLogClients& log) {
   Moves all;
   for (const auto& [key, requests] : log.requests()) {
     const SocketAddress client = *SocketAddress::from_ip(key.first, 0);
@@ -122,38 +124,39 @@ Moves moves_of_clients(const Side& before, const Side& after, const ClientLog& l
 
 Moved sum_of(const Moves& moves) {
   Moved sum;
-  for (const auto& [way, moved] : moves) sum.clients += moved.clients, sum.requests += moved.requests;
+  for (const auto& [from_to, moved] : moves) sum.clients += moved.clients, sum.requests += moved.requests;
   return sum;
 }
 
 std::string text_of_people(const Moves& moves) {
   const double moved = sum_of(moves).clients;
-  std::string text =
-      percent_text(moved) + " of all clients would move, " + people_text(moved * all_people()) + " people";
+  std::string text = percent_text(moved) + " of all clients would move, " +
+                     population_text(moved * all_people()) + " people";
   std::vector<std::vector<std::string>> rows = {{"FROM", "TO", "CLIENTS", "PEOPLE", "IN"}};
-  for (const auto& [way, each] : moves) {
-    rows.push_back({way.first, way.second, percent_text(each.clients),
-                    people_text(each.clients * all_people()),
-                    some_of({each.countries.begin(), each.countries.end()})});
+  for (const auto& [from_to, each] : moves) {
+    rows.push_back({from_to.first, from_to.second, percent_text(each.clients),
+                    population_text(each.clients * all_people()),
+                    abbreviated_list({each.countries.begin(), each.countries.end()})});
   }
-  return text + "\n\n" + table(rows);
+  return text + "\n\n" + format_table(rows);
 }
 
-std::string text_of_clients(const Moves& moves, const ClientLog& log) {
+std::string text_of_clients(const Moves& moves, const AccessLogClients& log) {
   double requests = 0;
   for (const auto& [key, count] : log.requests()) requests += static_cast<double>(count);
   const auto clients = static_cast<double>(log.requests().size());
   const Moved sum = sum_of(moves);
-  std::string text = std::to_string(whole(sum.clients)) + " of " + std::to_string(whole(clients)) +
-                     " clients in the log would move (" + percent_text(sum.clients / clients) + "), with " +
+  std::string text = std::to_string(round_to_uint(sum.clients)) + " of " +
+                     std::to_string(round_to_uint(clients)) + " clients in the log would move (" +
+                     percent_text(sum.clients / clients) + "), with " +
                      percent_text(sum.requests / requests) + " of the requests";
-  if (log.skipped() > 0) text += "; " + std::to_string(log.skipped()) + " lines name no client";
+  if (log.skipped_lines() > 0) text += "; " + std::to_string(log.skipped_lines()) + " lines name no client";
   std::vector<std::vector<std::string>> rows = {{"FROM", "TO", "CLIENTS", "REQUESTS"}};
-  for (const auto& [way, each] : moves) {
-    rows.push_back(
-        {way.first, way.second, std::to_string(whole(each.clients)), std::to_string(whole(each.requests))});
+  for (const auto& [from_to, each] : moves) {
+    rows.push_back({from_to.first, from_to.second, std::to_string(round_to_uint(each.clients)),
+                    std::to_string(round_to_uint(each.requests))});
   }
-  return text + "\n\n" + table(rows);
+  return text + "\n\n" + format_table(rows);
 }
 
 std::string as_json(const Moves& moves, bool is_counted) {
@@ -161,12 +164,15 @@ std::string as_json(const Moves& moves, bool is_counted) {
   std::string text;
   wire::JsonWriter to(text);
   to.begin_object().key("moves").begin_array();
-  for (const auto& [way, each] : moves) {
-    to.begin_object().key("from").string(way.first).key("to").string(way.second);
+  for (const auto& [from_to, each] : moves) {
+    to.begin_object().key("from").string(from_to.first).key("to").string(from_to.second);
     if (is_counted) {
-      to.key("clients").number(whole(each.clients)).key("requests").number(whole(each.requests));
+      to.key("clients")
+          .number(round_to_uint(each.clients))
+          .key("requests")
+          .number(round_to_uint(each.requests));
     } else {
-      to.key("clients_ppm").number(whole(each.clients * kMillion));
+      to.key("clients_ppm").number(round_to_uint(each.clients * kMillion));
     }
     to.end_object();
   }
@@ -181,55 +187,57 @@ Result<void> set_weights(const std::vector<std::string>& weights, config::FleetC
                                      [&](const auto& each) { return each.name == text.substr(0, equals); });
     const auto weight =
         config::parse(config::Count{}, std::string_view(text).substr(std::min(equals + 1, text.size())));
-    if (region == fleet.regions.end() || !weight || *weight > Map::kParts)
-      return wrong("--weights " + text + ": must be a region of the document and 0 to 100, as in eu-west=50");
+    if (region == fleet.regions.end() || !weight || *weight > SteeringMap::kParts)
+      return user_error("--weights " + text +
+                        ": must be a region of the document and 0 to 100, as in eu-west=50");
     region->weight = *weight;
   }
   return {};
 }
 
 // The fleet as it would be with another document or other weights, in the same health and with the same load.
-Result<FleetMap> new_fleet(const Options& options, const FleetMap& old) {
-  FleetMap made = old;
+Result<FleetSteeringMap> new_fleet(const Options& options, const FleetSteeringMap& old) {
+  FleetSteeringMap made = old;
   if (!options.to.empty()) {
-    Result<config::FleetConfig> fleet = read_fleet(options.to);
+    Result<config::FleetConfig> fleet = read_fleet_config(options.to);
     if (!fleet) return Failure(fleet.error());
     made.source = options.to;
     made.fleet = *std::move(fleet);
   }
-  if (made.fleet.regions.empty()) return wrong(made.source + " has no `regions`, so that there is no map");
+  if (made.fleet.regions.empty())
+    return user_error(made.source + " has no `regions`, so that there is no map");
   if (auto set = set_weights(options.weights, made.fleet); !set) return Failure(set.error());
   config::FleetConfig document = made.fleet;
-  return with_document(std::move(made), std::move(document));
+  return with_fleet_config(std::move(made), std::move(document));
 }
 
 }  // namespace
 
 Result<void> compare_maps(const Options& options) {
   if (options.to.empty() && options.weights.empty())
-    return wrong("there is nothing to compare with: name a second document, or give --weights");
-  Result<FleetMap> old = map_of(options, options.from);
+    return user_error("there is nothing to compare with: name a second document, or give --weights");
+  Result<FleetSteeringMap> old = load_steering_map(options, options.from);
   if (!old) return Failure(old.error());
-  Result<FleetMap> fleet = new_fleet(options, *old);
+  Result<FleetSteeringMap> fleet = new_fleet(options, *old);
   if (!fleet) return Failure(fleet.error());
   Result<Side> before = side_of(options, *std::move(old));
   if (!before) return Failure(before.error());
   Result<Side> after = side_of(options, *std::move(fleet));
   if (!after) return Failure(after.error());
 
-  std::optional<ClientLog> log;
+  std::optional<AccessLogClients> log;
   if (!options.access_log.empty()) {
     if (options.databases.empty() && before->fleet.places.empty() && after->fleet.places.empty())
-      return wrong("--log needs --geo FILE: a database file that says where the clients are");
-    Result<ClientLog> read = ClientLog::read(options.access_log);
+      return user_error("--log needs --geo FILE: a database file that says where the clients are");
+    Result<AccessLogClients> read = AccessLogClients::read(options.access_log);
     if (!read) return Failure(read.error());
     log = *std::move(read);
-    take_demand(*log, *before);
-    take_demand(*log, *after);
+    apply_logged_demand(*log, *before);
+    apply_logged_demand(*log, *after);
     // The control plane's map stays what it is.
-    if (!before->seq) before->map = next(Map(), before->now);
+    if (!before->seq) before->map = next_steering_map(SteeringMap(), before->now);
   }
-  after->map = settled(next(before->map, after->now), after->now);
+  after->map = converged_map(next_steering_map(before->map, after->now), after->now);
 
   const Moves moves = log ? moves_of_clients(*before, *after, *log) : moves_of_people(*before, *after);
   if (options.json) {

@@ -14,41 +14,43 @@
 namespace meridian::cli {
 namespace {
 
-using control::Appended;
-using control::AppendEnd;
-using control::Base;
-using control::Entry;
-using control::Freshness;
-using control::Head;
-using control::Store;
+using control::AppendResult;
+using control::AppendStatus;
+using control::LogEntry;
+using control::LogHead;
+using control::LogSnapshot;
+using control::LogStore;
+using control::ReadConsistency;
 
 // Asks two stores on one loop, one request after the other.
-class Mover {
+class StoreMigrator {
  public:
   // `ca_file`: the authorities to trust for https; empty: those of the system.
-  Mover(std::unique_ptr<EventLoop> loop, std::string ca_file)
+  StoreMigrator(std::unique_ptr<EventLoop> loop, std::string ca_file)
       : loop_(std::move(loop)), resolver_(Resolver::create(*loop_, {})), ca_file_(std::move(ca_file)) {}
 
   // `may_create`: false for the store to read from, which has to exist.
-  Result<std::unique_ptr<Store>> open(const std::string& place, bool may_create) {
+  Result<std::unique_ptr<LogStore>> open(const std::string& place, bool may_create) {
     if (place.starts_with("sqlite:")) return open_sqlite(place.substr(7), may_create);
     if (place.starts_with("etcd:")) return open_etcd(place.substr(5));
-    return wrong("'" + place +
-                 "' does not name a store; allowed: sqlite:FILE, or etcd:http://host:2379,...[/prefix/]");
+    return user_error(
+        "'" + place +
+        "' does not name a store; allowed: sqlite:FILE, or etcd:http://host:2379,...[/prefix/]");
   }
 
-  Result<std::uint64_t> move(Store& from, Store& to) {
-    const auto head = wait<Result<Head>>([&](auto done) { from.head(Freshness::kLatest, done); });
+  Result<std::uint64_t> move(LogStore& from, LogStore& to) {
+    const auto head = wait<Result<LogHead>>([&](auto done) { from.head(ReadConsistency::kLatest, done); });
     if (!head) return Failure(head.error());
-    if (*head == Head()) return wrong("no log found in " + from.description());
+    if (*head == LogHead()) return user_error("no log found in " + from.description());
     // Checked here, because a retry would not help.
-    const auto there = wait<Result<Head>>([&](auto done) { to.head(Freshness::kLatest, done); });
+    const auto there = wait<Result<LogHead>>([&](auto done) { to.head(ReadConsistency::kLatest, done); });
     if (!there) return Failure(there.error());
-    if (*there != Head()) return wrong(to.description() + " is not empty; name a new store with --to");
-    auto base =
-        wait<Result<std::optional<Base>>>([&](auto done) { from.load_base(Freshness::kLatest, done); });
+    if (*there != LogHead())
+      return user_error(to.description() + " is not empty; name a new store with --to");
+    auto base = wait<Result<std::optional<LogSnapshot>>>(
+        [&](auto done) { from.load_snapshot(ReadConsistency::kLatest, done); });
     if (!base) return Failure(base.error());
-    auto at = wait<Result<Head>>([&](auto done) { to.restore(*base, head->epoch, done); });
+    auto at = wait<Result<LogHead>>([&](auto done) { to.restore(*base, head->epoch, done); });
     if (!at) return Failure(at.error());
     while (at->seq < head->seq) {
       const auto copied = copy_some(from, to, *at);
@@ -59,15 +61,15 @@ class Mover {
   }
 
  private:
-  Result<std::unique_ptr<Store>> open_sqlite(const std::string& path, bool may_create) {
+  Result<std::unique_ptr<LogStore>> open_sqlite(const std::string& path, bool may_create) {
     control::SqliteOptions options;
     options.may_create = may_create;
-    auto file = control::SqliteFile::open(path, options);
+    auto file = control::SqliteLogFile::open(path, options);
     if (!file) return Failure(file.error());
-    return std::unique_ptr<Store>(std::make_unique<control::SqliteStore>(*loop_, *std::move(file), path));
+    return std::unique_ptr<LogStore>(std::make_unique<control::SqliteStore>(*loop_, *std::move(file), path));
   }
   // "http://a:2379,http://b:2379/prefix/"
-  Result<std::unique_ptr<Store>> open_etcd(std::string_view text) {
+  Result<std::unique_ptr<LogStore>> open_etcd(std::string_view text) {
     control::EtcdOptions options;
     while (!text.empty()) {
       std::string_view url = text.substr(0, text.find(','));
@@ -75,19 +77,20 @@ class Mover {
       const std::size_t slash = url.find('/', std::min(url.find("//") + 2, url.size()));
       if (slash != std::string_view::npos && slash + 1 < url.size()) {
         if (!text.empty())
-          return wrong("write the prefix after the last server: etcd:http://a:2379,http://b:2379/prefix/");
+          return user_error(
+              "write the prefix after the last server: etcd:http://a:2379,http://b:2379/prefix/");
         options.prefix = url.substr(slash);
         url = url.substr(0, slash);
       }
       auto tls = trust(url);
       if (!tls) return Failure(tls.error());
-      Result<http::ClientServer> server = http::parse_server(url, *std::move(tls));
+      Result<http::ServerEndpoint> server = http::parse_server_url(url, *std::move(tls));
       if (!server) return Failure(server.error());
       options.endpoints.push_back(*std::move(server));
     }
     if (options.endpoints.empty())
-      return wrong("no server after 'etcd:'; allowed: etcd:http://host:2379,...[/prefix/]");
-    return std::unique_ptr<Store>(std::make_unique<control::EtcdStore>(*loop_, *resolver_, options));
+      return user_error("no server after 'etcd:'; allowed: etcd:http://host:2379,...[/prefix/]");
+    return std::unique_ptr<LogStore>(std::make_unique<control::EtcdStore>(*loop_, *resolver_, options));
   }
 
   // The TLS context for one server; nullptr for http.
@@ -98,24 +101,25 @@ class Mover {
     return TlsClientContext::create(options);
   }
 
-  Result<Head> copy_some(Store& from, Store& to, const Head& at) {
-    auto entries = wait<Result<std::vector<Entry>>>(
-        [&](auto done) { from.read(at.seq, Store::kMostAppend, Freshness::kLatest, done); });
+  Result<LogHead> copy_some(LogStore& from, LogStore& to, const LogHead& at) {
+    auto entries = wait<Result<std::vector<LogEntry>>>(
+        [&](auto done) { from.read(at.seq, LogStore::kMaxAppend, ReadConsistency::kLatest, done); });
     if (!entries) return Failure(entries.error());
     // One append may hold only so many bytes.
     std::size_t bytes = 0;
     std::size_t count = 0;
-    while (count < entries->size() && (count == 0 || bytes < Store::kMostAppendBytes / 2))
+    while (count < entries->size() && (count == 0 || bytes < LogStore::kMaxAppendBytes / 2))
       bytes += (*entries)[count++].payload.size() + 512;
     entries->resize(count);
     if (entries->empty())
-      return wrong("entry " + std::to_string(at.seq + 1) +
-                   " is missing from the log; restore it from a backup");
-    const auto appended = wait<Appended>([&](auto done) { to.append(at, *entries, done); });
-    if (appended.end == AppendEnd::kAppended) return appended.head;
-    if (appended.end == AppendEnd::kUnavailable || appended.end == AppendEnd::kFull)
+      return user_error("entry " + std::to_string(at.seq + 1) +
+                        " is missing from the log; restore it from a backup");
+    const auto appended = wait<AppendResult>([&](auto done) { to.append(at, *entries, done); });
+    if (appended.status == AppendStatus::kAppended) return appended.head;
+    if (appended.status == AppendStatus::kUnavailable || appended.status == AppendStatus::kFull)
       return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, appended.why);
-    return wrong("another program writes to the new store; stop it, and start again with an empty store");
+    return user_error(
+        "another program writes to the new store; stop it, and start again with an empty store");
   }
 
   template <class T>
@@ -139,7 +143,7 @@ class Mover {
 Result<void> migrate_store(const Options& options) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
-  Mover mover(*std::move(loop), options.ca_file);
+  StoreMigrator mover(*std::move(loop), options.ca_file);
   auto from = mover.open(options.from, false);
   if (!from) return Failure(from.error());
   auto to = mover.open(options.to, true);

@@ -14,23 +14,23 @@ namespace {
 // Somebody waits at a prompt.
 constexpr std::int64_t kPromptMs = 2000;
 
-std::optional<config::FleetConfig> fleet_of(Session& session) {
-  const auto newest = session.ask("GET", "/v1/config");
+std::optional<config::FleetConfig> fleet_of(ApiSession& session) {
+  const auto newest = session.request_json("GET", "/v1/config");
   if (!newest) return std::nullopt;
-  auto config = config::load_fleet_text(text_of(*newest, "document"), "document");
+  auto config = config::parse_fleet_config(json_member_text(*newest, "document"), "document");
   return config ? std::optional(*std::move(config)) : std::nullopt;
 }
 
-Result<std::vector<std::string>> listed(Session& session, const std::string& path, std::string_view member,
+Result<std::vector<std::string>> listed(ApiSession& session, const std::string& path, std::string_view member,
                                         std::string_view name) {
-  const auto items = session.list(path, member);
+  const auto items = session.fetch_all_pages(path, member);
   if (!items) return Failure(items.error());
   std::vector<std::string> names;
-  for (const wire::Json& item : *items) names.push_back(text_of(item, name));
+  for (const wire::Json& item : *items) names.push_back(json_member_text(item, name));
   return names;
 }
 
-Result<std::vector<std::string>> names_of(Session& session, const std::string& kind) {
+Result<std::vector<std::string>> names_of(ApiSession& session, const std::string& kind) {
   if (kind == "edge") return listed(session, "/v1/edges", "edges", "name");
   if (kind == "token") return listed(session, "/v1/tokens", "tokens", "name");
   std::vector<std::string> names;
@@ -50,25 +50,25 @@ Result<std::vector<std::string>> names_of(Session& session, const std::string& k
 
 }  // namespace
 
-void warn_of_unknown_site(Session& session, const std::string& site) {
+void warn_of_unknown_site(ApiSession& session, const std::string& site) {
   const auto fleet = fleet_of(session);
   if (!fleet) return;
   std::vector<std::string> names;
   for (const config::SiteConfig& each : fleet->sites) names.push_back(each.name);
   if (std::find(names.begin(), names.end(), site) != names.end()) return;
   std::fprintf(stderr, "meridian: warning: no site is called '%s' in the fleet's configuration%s\n",
-               without_controls(site, '?').c_str(),
-               names.empty() ? "" : ("; there are: " + some_of(names)).c_str());
+               replace_control_chars(site, '?').c_str(),
+               names.empty() ? "" : ("; there are: " + abbreviated_list(names)).c_str());
 }
 
-Result<void> print_names(Session& session, const Options& options) {
-  session.limit_time(kPromptMs);
+Result<void> print_names(ApiSession& session, const Options& options) {
+  session.set_timeout(kPromptMs);
   auto names = names_of(session, options.kind);
   if (!names) return Failure(names.error());
   std::sort(names->begin(), names->end());
   names->erase(std::unique(names->begin(), names->end()), names->end());
   std::string text;
-  for (const std::string& name : *names) text.append(without_controls(name, '?')).append("\n");
+  for (const std::string& name : *names) text.append(replace_control_chars(name, '?')).append("\n");
   print(text);
   return {};
 }

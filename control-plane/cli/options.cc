@@ -72,7 +72,7 @@ std::optional<std::int64_t> parse_time(const std::string& text) {
 }
 
 // Puts milliseconds since the Unix epoch in place of a time, or of how long ago it was.
-std::string take_since(std::string& text) {
+std::string convert_since_to_ms(std::string& text) {
   const auto ago_ms = config::parse(config::Milliseconds{}, text);
   const auto time_ms = ago_ms ? system_clock().wall_ms() - *ago_ms : parse_time(text);
   if (!time_ms)
@@ -81,7 +81,7 @@ std::string take_since(std::string& text) {
   return {};
 }
 
-void add_looking(CLI::App& app, Options& options) {
+void add_state_and_log(CLI::App& app, Options& options) {
   CLI::App* const state =
       app.add_subcommand("state", "show the state of the cluster, now or at an earlier entry of the log");
   state->add_option("--at", options.at, "show the state at this entry of the log");
@@ -92,7 +92,7 @@ void add_looking(CLI::App& app, Options& options) {
   log->add_option("--since", options.since_ms,
                   "list only entries since then: 2h, 1d, or a time in UTC such as \"2026-11-21 18:40\"")
       ->type_name("TIME")
-      ->transform(CLI::Validator(take_since, ""))
+      ->transform(CLI::Validator(convert_since_to_ms, ""))
       ->excludes(after);
   log->add_option(
       "--kind", options.kind,
@@ -125,7 +125,7 @@ void add_purge(CLI::App& app, Options& options) {
       ->add_option("--verify-url", options.verify_urls,
                    "check this URL too, for a purge by prefix, tag or site; repeatable")
       ->allow_extra_args(false);
-  add_timeout(*purge, options.timeout_ms, "30s");
+  add_timeout_option(*purge, options.timeout_ms, "30s");
   purge->callback([&, purge] {
     if (purge->get_subcommands().empty()) options.command = Command::kPurge;
   });
@@ -205,22 +205,22 @@ void add_all(CLI::App& app, std::string& output, Options& options) {
   app.add_option("--login", options.login_file, "file with the login, in place of the default one");
   app.set_version_flag("--version", version_line("meridian"));
   add_login(app, options);
-  add_looking(app, options);
-  add_live(app, options);
+  add_state_and_log(app, options);
+  add_live_commands(app, options);
   add_purge(app, options);
-  add_sign(app, options);
-  add_config(app, options);
-  add_edges(app, options);
-  add_regions(app, options);
+  add_sign_command(app, options);
+  add_config_commands(app, options);
+  add_edge_commands(app, options);
+  add_region_commands(app, options);
   add_tokens(app, options);
   add_store(app, options);
   add_backup(app, options);
-  add_geo(app, options);
-  add_map(app, options);
-  add_drill(app, options);
-  add_dns(app, options);
-  add_bird(app, options);
-  add_doctor(app, options);
+  add_geo_commands(app, options);
+  add_map_commands(app, options);
+  add_drill_commands(app, options);
+  add_dns_commands(app, options);
+  add_bird_command(app, options);
+  add_doctor_command(app, options);
   add_completion(app, options);
 }
 
@@ -236,7 +236,7 @@ CommandLine parse_command_line(int argc, const char* const* argv) {
   return line;
 }
 
-config::CommandText command_text() {
+config::CommandDescription describe_commands() {
   Options options;
   std::string output;
   CLI::App app{std::string(kDescription), "meridian"};

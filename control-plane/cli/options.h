@@ -15,6 +15,6 @@ struct CommandLine {
 };
 CommandLine parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription describe_commands();
 
 }  // namespace meridian::cli

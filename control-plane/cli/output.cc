@@ -12,22 +12,22 @@ void print(const std::string& text) {
   std::fflush(stdout);
 }
 
-bool has_printed_all() { return std::ferror(stdout) == 0; }
+bool is_stdout_ok() { return std::ferror(stdout) == 0; }
 
-Result<void> check_printed() {
+Result<void> check_stdout_errors() {
   struct stat info {};
   const bool is_file = ::fstat(STDOUT_FILENO, &info) == 0 && (S_ISREG(info.st_mode) || S_ISCHR(info.st_mode));
-  if (has_printed_all() || !is_file) return {};
+  if (is_stdout_ok() || !is_file) return {};
   return fail(ErrorCode::kIo, ErrorSource::kOperator,
               "the command was carried out, but its output is lost, because standard output cannot be "
               "written; is the disk full?");
 }
 
-Failure wrong(std::string sentence) {
+Failure user_error(std::string sentence) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(sentence));
 }
 
-std::string without_controls(std::string_view text, char by) {
+std::string replace_control_chars(std::string_view text, char by) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const auto byte = static_cast<unsigned char>(text[i]);
@@ -39,7 +39,7 @@ std::string without_controls(std::string_view text, char by) {
   return out;
 }
 
-std::string text_of(const wire::Json& json, std::string_view name) {
+std::string json_member_text(const wire::Json& json, std::string_view name) {
   const wire::Json* const value = json.find(name);
   if (value == nullptr) return {};
   const bool is_plain = value->is(wire::Json::Kind::kString) || value->is(wire::Json::Kind::kNumber);

@@ -18,20 +18,20 @@ Result<std::vector<std::string>> urls_to_verify(const Options& options) {
   std::vector<std::string> urls;
   for (const auto* const given : {&options.urls, &options.verify_urls}) {
     for (const std::string& url : *given) {
-      Result<std::string> normal = control::normal_url(url);
-      if (!normal) return wrong(url + ": " + normal.error().context);
+      Result<std::string> normal = control::normalize_purge_url(url);
+      if (!normal) return user_error(url + ": " + normal.error().context);
       urls.push_back(*std::move(normal));
     }
   }
   if (urls.empty())
-    return wrong(
+    return user_error(
         "--verify checks the URLs of --url; to verify another purge, name a URL that it covers with "
         "--verify-url");
   return urls;
 }
 
 // The receipt together with the checks, as one object.
-std::string as_json(const wire::Json& receipt, const std::vector<Look>& looks) {
+std::string as_json(const wire::Json& receipt, const std::vector<PurgeCheck>& looks) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
@@ -47,17 +47,17 @@ Failure not_proven(const std::string& why) {
               "the purge is in the log, but it is not proven to be in force" + why);
 }
 
-Result<void> verify(Session& session, const Options& options, const PurgeToVerify& purge,
+Result<void> verify(ApiSession& session, const Options& options, const PurgeToVerify& purge,
                     const wire::Json& receipt) {
-  const auto edges = session.list("/v1/edges", "edges");
-  const auto looks = edges ? look_at_edges(purge, *edges) : Failure(edges.error());
-  if (options.json) print(as_json(receipt, looks ? *looks : std::vector<Look>()));
+  const auto edges = session.fetch_all_pages("/v1/edges", "edges");
+  const auto looks = edges ? verify_purge_on_edges(purge, *edges) : Failure(edges.error());
+  if (options.json) print(as_json(receipt, looks ? *looks : std::vector<PurgeCheck>()));
   if (!looks) return not_proven(": " + looks.error().context);
-  if (!options.json) print("\n" + looks_text(*looks));
+  if (!options.json) print("\n" + format_purge_checks(*looks));
   if (looks->empty()) return not_proven(": no edge has joined the cluster yet");
   std::string names;
-  for (const Look& look : *looks) {
-    if (!is_proof(look.served))
+  for (const PurgeCheck& look : *looks) {
+    if (!confirms_purge(look.served))
       names.append(names.empty() ? "" : ", ")
           .append(look.edge + " (" + std::string(name_of(look.served)) + ")");
   }
@@ -70,9 +70,9 @@ Result<void> verify(Session& session, const Options& options, const PurgeToVerif
 Result<std::string> purge_body(const Options& options, const std::string& challenge) {
   const bool has_some = !options.urls.empty() || !options.prefixes.empty() || !options.tags.empty();
   if (options.all && (has_some || !options.site.empty()))
-    return wrong("--all cannot be combined with --url, --prefix, --tag or --site");
+    return user_error("--all cannot be combined with --url, --prefix, --tag or --site");
   if (!has_some && options.site.empty() && !options.all)
-    return wrong("name what to purge: --url, --prefix, --tag, --site or --all");
+    return user_error("name what to purge: --url, --prefix, --tag, --site or --all");
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("mode").string(options.soft ? "soft" : "hard").key("targets").begin_array();
@@ -87,41 +87,41 @@ Result<std::string> purge_body(const Options& options, const std::string& challe
   add("prefix", options.prefixes);
   add("tag", options.tags);
   if (!has_some && !options.site.empty()) writer.begin_object().key("site").string(options.site).end_object();
-  if (options.all) writer.begin_object().key("all").flag(true).end_object();
+  if (options.all) writer.begin_object().key("all").boolean(true).end_object();
   writer.end_array();
   if (!challenge.empty()) writer.key("challenge").string(challenge);
   writer.end_object();
   return body;
 }
 
-Result<void> show_purge_status(Session& session, const Options& options) {
-  const auto receipt = session.ask("GET", "/v1/purges/" + std::to_string(options.seq));
+Result<void> show_purge_status(ApiSession& session, const Options& options) {
+  const auto receipt = session.request_json("GET", "/v1/purges/" + std::to_string(options.seq));
   if (!receipt) return Failure(receipt.error());
-  print(options.json ? receipt->to_text() + "\n" : receipt_text(*receipt, false));
-  if (is_complete(*receipt)) return {};
+  print(options.json ? receipt->to_text() + "\n" : format_purge_receipt(*receipt, false));
+  if (is_receipt_complete(*receipt)) return {};
   return fail(kNotEverywhere, ErrorSource::kOperator,
-              "these edges have not applied the entry: " + who_has_not(*receipt));
+              "these edges have not applied the entry: " + format_pending_edges(*receipt));
 }
 
-Result<void> run_purge(Session& session, const Options& options) {
+Result<void> run_purge(ApiSession& session, const Options& options) {
   const bool verifies = options.verify || !options.verify_urls.empty();
-  const std::string key = options.key.empty() ? random_key() : options.key;
+  const std::string key = options.key.empty() ? random_idempotency_key() : options.key;
   PurgeToVerify wanted;
   if (verifies) {
     auto urls = urls_to_verify(options);
     if (!urls) return Failure(urls.error());
     // The same key gives the same secret, so that a retry is the same purge. Nobody else can know the secret.
-    wanted = {0, options.soft, session.secret_for("verifier " + key), *std::move(urls)};
+    wanted = {0, options.soft, session.derive_secret("verifier " + key), *std::move(urls)};
   }
   const auto body = purge_body(options, verifies ? sha256_hex(wanted.verifier) : "");
   if (!body) return Failure(body.error());
-  session.limit_time(options.timeout_ms);
-  const auto receipt = session.ask_once("/v1/purges", *body, key);
+  session.set_timeout(options.timeout_ms);
+  const auto receipt = session.post_idempotent("/v1/purges", *body, key);
   if (!receipt) return Failure(receipt.error());
   const wire::Json* const seq = receipt->find("seq");
   const wire::Json* const targets = receipt->find("targets");
   if (seq == nullptr || targets == nullptr)
-    return wrong("the server's answer is not a receipt: the server may have another version");
+    return user_error("the server's answer is not a receipt: the server may have another version");
   const bool waits = options.wait || verifies;
   if (options.json && !waits) print(receipt->to_text() + "\n");
   if (!options.json)
@@ -137,12 +137,13 @@ Result<void> run_purge(Session& session, const Options& options) {
     return fail(kNotEverywhere, ErrorSource::kOperator,
                 "the purge is in the log, but the server does not say which edges have applied it: " +
                     latest.error().context);
-  if (!options.json) print(receipt_text(*latest, options.soft));
+  if (!options.json) print(format_purge_receipt(*latest, options.soft));
   if (options.json && !verifies) print(latest->to_text() + "\n");
   Result<void> proven = verifies ? verify(session, options, wanted, *latest) : Result<void>();
-  if (!proven || is_complete(*latest)) return proven;
-  return fail(kNotEverywhere, ErrorSource::kOperator,
-              "the purge is in the log, but these edges have not applied it: " + who_has_not(*latest));
+  if (!proven || is_receipt_complete(*latest)) return proven;
+  return fail(
+      kNotEverywhere, ErrorSource::kOperator,
+      "the purge is in the log, but these edges have not applied it: " + format_pending_edges(*latest));
 }
 
 }  // namespace meridian::cli

@@ -15,75 +15,76 @@ namespace meridian::cli {
 namespace {
 
 constexpr std::int64_t kAnswerMs = 10'000;
-constexpr std::size_t kAtOnce = 64;
+constexpr std::size_t kMaxConcurrent = 64;
 
 // Sends all requests, a few at a time, and waits until each has an answer.
-class Asking {
+class PurgeCheckRunner {
  public:
-  Asking(EventLoop& loop, const PurgeToVerify& purge, std::shared_ptr<TlsClientContext> tls,
-         std::vector<Look>& looks)
+  PurgeCheckRunner(EventLoop& loop, const PurgeToVerify& purge, std::shared_ptr<TlsClientContext> tls,
+                   std::vector<PurgeCheck>& checks)
       : loop_(loop),
         resolver_(Resolver::create(loop, {})),
         purge_(purge),
         tls_(std::move(tls)),
-        looks_(looks) {
-    http::append_field(fields_, wire::HopAsk::kField, wire::serialize_verifier(purge.verifier));
+        checks_(checks) {
+    http::append_field(fields_, wire::PeerRequestHeader::kField,
+                       wire::serialize_purge_verifier(purge.verifier));
   }
 
   void run() {
-    left_ = static_cast<std::size_t>(
-        std::count_if(looks_.begin(), looks_.end(), [](const Look& look) { return !look.address.empty(); }));
-    questions_.resize(looks_.size());
-    for (std::size_t i = 0; i < kAtOnce; ++i) ask_next();
+    left_ = static_cast<std::size_t>(std::count_if(
+        checks_.begin(), checks_.end(), [](const PurgeCheck& check) { return !check.address.empty(); }));
+    requests_.resize(checks_.size());
+    for (std::size_t i = 0; i < kMaxConcurrent; ++i) send_next_request();
     while (left_ > 0) loop_.run();
   }
 
  private:
-  struct Question {
+  struct PendingRequest {
     std::unique_ptr<http::Client> client;
     std::unique_ptr<Operation> operation;
   };
 
-  void ask_next() {
-    while (next_ < looks_.size() && looks_[next_].address.empty()) ++next_;
-    if (next_ == looks_.size()) return;
+  void send_next_request() {
+    while (next_ < checks_.size() && checks_[next_].address.empty()) ++next_;
+    if (next_ == checks_.size()) return;
     const std::size_t at = next_++;
-    const Look& look = looks_[at];
-    Result<http::ClientServer> server = server_for(look.address, look.url, tls_);
+    const PurgeCheck& check = checks_[at];
+    Result<http::ServerEndpoint> server = edge_server_for_url(check.address, check.url, tls_);
     if (!server) return end(at, server.error().context);
-    Question& question = questions_[at];
+    PendingRequest& question = requests_[at];
     question.client = std::make_unique<http::Client>(loop_, *resolver_, *std::move(server));
     http::ClientRequest request;
-    request.target = target_of(look.url);
+    request.target = url_request_target(check.url);
     request.fields = fields_;
     request.timeout_ms = kAnswerMs;
     http::Client::StreamHandlers handlers;
     // The head is enough, and the body may be long.
-    handlers.on_head = [this, at](const http::ResponseHead& head) { take(at, head); };
+    handlers.on_head = [this, at](const http::ResponseHead& head) { on_response_head(at, head); };
     handlers.on_end = [this, at](const Result<void>& result) {
       end(at, result ? "" : result.error().context);
     };
-    question.operation = question.client->stream(std::move(request), std::move(handlers));
+    question.operation = question.client->send_streaming(std::move(request), std::move(handlers));
   }
 
-  void take(std::size_t at, const http::ResponseHead& head) {
+  void on_response_head(std::size_t at, const http::ResponseHead& head) {
     if (head.status < 200) return;
-    Look& look = looks_[at];
-    const auto fill = wire::parse_hop_fill(head.fields.value(http::FieldId::kMeridianFill));
-    look.status = head.status;
-    look.served = judge(purge_, fill);
-    if (fill) look.fill_seq = fill->fill_seq;
+    PurgeCheck& check = checks_[at];
+    const auto fill = wire::parse_peer_response_header(head.fields.value(http::FieldId::kMeridianFill));
+    check.status = head.status;
+    check.served = classify_response(purge_, fill);
+    if (fill) check.fill_seq = fill->fill_seq;
     end(at, fill ? ""
                  : "the edge answered " + std::to_string(head.status) +
                        " without saying how old the response is");
   }
 
   void end(std::size_t at, const std::string& why) {
-    looks_[at].why = why;
-    questions_[at].operation.reset();
-    questions_[at].client.reset();
+    checks_[at].why = why;
+    requests_[at].operation.reset();
+    requests_[at].client.reset();
     --left_;
-    ask_next();
+    send_next_request();
     if (left_ == 0) loop_.stop();
   }
 
@@ -91,66 +92,70 @@ class Asking {
   const std::unique_ptr<Resolver> resolver_;
   const PurgeToVerify& purge_;
   const std::shared_ptr<TlsClientContext> tls_;
-  std::vector<Look>& looks_;
+  std::vector<PurgeCheck>& checks_;
   std::string fields_;
-  std::vector<Question> questions_;  // by look
+  std::vector<PendingRequest> requests_;  // by look
   std::size_t next_ = 0;
   std::size_t left_ = 0;
 };
 
 }  // namespace
 
-std::string_view name_of(Served served) {
+std::string_view name_of(PurgeCheckOutcome served) {
   constexpr std::array<std::string_view, 5> kNames = {"younger", "stale", "older", "unproven", "unreachable"};
   return kNames[static_cast<std::size_t>(served)];
 }
 
-Served judge(const PurgeToVerify& purge, const std::optional<wire::HopFill>& fill) {
-  if (!fill) return Served::kUnproven;
-  if (fill->fill_seq >= purge.seq) return Served::kYounger;
-  return purge.is_soft && fill->age_s >= fill->lifetime_s ? Served::kStale : Served::kOlder;
+PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
+                                    const std::optional<wire::PeerResponseHeader>& fill) {
+  if (!fill) return PurgeCheckOutcome::kUnproven;
+  if (fill->fill_seq >= purge.seq) return PurgeCheckOutcome::kRefetched;
+  return purge.is_soft && fill->age_s >= fill->lifetime_s ? PurgeCheckOutcome::kStale
+                                                          : PurgeCheckOutcome::kNotPurged;
 }
 
-Result<std::vector<Look>> look_at_edges(const PurgeToVerify& purge, const std::vector<wire::Json>& edges) {
-  std::vector<Look> looks;
+Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge,
+                                                      const std::vector<wire::Json>& edges) {
+  std::vector<PurgeCheck> checks;
   for (const wire::Json& edge : edges) {
-    if (text_of(edge, "state") == "not-joined") continue;
+    if (json_member_text(edge, "state") == "not-joined") continue;
     for (const std::string& url : purge.urls) {
-      Look& look = looks.emplace_back(
-          Look{text_of(edge, "name"), text_of(edge, "region"), url, address_for(edge, url)});
-      if (look.address.empty()) look.why = "the edge was added without an --address for this scheme";
+      PurgeCheck& check =
+          checks.emplace_back(PurgeCheck{json_member_text(edge, "name"), json_member_text(edge, "region"),
+                                         url, edge_address_for_url(edge, url)});
+      if (check.address.empty()) check.why = "the edge was added without an --address for this scheme";
     }
   }
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   auto tls = TlsClientContext::create({});
   if (!tls) return Failure(tls.error());
-  Asking(**loop, purge, *std::move(tls), looks).run();
-  return looks;
+  PurgeCheckRunner(**loop, purge, *std::move(tls), checks).run();
+  return checks;
 }
 
-std::string looks_text(const std::vector<Look>& looks) {
+std::string format_purge_checks(const std::vector<PurgeCheck>& checks) {
   std::vector<std::vector<std::string>> rows = {{"EDGE", "REGION", "URL", "FETCHED AT", "SERVES"}};
   std::size_t proofs = 0;
-  for (const Look& look : looks) {
-    proofs += is_proof(look.served) ? 1 : 0;
-    const bool says = look.served <= Served::kOlder;
-    rows.push_back({look.edge, look.region, look.url, says ? "seq " + std::to_string(look.fill_seq) : "-",
-                    std::string(name_of(look.served)) + (look.why.empty() ? "" : ": " + look.why)});
+  for (const PurgeCheck& check : checks) {
+    proofs += confirms_purge(check.served) ? 1 : 0;
+    const bool says = check.served <= PurgeCheckOutcome::kNotPurged;
+    rows.push_back({check.edge, check.region, check.url, says ? "seq " + std::to_string(check.fill_seq) : "-",
+                    std::string(name_of(check.served)) + (check.why.empty() ? "" : ": " + check.why)});
   }
-  return table(rows) + "verified: " + std::to_string(proofs) + " of " + std::to_string(looks.size()) +
+  return format_table(rows) + "verified: " + std::to_string(proofs) + " of " + std::to_string(checks.size()) +
          " answers show that the purge is in force\n";
 }
 
-void write(const std::vector<Look>& looks, wire::JsonWriter& to) {
+void write(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to) {
   to.begin_array();
-  for (const Look& look : looks) {
-    to.begin_object().key("edge").string(look.edge).key("region").string(look.region);
-    to.key("url").string(look.url).key("address").string(look.address);
-    to.key("serves").string(name_of(look.served));
-    if (look.status != 0) to.key("status").number(static_cast<std::uint64_t>(look.status));
-    if (look.served <= Served::kOlder) to.key("fill_seq").number(look.fill_seq);
-    if (!look.why.empty()) to.key("why").string(look.why);
+  for (const PurgeCheck& check : checks) {
+    to.begin_object().key("edge").string(check.edge).key("region").string(check.region);
+    to.key("url").string(check.url).key("address").string(check.address);
+    to.key("serves").string(name_of(check.served));
+    if (check.status != 0) to.key("status").number(static_cast<std::uint64_t>(check.status));
+    if (check.served <= PurgeCheckOutcome::kNotPurged) to.key("fill_seq").number(check.fill_seq);
+    if (!check.why.empty()) to.key("why").string(check.why);
     to.end_object();
   }
   to.end_array();

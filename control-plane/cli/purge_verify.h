@@ -22,36 +22,39 @@ struct PurgeToVerify {
   std::vector<std::string> urls;
 };
 
-enum class Served : std::uint8_t {
-  kYounger,      // fetched after the purge
+enum class PurgeCheckOutcome : std::uint8_t {
+  kRefetched,    // fetched after the purge
   kStale,        // older, but stale by a soft purge: served while the edge revalidates it
-  kOlder,        // older, and served as if there had been no purge
+  kNotPurged,    // older, and served as if there had been no purge
   kUnproven,     // the answer does not say how old it is
   kUnreachable,  // no answer
 };
-std::string_view name_of(Served served);
+std::string_view name_of(PurgeCheckOutcome served);
 // Whether an answer proves that the purge is in force.
-constexpr bool is_proof(Served served) { return served == Served::kYounger || served == Served::kStale; }
+constexpr bool confirms_purge(PurgeCheckOutcome served) {
+  return served == PurgeCheckOutcome::kRefetched || served == PurgeCheckOutcome::kStale;
+}
 
 // The answer of one edge for one URL.
-struct Look {
+struct PurgeCheck {
   std::string edge, region, url;
   std::string address = {};  // "" when the edge has none for the URL's scheme
-  Served served = Served::kUnreachable;
+  PurgeCheckOutcome served = PurgeCheckOutcome::kUnreachable;
   int status = 0;
   std::uint64_t fill_seq = 0;
   std::string why = {};  // why the answer is no proof
 };
 
 // Judges what an answer proves. `fill`: the edge's statement about its age; nothing: there is none.
-Served judge(const PurgeToVerify& purge, const std::optional<wire::HopFill>& fill);
+PurgeCheckOutcome classify_response(const PurgeToVerify& purge,
+                                    const std::optional<wire::PeerResponseHeader>& fill);
 
 // Asks those of `edges` (members of GET /v1/edges) that have joined, several at once, on a loop of its own.
-[[nodiscard]] Result<std::vector<Look>> look_at_edges(const PurgeToVerify& purge,
-                                                      const std::vector<wire::Json>& edges);
+[[nodiscard]] Result<std::vector<PurgeCheck>> verify_purge_on_edges(const PurgeToVerify& purge,
+                                                                    const std::vector<wire::Json>& edges);
 
 // The answers as text: a line for each, and a summary.
-std::string looks_text(const std::vector<Look>& looks);
-void write(const std::vector<Look>& looks, wire::JsonWriter& to);
+std::string format_purge_checks(const std::vector<PurgeCheck>& checks);
+void write(const std::vector<PurgeCheck>& checks, wire::JsonWriter& to);
 
 }  // namespace meridian::cli

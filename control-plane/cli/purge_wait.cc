@@ -13,7 +13,7 @@
 namespace meridian::cli {
 namespace {
 
-constexpr std::int64_t kLookMs = 100;
+constexpr std::int64_t kPollIntervalMs = 100;
 // An edge reports at once that it has applied a purge. It needs up to half a second to count the objects that
 // the purge has hit, and says so in its next report.
 constexpr std::int64_t kCountMs = 1800;
@@ -45,7 +45,7 @@ bool have_all_counted(const wire::Json& receipt) {
 class Bars {
  public:
   void draw(const wire::Json& receipt) {
-    std::string text = region_bars(receipt);
+    std::string text = region_progress_bars(receipt);
     if (text == drawn_) return;
     if (lines_ > 0) std::printf("\x1b[%zuA\x1b[J", lines_);
     lines_ = static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
@@ -61,32 +61,32 @@ class Bars {
 
 }  // namespace
 
-bool is_complete(const wire::Json& receipt) {
+bool is_receipt_complete(const wire::Json& receipt) {
   const wire::Json* const complete = receipt.find("complete");
-  return complete != nullptr && complete->flag();
+  return complete != nullptr && complete->as_bool();
 }
 
-std::string who_has_not(const wire::Json& receipt) {
+std::string format_pending_edges(const wire::Json& receipt) {
   std::string names;
   std::size_t count = 0;
   for (const wire::Json& edge : edges_of(receipt)) {
-    if (text_of(edge, "state") == "applied" || ++count > 10) continue;
+    if (json_member_text(edge, "state") == "applied" || ++count > 10) continue;
     names.append(names.empty() ? "" : ", ")
-        .append(text_of(edge, "edge") + " (" + text_of(edge, "state") + ")");
+        .append(json_member_text(edge, "edge") + " (" + json_member_text(edge, "state") + ")");
   }
   return names + (count > 10 ? " and " + std::to_string(count - 10) + " more" : "");
 }
 
-std::string region_bars(const wire::Json& receipt) {
+std::string region_progress_bars(const wire::Json& receipt) {
   struct Region {
     std::size_t edges = 0, applied = 0;
     std::uint64_t objects = 0;
   };
   std::map<std::string, Region> regions;
   for (const wire::Json& edge : edges_of(receipt)) {
-    Region& region = regions[text_of(edge, "region")];
+    Region& region = regions[json_member_text(edge, "region")];
     ++region.edges;
-    region.applied += text_of(edge, "state") == "applied" ? 1 : 0;
+    region.applied += json_member_text(edge, "state") == "applied" ? 1 : 0;
     region.objects += number_of(edge, "objects");
   }
   std::vector<std::vector<std::string>> rows;
@@ -96,10 +96,10 @@ std::string region_bars(const wire::Json& receipt) {
                     std::to_string(region.applied) + " of " + count_of(region.edges, "edge") + ", " +
                         count_of(region.objects, "object")});
   }
-  return table(rows);
+  return format_table(rows);
 }
 
-std::string receipt_text(const wire::Json& receipt, bool is_soft) {
+std::string format_purge_receipt(const wire::Json& receipt, bool is_soft) {
   if (edges_of(receipt).empty()) return "no edge has joined the cluster yet, so there is none to wait for\n";
   std::vector<std::vector<std::string>> rows = {{"EDGE", "REGION", "STATE", "APPLIED AT (UTC)", "OBJECTS"}};
   for (const wire::Json& edge : edges_of(receipt)) {
@@ -107,13 +107,13 @@ std::string receipt_text(const wire::Json& receipt, bool is_soft) {
     std::string when;
     if (applied_ms != 0) {
       const std::string ms = std::to_string(applied_ms % 1000);
-      when = time_text(applied_ms) + "." + std::string(3 - ms.size(), '0') + ms;
+      when = format_utc_time(applied_ms) + "." + std::string(3 - ms.size(), '0') + ms;
     }
-    rows.push_back({text_of(edge, "edge"), text_of(edge, "region"), text_of(edge, "state"), when,
-                    text_of(edge, "objects")});
+    rows.push_back({json_member_text(edge, "edge"), json_member_text(edge, "region"),
+                    json_member_text(edge, "state"), when, json_member_text(edge, "objects")});
   }
   const std::uint64_t objects = number_of(receipt, "objects");
-  const std::string seq = text_of(receipt, "seq");
+  const std::string seq = json_member_text(receipt, "seq");
   std::string hits = count_of(objects, "object") + " hit so far\n";
   if (objects == 0) {
     hits = "no stored object hit yet\n";
@@ -121,20 +121,20 @@ std::string receipt_text(const wire::Json& receipt, bool is_soft) {
         is_soft ? "Edges count a stale object when they renew it" : "Edges are still searching their storage";
     hits += "; GET /v1/purges/" + seq + " shows the count later.\n";
   }
-  return table(rows) + "seq " + seq + ": applied by " + text_of(receipt, "applied") + " of " +
+  return format_table(rows) + "seq " + seq + ": applied by " + json_member_text(receipt, "applied") + " of " +
          count_of(number_of(receipt, "total"), "edge") + ", " + hits;
 }
 
-Result<wire::Json> wait_for_receipt(Session& session, const Options& options, std::uint64_t seq) {
+Result<wire::Json> wait_for_receipt(ApiSession& session, const Options& options, std::uint64_t seq) {
   const std::string target = "/v1/purges/" + std::to_string(seq);
   const bool is_terminal = !options.json && ::isatty(STDOUT_FILENO) == 1;
   Bars bars;
   std::int64_t counted_by_ms = 0;
-  Result<wire::Json> latest = session.ask("GET", target);
+  Result<wire::Json> latest = session.request_json("GET", target);
   while (true) {
     if (latest && is_terminal) bars.draw(*latest);
-    if (session.is_time_over()) return latest;
-    if (latest && is_complete(*latest)) {
+    if (session.is_past_deadline()) return latest;
+    if (latest && is_receipt_complete(*latest)) {
       const std::int64_t now_ms = system_clock().mono_ms();
       if (counted_by_ms == 0) counted_by_ms = now_ms + kCountMs;
       // A soft purge counts the objects that clients ask for again, whenever that is. A program that waits
@@ -142,8 +142,8 @@ Result<wire::Json> wait_for_receipt(Session& session, const Options& options, st
       const bool is_enough = options.soft || (!is_terminal && have_all_counted(*latest));
       if (is_enough || now_ms >= counted_by_ms) return latest;
     }
-    session.pause(kLookMs);
-    Result<wire::Json> next = session.ask("GET", target);
+    session.pause(kPollIntervalMs);
+    Result<wire::Json> next = session.request_json("GET", target);
     // An older receipt is worth more than an error.
     if (next || !latest) latest = std::move(next);
   }

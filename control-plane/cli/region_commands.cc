@@ -21,7 +21,7 @@ constexpr std::string_view kNobody =
     "force.\n";
 
 // Earlier verdicts that `why` shows.
-constexpr std::size_t kMostEarlier = 20;
+constexpr std::size_t kMaxEarlier = 20;
 
 std::string list_text(const wire::Json& json, std::string_view name) {
   const wire::Json* const list = json.find(name);
@@ -33,22 +33,25 @@ std::string list_text(const wire::Json& json, std::string_view name) {
 
 std::string since_text(const wire::Json& json, std::string_view name) {
   const wire::Json* const since = json.find(name);
-  return since == nullptr ? "" : time_text(static_cast<std::int64_t>(since->number(INT64_MAX).value_or(0)));
+  return since == nullptr ? ""
+                          : format_utc_time(static_cast<std::int64_t>(since->number(INT64_MAX).value_or(0)));
 }
 
 // What concerns all regions at once; usually nothing.
-std::string_view common_fate(const wire::Json& answer) {
+std::string_view fleet_wide_notice(const wire::Json& answer) {
   const wire::Json* const regions = answer.find("regions");
   if (regions == nullptr || regions->items().empty()) return {};
   const auto all = [&](const auto& test) {
     return std::all_of(regions->items().begin(), regions->items().end(), test);
   };
-  if (all([](const wire::Json& region) { return text_of(region, "state") == "dead"; })) return kAllDead;
+  if (all([](const wire::Json& region) { return json_member_text(region, "state") == "dead"; }))
+    return kAllDead;
   const bool is_blind = all([](const wire::Json& region) {
     const wire::Json* const votes = region.find("votes");
-    return text_of(region, "reporting") == "0" && votes != nullptr && votes->items().empty();
+    return json_member_text(region, "reporting") == "0" && votes != nullptr && votes->items().empty();
   });
-  const bool has_edges = !all([](const wire::Json& region) { return text_of(region, "edges") == "0"; });
+  const bool has_edges =
+      !all([](const wire::Json& region) { return json_member_text(region, "edges") == "0"; });
   return is_blind && has_edges ? kNobody : std::string_view();
 }
 
@@ -56,14 +59,15 @@ std::string_view common_fate(const wire::Json& answer) {
 std::string votes_text(const wire::Json& region) {
   const wire::Json* const votes = region.find("votes");
   if (votes == nullptr || votes->items().empty()) return "none";
-  const std::string state = text_of(region, "state");
-  const auto agree = std::count_if(votes->items().begin(), votes->items().end(),
-                                   [&](const wire::Json& vote) { return text_of(vote, "state") == state; });
+  const std::string state = json_member_text(region, "state");
+  const auto agree = std::count_if(votes->items().begin(), votes->items().end(), [&](const wire::Json& vote) {
+    return json_member_text(vote, "state") == state;
+  });
   return std::to_string(agree) + " of " + std::to_string(votes->items().size());
 }
 
 std::string origin_text(const wire::Json& region) {
-  const std::string reaches = text_of(region, "reaches_origin");
+  const std::string reaches = json_member_text(region, "reaches_origin");
   return reaches.empty() ? "" : reaches == "true" ? "reached" : "lost";
 }
 
@@ -72,19 +76,22 @@ std::string drain_text(const wire::Json& region) {
   const wire::Json* const drain = region.find("drain");
   if (drain == nullptr) return {};
   const std::string until = since_text(*drain, "until_ms");
-  return "by " + text_of(*drain, "by") + (until.empty() ? "" : " until " + until);
+  return "by " + json_member_text(*drain, "by") + (until.empty() ? "" : " until " + until);
 }
 
-std::string drain_path(const Options& options) { return "/v1/regions/" + encoded(options.region) + "/drain"; }
+std::string drain_path(const Options& options) {
+  return "/v1/regions/" + url_encode(options.region) + "/drain";
+}
 
 std::string votes_table(const wire::Json& from, std::string_view name) {
   std::vector<std::vector<std::string>> rows = {{"REGION", "FINDS IT", "WHY"}};
   const wire::Json* const votes = from.find(name);
   for (std::size_t i = 0; votes != nullptr && i < votes->items().size(); ++i) {
     const wire::Json& vote = votes->items()[i];
-    rows.push_back({text_of(vote, "region"), text_of(vote, "state"), text_of(vote, "why")});
+    rows.push_back(
+        {json_member_text(vote, "region"), json_member_text(vote, "state"), json_member_text(vote, "why")});
   }
-  return table(rows);
+  return format_table(rows);
 }
 
 // Returns the faults of a region or of a verdict.
@@ -98,54 +105,55 @@ std::string faults_table(std::span<const wire::Json> regions) {
   std::vector<std::vector<std::string>> rows = {{"REGION", "ADDRESS LEFT OUT", "FOR SITE", "STATE", "WHY"}};
   for (const wire::Json& region : regions) {
     for (const wire::AddressFault& fault : faults_of(region)) {
-      rows.push_back({text_of(region, "region"), fault.address, fault.site.empty() ? "(all)" : fault.site,
-                      std::string(name_of(fault.state)), fault.why});
+      rows.push_back({json_member_text(region, "region"), fault.address,
+                      fault.site.empty() ? "(all)" : fault.site, std::string(name_of(fault.state)),
+                      fault.why});
     }
   }
-  return rows.size() == 1 ? "" : "\n" + table(rows);
+  return rows.size() == 1 ? "" : "\n" + format_table(rows);
 }
 
 // The verdicts on one region that the log still has, oldest first.
-Result<std::vector<wire::Json>> verdicts_on(Session& session, const std::string& region) {
+Result<std::vector<wire::Json>> verdicts_on(ApiSession& session, const std::string& region) {
   std::vector<wire::Json> verdicts;
   std::string after;
   for (bool has_more = true; has_more;) {
-    const auto page = session.ask("GET", "/v1/log?kind=verdict" + after);
+    const auto page = session.request_json("GET", "/v1/log?kind=verdict" + after);
     if (!page) return Failure(page.error());
     const wire::Json* const entries = page->find("entries");
-    if (entries == nullptr) return wrong("the server's answer is not a page of the log");
+    if (entries == nullptr) return user_error("the server's answer is not a page of the log");
     for (const wire::Json& entry : entries->items()) {
       const wire::Json* const verdict = entry.find("payload");
-      if (verdict != nullptr && text_of(*verdict, "region") == region) verdicts.push_back(entry);
+      if (verdict != nullptr && json_member_text(*verdict, "region") == region) verdicts.push_back(entry);
     }
-    after = "&after=" + text_of(*page, "next");
-    has_more = text_of(*page, "more") == "true";
+    after = "&after=" + json_member_text(*page, "next");
+    has_more = json_member_text(*page, "more") == "true";
   }
   return verdicts;
 }
 
 std::string earlier_table(const std::vector<wire::Json>& verdicts) {
   std::vector<std::vector<std::string>> rows = {{"SINCE (UTC)", "STATE", "UNREACHABLE FROM", "EVIDENCE"}};
-  for (std::size_t i = verdicts.size() - std::min(verdicts.size(), kMostEarlier); i < verdicts.size(); ++i) {
+  for (std::size_t i = verdicts.size() - std::min(verdicts.size(), kMaxEarlier); i < verdicts.size(); ++i) {
     const wire::Json& verdict = *verdicts[i].find("payload");
     std::string evidence;
     const wire::Json* const votes = verdict.find("votes");
     for (std::size_t j = 0; votes != nullptr && j < votes->items().size(); ++j) {
-      const std::string why = text_of(votes->items()[j], "why");
+      const std::string why = json_member_text(votes->items()[j], "why");
       if (!why.empty()) evidence.append(evidence.empty() ? "" : "; ").append(why);
     }
     if (const std::string faults = wire::describe(faults_of(verdict)); !faults.empty())
       evidence.append(evidence.empty() ? "" : "; ").append(faults);
-    rows.push_back({since_text(verdicts[i], "time_ms"), text_of(verdict, "state"),
+    rows.push_back({since_text(verdicts[i], "time_ms"), json_member_text(verdict, "state"),
                     list_text(verdict, "unreachable_from"), evidence});
   }
-  return table(rows);
+  return format_table(rows);
 }
 
 }  // namespace
 
-Result<void> list_regions(Session& session, const Options& options) {
-  const auto answer = session.ask("GET", "/v1/regions");
+Result<void> list_regions(ApiSession& session, const Options& options) {
+  const auto answer = session.request_json("GET", "/v1/regions");
   if (!answer) return Failure(answer.error());
   if (options.json) {
     print(answer->to_text() + "\n");
@@ -156,27 +164,28 @@ Result<void> list_regions(Session& session, const Options& options) {
   const wire::Json* const regions = answer->find("regions");
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     const wire::Json& region = regions->items()[i];
-    rows.push_back({text_of(region, "region"), text_of(region, "state"), since_text(region, "since_ms"),
-                    votes_text(region), text_of(region, "reporting") + " of " + text_of(region, "edges"),
-                    text_of(region, "requests_per_s"), origin_text(region),
+    rows.push_back({json_member_text(region, "region"), json_member_text(region, "state"),
+                    since_text(region, "since_ms"), votes_text(region),
+                    json_member_text(region, "reporting") + " of " + json_member_text(region, "edges"),
+                    json_member_text(region, "requests_per_s"), origin_text(region),
                     list_text(region, "unreachable_from"), drain_text(region)});
   }
-  print(table(rows));
+  print(format_table(rows));
   if (regions != nullptr) print(faults_table(regions->items()));
-  const bool is_observed = text_of(*answer, "observed") != "false";
-  if (const std::string_view more = is_observed ? common_fate(*answer) : kOff; !more.empty())
+  const bool is_observed = json_member_text(*answer, "observed") != "false";
+  if (const std::string_view more = is_observed ? fleet_wide_notice(*answer) : kOff; !more.empty())
     print("\n" + std::string(more));
   return {};
 }
 
-Result<void> drain_region(Session& session, const Options& options) {
+Result<void> drain_region(ApiSession& session, const Options& options) {
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object();
   if (options.for_ms) writer.key("for_ms").integer(*options.for_ms);
-  if (options.force) writer.key("force").flag(true);
+  if (options.force) writer.key("force").boolean(true);
   writer.end_object();
-  const auto answer = session.ask("PUT", drain_path(options), body);
+  const auto answer = session.request_json("PUT", drain_path(options), body);
   if (!answer) return Failure(answer.error());
   const std::string until = since_text(*answer, "until_ms");
   print(options.json ? answer->to_text() + "\n"
@@ -187,16 +196,16 @@ Result<void> drain_region(Session& session, const Options& options) {
   return {};
 }
 
-Result<void> restore_region(Session& session, const Options& options) {
-  const auto answer = session.ask("DELETE", drain_path(options));
+Result<void> restore_region(ApiSession& session, const Options& options) {
+  const auto answer = session.request_json("DELETE", drain_path(options));
   if (!answer) return Failure(answer.error());
   print(options.json ? answer->to_text() + "\n"
                      : options.region + " does not drain any more; its clients return step by step\n");
   return {};
 }
 
-Result<void> show_why(Session& session, const Options& options) {
-  const auto region = session.ask("GET", "/v1/regions/" + encoded(options.region));
+Result<void> explain_region_health(ApiSession& session, const Options& options) {
+  const auto region = session.request_json("GET", "/v1/regions/" + url_encode(options.region));
   if (!region) return Failure(region.error());
   const auto verdicts = verdicts_on(session, options.region);
   if (!verdicts) return Failure(verdicts.error());
@@ -209,11 +218,11 @@ Result<void> show_why(Session& session, const Options& options) {
     print(text + "\n");
     return {};
   }
-  const std::string state = text_of(*region, "state");
-  const auto regions = session.ask("GET", "/v1/regions");
+  const std::string state = json_member_text(*region, "state");
+  const auto regions = session.request_json("GET", "/v1/regions");
   if (!regions) return Failure(regions.error());
   const std::string since = since_text(*region, "since_ms");
-  std::string text = without_controls(options.region, '?') + " is " + state +
+  std::string text = replace_control_chars(options.region, '?') + " is " + state +
                      (since.empty() ? "" : " since " + since + " UTC");
   if (const std::string from = list_text(*region, "unreachable_from"); !from.empty())
     text += ", but " + from + " cannot reach it";
@@ -221,7 +230,7 @@ Result<void> show_why(Session& session, const Options& options) {
   if (const std::string drain = drain_text(*region); !drain.empty())
     text +=
         "The region is drained " + drain + (drain.find(" until ") == std::string::npos ? ".\n" : " UTC.\n");
-  if (state != "unknown") text += common_fate(*regions);
+  if (state != "unknown") text += fleet_wide_notice(*regions);
   if (origin_text(*region) == "lost") text += "The region's edges get no answer from any origin.\n";
   if (state == "unknown")
     text += "No observer probes the region: see `meridian region list`, and `meridian edge set --address`.\n";

@@ -7,9 +7,9 @@
 namespace meridian::cli {
 
 // `meridian region ...` and `meridian why REGION`.
-[[nodiscard]] Result<void> list_regions(Session& session, const Options& options);
-[[nodiscard]] Result<void> drain_region(Session& session, const Options& options);
-[[nodiscard]] Result<void> restore_region(Session& session, const Options& options);
-[[nodiscard]] Result<void> show_why(Session& session, const Options& options);
+[[nodiscard]] Result<void> list_regions(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> drain_region(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> restore_region(ApiSession& session, const Options& options);
+[[nodiscard]] Result<void> explain_region_health(ApiSession& session, const Options& options);
 
 }  // namespace meridian::cli

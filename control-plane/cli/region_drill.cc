@@ -20,31 +20,32 @@ namespace {
 // A node that the fault has reached is not waited for.
 constexpr std::int64_t kNodeAnswerMs = 5000;
 
-Result<drill::Ask> open_fleet(const std::string& login_file) {
-  const Result<Login> login = read_login(login_file);
+Result<drill::ApiRequestFn> open_fleet(const std::string& login_file) {
+  const Result<SavedLogin> login = read_login(login_file);
   if (!login) return Failure(login.error());
-  Result<std::unique_ptr<Session>> opened = Session::open(*login);
+  Result<std::unique_ptr<ApiSession>> opened = ApiSession::open(*login);
   if (!opened) return Failure(opened.error());
-  return drill::Ask([session = std::shared_ptr<Session>(*std::move(opened))](
-                        const std::string& method, const std::string& target, const std::string& body) {
-    session->limit_time(kNodeAnswerMs);
-    return session->ask(method, target, body);
-  });
+  return drill::ApiRequestFn(
+      [session = std::shared_ptr<ApiSession>(*std::move(opened))](
+          const std::string& method, const std::string& target, const std::string& body) {
+        session->set_timeout(kNodeAnswerMs);
+        return session->request_json(method, target, body);
+      });
 }
 
 // A drill takes long. Nobody should learn at its end that there is no place for the report.
-Result<void> check_place(const std::string& file) {
+Result<void> check_writable(const std::string& file) {
   if (file.empty()) return {};
   std::error_code failed;
   const std::string folder = std::filesystem::path(file).parent_path();
   const std::string place = std::filesystem::exists(file, failed) ? file : folder.empty() ? "." : folder;
   if (::access(place.c_str(), W_OK) == 0) return {};
-  return wrong("cannot write " + file + ": " + std::strerror(errno));
+  return user_error("cannot write " + file + ": " + std::strerror(errno));
 }
 
 Result<void> write_report(const std::string& file, const std::string& text) {
   if (file.empty() || (std::ofstream(file, std::ios::binary) << text).flush()) return {};
-  return wrong("cannot write " + file);
+  return user_error("cannot write " + file);
 }
 
 }  // namespace
@@ -52,26 +53,26 @@ Result<void> write_report(const std::string& file, const std::string& text) {
 Result<void> run_drill(const Options& options) {
   const bool has_colours = ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr;
   if (!options.drill.log_file.empty() && !options.drill.is_in_lab())
-    return wrong("--log is for labs: add --fleet, --world or --lab");
+    return user_error("--log is for labs: add --fleet, --world or --lab");
   for (const std::string& file : {options.drill.json_file, options.drill.html_file}) {
-    if (auto has_place = check_place(file); !has_place) return has_place;
+    if (auto has_place = check_writable(file); !has_place) return has_place;
   }
-  const Result<drill::Outcome> outcome =
-      options.drill.tries_all     ? drill::drill_all(options.drill, has_colours)
-      : options.drill.is_in_lab() ? drill::rehearse(options.drill, open_fleet, has_colours)
-                                  : drill_fleet(options, open_fleet, has_colours);
+  const Result<drill::DrillResult> outcome =
+      options.drill.tries_all     ? drill::run_all_drills(options.drill, has_colours)
+      : options.drill.is_in_lab() ? drill::run_lab_drill(options.drill, open_fleet, has_colours)
+                                  : run_fleet_drill(options, open_fleet, has_colours);
   if (!outcome) return Failure(outcome.error());
   print(options.json ? outcome->json : outcome->text);
   if (auto written = write_report(options.drill.json_file, outcome->json); !written) return written;
   if (auto written = write_report(options.drill.html_file, outcome->html); !written) return written;
-  if (outcome->broken.empty() && outcome->unjudged > 0) {
-    return fail(
-        ErrorCode::kIo, ErrorSource::kOperator,
-        "the drill is incomplete: " + drill::plural(outcome->unjudged, "failure") + " without a result");
+  if (outcome->exceeded_limits.empty() && outcome->inconclusive > 0) {
+    return fail(ErrorCode::kIo, ErrorSource::kOperator,
+                "the drill is incomplete: " + drill::pluralize(outcome->inconclusive, "failure") +
+                    " without a result");
   }
-  if (outcome->broken.empty()) return {};
+  if (outcome->exceeded_limits.empty()) return {};
   std::string text;
-  for (const std::string& limit : outcome->broken)
+  for (const std::string& limit : outcome->exceeded_limits)
     text.append(text.empty() ? "" : "\nmeridian: ").append("over budget: " + limit);
   return fail(ErrorCode::kRefused, ErrorSource::kClient, std::move(text));
 }

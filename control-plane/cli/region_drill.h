@@ -11,10 +11,11 @@ class App;
 namespace meridian::cli {
 
 // `meridian drill region NAME` and `meridian drill all`.
-void add_drill(CLI::App& app, Options& options);
+void add_drill_commands(CLI::App& app, Options& options);
 [[nodiscard]] Result<void> run_drill(const Options& options);
 // Drills the fleet of the user's login: prints which clients would move, and goes on if confirmed.
-[[nodiscard]] Result<drill::Outcome> drill_fleet(const Options& options, const drill::OpenFleet& open_fleet,
-                                                 bool has_colours);
+[[nodiscard]] Result<drill::DrillResult> run_fleet_drill(const Options& options,
+                                                         const drill::ApiClientFactory& open_fleet,
+                                                         bool has_colours);
 
 }  // namespace meridian::cli

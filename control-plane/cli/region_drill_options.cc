@@ -9,14 +9,16 @@ namespace {
 
 template <class Time>
 void add_time(CLI::App& command, const std::string& name, Time& ms, const std::string& about) {
-  command.add_option(name, ms, about)->type_name("DURATION")->transform(CLI::Validator(take_duration, ""));
+  command.add_option(name, ms, about)
+      ->type_name("DURATION")
+      ->transform(CLI::Validator(convert_duration_to_ms, ""));
 }
 
 void add_file(CLI::App& command, const std::string& name, std::string& file, const std::string& about) {
   command.add_option(name, file, about)->type_name("FILE");
 }
 
-void add_replay_log(CLI::App& command, drill::Plan& plan) {
+void add_replay_log(CLI::App& command, drill::DrillOptions& plan) {
   command
       .add_option("--log", plan.log_file,
                   "in a lab: an edge's JSON access log, whose hosts, paths and client locations are replayed")
@@ -58,7 +60,7 @@ std::pair<CLI::Option*, CLI::Option*> add_own_lab(CLI::App& command, drill::LabO
 }
 
 void add_drill_all(CLI::App& parent, Options& options) {
-  drill::Plan& plan = options.drill;
+  drill::DrillOptions& plan = options.drill;
   CLI::App* const all = parent.add_subcommand(
       "all", "try every single failure of a fleet in labs, and report the impact, its cause and a fix");
   add_own_lab(*all, plan.own_lab);
@@ -96,8 +98,8 @@ void add_drill_all(CLI::App& parent, Options& options) {
 
 }  // namespace
 
-void add_drill(CLI::App& app, Options& options) {
-  drill::Plan& plan = options.drill;
+void add_drill_commands(CLI::App& app, Options& options) {
+  drill::DrillOptions& plan = options.drill;
   CLI::App* const drill = app.add_subcommand("drill", "rehearse an outage, and measure the impact on users");
   drill->require_subcommand(1);
   CLI::App* const region = drill->add_subcommand(
@@ -108,9 +110,9 @@ void add_drill(CLI::App& app, Options& options) {
   kinds.reserve(drill::kFaults.size());
   for (const drill::Fault fault : drill::kFaults) kinds.emplace_back(name_of(fault));
   region
-      ->add_option(
-          "--kind", plan.kind,
-          "the fault; see docs/operate/drills.md. Only `drain` is possible in your fleet, the others need a lab")
+      ->add_option("--kind", plan.kind,
+                   "the fault; see docs/operate/drills.md. Only `drain` is possible in your fleet, the "
+                   "others need a lab")
       ->required()
       ->check(CLI::IsMember(kinds));
   CLI::Option* const lab =
@@ -127,7 +129,7 @@ void add_drill(CLI::App& app, Options& options) {
                    "in a lab: inject the fault even if the region serves none of the clients");
   region
       ->add_flag(
-          "--i-mean-it", plan.is_meant,
+          "--i-mean-it", plan.is_confirmed,
           "drain the region of your fleet; without this the command only forecasts which clients would move")
       ->excludes(lab)
       ->excludes(world)

@@ -10,7 +10,7 @@ namespace meridian::cli {
 namespace {
 
 using config::BgpRouterConfig;
-using config::Preference;
+using config::RoutePreference;
 
 // Routers prefer any other path to one that is so much longer.
 constexpr int kPrepended = 3;
@@ -27,7 +27,7 @@ std::string bird_text(const std::string& text) { return "\"" + text + "\""; }
 std::string networks_of(const config::AnnounceConfig& announce, int family) {
   std::string list;
   for (const Cidr& network : config::announced_networks(announce)) {
-    if (network.first().family() == family) list += (list.empty() ? "" : ", ") + network.to_string();
+    if (network.base_address().family() == family) list += (list.empty() ? "" : ", ") + network.to_string();
   }
   return list;
 }
@@ -104,9 +104,9 @@ config::AnnounceConfig merged(const std::vector<config::AnnounceConfig>& edges) 
 Result<std::string> read_password(const std::string& file) {
   if (file.empty()) return std::string();
   Result<std::string> password = read_first_line(file);
-  if (!password) return wrong(password.error().context);
+  if (!password) return user_error(password.error().context);
   if (password->empty() || password->find('"') != std::string::npos)
-    return wrong(file + ": the first line must be a password without quotation marks");
+    return user_error(file + ": the first line must be a password without quotation marks");
   return password;
 }
 
@@ -128,7 +128,8 @@ Result<std::vector<SocketAddress>> read_sources(const std::vector<std::string>& 
         source && std::any_of(sources.begin(), sources.end(),
                               [&](const SocketAddress& other) { return other.family() == source->family(); });
     if (!source || source->is_any() || is_second)
-      return wrong("--source " + text + ": expected one address of this machine for IPv4, and one for IPv6");
+      return user_error("--source " + text +
+                        ": expected one address of this machine for IPv4, and one for IPv6");
     sources.push_back(*source);
   }
   return sources;
@@ -152,8 +153,8 @@ std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
   const config::BgpConfig& bgp = *announce.bgp;
   std::string devices, others, is_low;
   for (const config::AnnounceConfig& edge : edges) {
-    const std::string normal = bird_text(config::device_of(edge, Preference::kNormal));
-    const std::string low = bird_text(config::device_of(edge, Preference::kLow));
+    const std::string normal = bird_text(config::device_for_preference(edge, RoutePreference::kNormal));
+    const std::string low = bird_text(config::device_for_preference(edge, RoutePreference::kLow));
     devices.append(devices.empty() ? "" : ", ").append(normal).append(", ").append(low);
     others.append("-").append(bird_text(edge.device + "*")).append(", ");
     is_low.append(is_low.empty() ? "" : " || ").append("ifname = ").append(low);
@@ -183,24 +184,24 @@ std::string bird_config(const std::vector<config::AnnounceConfig>& edges,
   return text;
 }
 
-Result<void> show_bird(const Options& options) {
+Result<void> print_bird_config(const Options& options) {
   std::vector<config::AnnounceConfig> edges;
   std::vector<std::string> passwords;
   for (const std::string& file : options.files) {
-    auto config = config::load_edge(file);
+    auto config = config::load_edge_config(file);
     if (!config) return Failure(config.error());
     if (!config->announce || !config->announce->bgp)
-      return wrong(file + ": `announce.bgp` is missing; it says which routers get the addresses");
+      return user_error(file + ": `announce.bgp` is missing; it says which routers get the addresses");
     auto read = read_passwords(*config->announce->bgp);
     if (!read) return Failure(read.error());
     if (edges.empty()) passwords = *std::move(read);
     for (const config::AnnounceConfig& edge : edges) {
       if (edge.device == config->announce->device)
-        return wrong(file + ": `announce.device` must be one that no other edge of the machine has");
+        return user_error(file + ": `announce.device` must be one that no other edge of the machine has");
     }
     edges.push_back(*std::move(config->announce));
     if (sessions_of(edges.back()) != sessions_of(edges.front()))
-      return wrong(file + ": `announce.bgp` must be the same as in " + options.files.front());
+      return user_error(file + ": `announce.bgp` must be the same as in " + options.files.front());
   }
   const auto sources = read_sources(options.sources);
   if (!sources) return Failure(sources.error());

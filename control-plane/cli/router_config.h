@@ -10,7 +10,7 @@
 namespace meridian::cli {
 
 // `meridian bird`, which needs no control plane.
-[[nodiscard]] Result<void> show_bird(const Options& options);
+[[nodiscard]] Result<void> print_bird_config(const Options& options);
 
 // A configuration of BIRD 2 that announces what the edges of a machine have on their devices, and nothing
 // else. The first one says to whom. `passwords`: one for each router; "" for none. `sources`: the machine's

@@ -6,24 +6,26 @@
 
 namespace meridian::cli {
 
-using control::steering::World;
-using steering::Map;
-using steering::Share;
+using control::steering::SteeringModel;
+using steering::SteeringMap;
+using steering::SteeringShare;
 
-std::vector<ServedClients> served(const Map& map, const World& world, std::optional<Map::ClassId> only) {
-  std::vector<ServedClients> regions(world.regions().size());
+std::vector<RegionClientStats> client_stats_by_region(const SteeringMap& map, const SteeringModel& world,
+                                                      std::optional<SteeringMap::ClassId> only) {
+  std::vector<RegionClientStats> regions(world.regions().size());
   for (std::size_t of = 0; of < world.classes().size(); ++of) {
-    for (std::size_t i = 0; i < world.areas(); ++i) {
+    for (std::size_t i = 0; i < world.area_count(); ++i) {
       const geo::Area& area = geo::areas()[i];
-      for (const Share& share : map.shares(static_cast<Map::ClassId>(of), static_cast<geo::AreaId>(i))) {
-        ServedClients& region = regions[share.region];
+      for (const SteeringShare& share :
+           map.shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(i))) {
+        RegionClientStats& region = regions[share.region];
         const double clients = world.classes()[of].demand[i] * share.parts;
         region.load += clients;
         if ((only && *only != of) || clients <= 0) continue;
         region.clients += clients;
         region.countries[area.country.text()] += clients;
-        if (const auto place = place_of(*world.regions()[share.region]))
-          region.kilometres += geo::kilometres(*place, area.centre) * clients;
+        if (const auto place = region_coordinates(*world.regions()[share.region]))
+          region.kilometres += geo::distance_km(*place, area.centre) * clients;
       }
     }
   }
@@ -39,7 +41,7 @@ std::string countries_text(const std::map<std::string, double>& countries) {
   std::vector<std::string> names;
   names.reserve(sorted.size());
   for (const auto& [clients, name] : sorted) names.push_back(name);
-  return some_of(names);
+  return abbreviated_list(names);
 }
 
 }  // namespace meridian::cli

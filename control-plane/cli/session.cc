@@ -13,17 +13,17 @@ namespace {
 // A command waits some seconds for the store; the answer that says so is worth waiting for.
 constexpr std::int64_t kTimeoutMs = 30'000;
 // Each request gets this much, also when the time for all of them is over.
-constexpr std::int64_t kLeastTimeoutMs = 2000;
+constexpr std::int64_t kMinTimeoutMs = 2000;
 // A node that takes longer to say that it is ready is not asked for anything else.
 constexpr std::int64_t kReadyMs = 2000;
 // A large answer may take the server long to make, and then comes without pauses.
 constexpr std::int64_t kMakingMs = 600'000;
-constexpr std::int64_t kMostSilenceMs = 60'000;
-constexpr std::size_t kMostLineBytes = 64 * 1024 * 1024;
+constexpr std::int64_t kMaxSilenceMs = 60'000;
+constexpr std::size_t kMaxLineBytes = 64 * 1024 * 1024;
 
 wire::JsonLimits answer_limits() {
   wire::JsonLimits limits;
-  limits.bytes = kMostLineBytes;
+  limits.bytes = kMaxLineBytes;
   limits.values = 4'000'000;
   return limits;
 }
@@ -54,9 +54,10 @@ Error with_key(Error error, const std::string& key) {
 
 }  // namespace
 
-std::string random_key() { return random_hex(12); }
+std::string random_idempotency_key() { return random_hex(12); }
 
-Result<std::unique_ptr<Session>> Session::open(const Login& login, const std::string& certificate_name) {
+Result<std::unique_ptr<ApiSession>> ApiSession::open(const SavedLogin& login,
+                                                     const std::string& certificate_name) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   std::shared_ptr<TlsClientContext> tls;
@@ -69,38 +70,39 @@ Result<std::unique_ptr<Session>> Session::open(const Login& login, const std::st
     if (!made) return Failure(made.error());
     tls = *std::move(made);
   }
-  std::vector<http::ClientServer> servers;
+  std::vector<http::ServerEndpoint> servers;
   for (const std::string& url : login.servers) {
-    Result<http::ClientServer> server = http::parse_server(url, tls);
+    Result<http::ServerEndpoint> server = http::parse_server_url(url, tls);
     if (!server) return Failure(server.error());
     server->server_name = certificate_name;
     servers.push_back(*std::move(server));
   }
   std::unique_ptr<Resolver> resolver = Resolver::create(**loop, {});
-  return std::unique_ptr<Session>(
-      new Session(*std::move(loop), std::move(resolver), std::move(servers), login.token));
+  return std::unique_ptr<ApiSession>(
+      new ApiSession(*std::move(loop), std::move(resolver), std::move(servers), login.token));
 }
 
-Session::Session(std::unique_ptr<EventLoop> loop, std::unique_ptr<Resolver> resolver,
-                 std::vector<http::ClientServer> servers, std::string token)
+ApiSession::ApiSession(std::unique_ptr<EventLoop> loop, std::unique_ptr<Resolver> resolver,
+                       std::vector<http::ServerEndpoint> servers, std::string token)
     : loop_(std::move(loop)), resolver_(std::move(resolver)), token_(std::move(token)) {
-  for (http::ClientServer& server : servers)
+  for (http::ServerEndpoint& server : servers)
     nodes_.push_back(std::make_unique<http::Client>(*loop_, *resolver_, std::move(server)));
 }
 
-http::ClientRequest Session::request(const std::string& method, const std::string& target) const {
+http::ClientRequest ApiSession::build_request(const std::string& method, const std::string& target) const {
   http::ClientRequest request;
   request.method = method;
   request.target = target;
   const std::int64_t left_ms = deadline_ms_ - loop_->clock().mono_ms();
-  request.timeout_ms = std::clamp(left_ms, kLeastTimeoutMs, kTimeoutMs);
+  request.timeout_ms = std::clamp(left_ms, kMinTimeoutMs, kTimeoutMs);
   if (!token_.empty()) http::append_field(request.fields, "Authorization", "Bearer " + token_);
   return request;
 }
 
-Result<wire::Json> Session::ask(const std::string& method, const std::string& target, std::string body,
-                                const std::string& idempotency_key, const std::string& fields) {
-  http::ClientRequest asked = request(method, target);
+Result<wire::Json> ApiSession::request_json(const std::string& method, const std::string& target,
+                                            std::string body, const std::string& idempotency_key,
+                                            const std::string& fields) {
+  http::ClientRequest asked = build_request(method, target);
   asked.fields.append(fields);
   if (!body.empty()) http::append_field(asked.fields, "Content-Type", "application/json");
   if (!idempotency_key.empty()) http::append_field(asked.fields, "Idempotency-Key", idempotency_key);
@@ -120,9 +122,9 @@ Result<wire::Json> Session::ask(const std::string& method, const std::string& ta
   return json;
 }
 
-Result<http::ClientResponse> Session::send(const http::ClientRequest& request) {
+Result<http::ClientResponse> ApiSession::send(const http::ClientRequest& request) {
   std::optional<Result<http::ClientResponse>> answer;
-  const auto operation = node().send(request, [&](Result<http::ClientResponse> response) {
+  const auto operation = current_node().send(request, [&](Result<http::ClientResponse> response) {
     answer.emplace(std::move(response));
     loop_->stop();
   });
@@ -132,7 +134,7 @@ Result<http::ClientResponse> Session::send(const http::ClientRequest& request) {
 
 // A node that hangs, or cannot reach the log, would otherwise cost a command its time. When none is ready,
 // the first is asked and says why.
-void Session::choose_node() {
+void ApiSession::choose_node() {
   if (nodes_.size() == 1 || std::exchange(has_chosen_, true)) return;
   http::ClientRequest question;
   question.method = "GET";
@@ -145,22 +147,23 @@ void Session::choose_node() {
   }
 }
 
-Result<wire::Json> Session::ask_once(const std::string& target, const std::string& body,
-                                     const std::string& idempotency_key, const std::string& fields) {
-  Result<wire::Json> answer = ask("POST", target, body, idempotency_key, fields);
-  if (!answer && answer.error().code != ErrorCode::kInvalid && !is_time_over()) {
+Result<wire::Json> ApiSession::post_idempotent(const std::string& target, const std::string& body,
+                                               const std::string& idempotency_key,
+                                               const std::string& fields) {
+  Result<wire::Json> answer = request_json("POST", target, body, idempotency_key, fields);
+  if (!answer && answer.error().code != ErrorCode::kInvalid && !is_past_deadline()) {
     try_next_node();
-    answer = ask("POST", target, body, idempotency_key, fields);
+    answer = request_json("POST", target, body, idempotency_key, fields);
   }
   if (answer || answer.error().code == ErrorCode::kInvalid) return answer;
   return Failure(with_key(answer.error(), idempotency_key));
 }
 
-Result<std::vector<wire::Json>> Session::list(const std::string& path, std::string_view name) {
+Result<std::vector<wire::Json>> ApiSession::fetch_all_pages(const std::string& path, std::string_view name) {
   std::vector<wire::Json> all;
   std::string target = path;
   while (true) {
-    Result<wire::Json> page = ask("GET", target);
+    Result<wire::Json> page = request_json("GET", target);
     if (!page) return Failure(page.error());
     const wire::Json* const items = page->find(name);
     if (items == nullptr)
@@ -169,20 +172,20 @@ Result<std::vector<wire::Json>> Session::list(const std::string& path, std::stri
     all.insert(all.end(), items->items().begin(), items->items().end());
     const wire::Json* const more = page->find("more");
     const wire::Json* const next = page->find("next");
-    if (more == nullptr || !more->flag() || next == nullptr) return all;
-    target = path + (path.find('?') == std::string::npos ? "?" : "&") + "after=" + encoded(next->text());
+    if (more == nullptr || !more->as_bool() || next == nullptr) return all;
+    target = path + (path.find('?') == std::string::npos ? "?" : "&") + "after=" + url_encode(next->text());
   }
 }
 
-std::string Session::secret_for(std::string_view name) const {
+std::string ApiSession::derive_secret(std::string_view name) const {
   return sha256_hex(std::string(name) + "\n" + token_);
 }
 
-void Session::limit_time(std::int64_t ms) { deadline_ms_ = loop_->clock().mono_ms() + ms; }
+void ApiSession::set_timeout(std::int64_t ms) { deadline_ms_ = loop_->clock().mono_ms() + ms; }
 
-bool Session::is_time_over() const { return loop_->clock().mono_ms() >= deadline_ms_; }
+bool ApiSession::is_past_deadline() const { return loop_->clock().mono_ms() >= deadline_ms_; }
 
-void Session::pause(std::int64_t ms) {
+void ApiSession::pause(std::int64_t ms) {
   bool is_over = false;
   Timer timer(*loop_, [&] {
     is_over = true;
@@ -192,7 +195,8 @@ void Session::pause(std::int64_t ms) {
   while (!is_over) loop_->run();
 }
 
-Result<void> Session::lines(const std::string& target, const std::function<bool(std::string_view)>& line) {
+Result<void> ApiSession::stream_lines(const std::string& target,
+                                      const std::function<bool(std::string_view)>& line) {
   int status = 0;
   std::string unread;
   std::optional<Result<void>> end;
@@ -206,7 +210,7 @@ Result<void> Session::lines(const std::string& target, const std::function<bool(
       if (!line(std::string_view(unread).substr(begin, at - begin))) end.emplace();
     }
     unread.erase(0, begin);
-    if (unread.size() > kMostLineBytes)
+    if (unread.size() > kMaxLineBytes)
       end.emplace(
           fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "the server sent a line that is too long"));
     if (end) loop_->stop();
@@ -216,13 +220,14 @@ Result<void> Session::lines(const std::string& target, const std::function<bool(
     loop_->stop();
   };
   choose_node();
-  const auto operation = node().stream(request("GET", target), std::move(handlers));
+  const auto operation = current_node().send_streaming(build_request("GET", target), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, unread);
   return *std::move(end);
 }
 
-Result<void> Session::bytes(const std::string& target, const std::function<bool(std::string_view)>& take) {
+Result<void> ApiSession::stream_body(const std::string& target,
+                                     const std::function<bool(std::string_view)>& on_chunk) {
   int status = 0;
   std::string problem;
   std::optional<Result<void>> end;
@@ -234,17 +239,17 @@ Result<void> Session::bytes(const std::string& target, const std::function<bool(
   handlers.on_head = [&](const http::ResponseHead& head) { status = head.status; };
   handlers.on_bytes = [&](std::string_view piece) {
     if (status != 200) {
-      problem.append(piece.substr(0, kMostLineBytes - problem.size()));
-    } else if (!end && !take(piece)) {
+      problem.append(piece.substr(0, kMaxLineBytes - problem.size()));
+    } else if (!end && !on_chunk(piece)) {
       finish({});
     }
   };
   handlers.on_end = finish;
-  http::ClientRequest asked = request("GET", target);
+  http::ClientRequest asked = build_request("GET", target);
   asked.timeout_ms = kMakingMs;
-  asked.silence_ms = kMostSilenceMs;
+  asked.idle_timeout_ms = kMaxSilenceMs;
   choose_node();
-  const auto operation = node().stream(std::move(asked), std::move(handlers));
+  const auto operation = current_node().send_streaming(std::move(asked), std::move(handlers));
   while (!end) loop_->run();
   if (status != 0 && status != 200) return refused(status, problem);
   return *std::move(end);

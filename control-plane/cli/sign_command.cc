@@ -30,13 +30,14 @@ std::string signing_key_file(const Options& options) {
 Result<signing::Key> read_signing_key(const std::string& path) {
   constexpr std::size_t kMaxKeyFileBytes = std::size_t{16} * 1024 * 1024;  // as on an edge
   const Result<std::string> text = read_bounded_file(path, kMaxKeyFileBytes);
-  if (!text && text.error().code == ErrorCode::kTooLarge) return wrong(text.error().context);
-  if (!text) return wrong("cannot read the key " + path + "; name its file with --key");
+  if (!text && text.error().code == ErrorCode::kTooLarge) return user_error(text.error().context);
+  if (!text) return user_error("cannot read the key " + path + "; name its file with --key");
   const Result<signing::Keys> keys = signing::read_keys(*text);
-  if (!keys) return wrong(path + ": " + keys.error().context);
+  if (!keys) return user_error(path + ": " + keys.error().context);
   const auto found =
       std::find_if(keys->begin(), keys->end(), [](const auto& each) { return each.key.can_sign(); });
-  if (found == keys->end()) return wrong(path + " has only public keys; name the private key with --key");
+  if (found == keys->end())
+    return user_error(path + " has only public keys; name the private key with --key");
   return found->key;
 }
 
@@ -44,49 +45,49 @@ Result<signing::Key> read_signing_key(const std::string& path) {
 // "*" would be a wildcard in a policy.
 Result<http::TargetKey> url_to_sign(std::string_view url) {
   const std::size_t mark = url.find("://");
-  if (mark == std::string_view::npos) return wrong("the URL must begin with https:// or http://");
+  if (mark == std::string_view::npos) return user_error("the URL must begin with https:// or http://");
   const std::size_t path = std::min(url.find_first_of("/?", mark + 3), url.size());
   std::string target = url.substr(path).starts_with('/') ? "" : "/";
   for (const char c : url.substr(path))
     target += c == ' ' || c == '\'' || c == '*' ? wire::percent_encoded({&c, 1}) : std::string(1, c);
   http::TargetKey key;
   const http::UriError error =
-      http::make_key(url.substr(0, mark), url.substr(mark + 3, path - mark - 3), target, {}, key);
+      http::make_cache_key(url.substr(0, mark), url.substr(mark + 3, path - mark - 3), target, {}, key);
   if (error != http::UriError::kNone)
-    return wrong("the URL is invalid: " + std::string(http::token_of(error)));
+    return user_error("the URL is invalid: " + std::string(http::token_of(error)));
   return key;
 }
 
-Result<signing::Wish> wish_of(const Options& options, const http::TargetKey& url) {
+Result<signing::SigningRequest> make_signing_request(const Options& options, const http::TargetKey& url) {
   const std::int64_t for_ms = options.for_ms.value_or(0);
-  if (for_ms < 1000) return wrong("--for must be at least 1s");
-  signing::Wish wish{
+  if (for_ms < 1000) return user_error("--for must be at least 1s");
+  signing::SigningRequest request{
       {url.scheme(), url.authority(), url.path()}, (system_clock().wall_ms() + for_ms) / 1000, options.paths};
   if (!options.address.empty()) {
     const Result<Cidr> network = Cidr::parse(options.address);
-    if (!network) return wrong("--client must be an address or a network, such as 192.0.2.0/24");
-    wish.network = *network;
+    if (!network) return user_error("--client must be an address or a network, such as 192.0.2.0/24");
+    request.network = *network;
   }
-  if (options.paths.empty()) return wish;
+  if (options.paths.empty()) return request;
   std::vector<signing::UrlPattern> patterns;
-  signing::append_patterns({}, options.paths, patterns);
+  signing::append_url_patterns({}, options.paths, patterns);
   if (!options.paths.starts_with('/') ||
       std::none_of(patterns.begin(), patterns.end(),
-                   [&](const auto& each) { return each.matches(wish.url); }))
-    return wrong("--paths must begin with / and match the URL's own path, " + std::string(url.path()));
-  return wish;
+                   [&](const auto& each) { return each.matches(request.url); }))
+    return user_error("--paths must begin with / and match the URL's own path, " + std::string(url.path()));
+  return request;
 }
 
-Result<SignedValues> signed_values(const Options& options, const signing::Wish& wish,
+Result<SignedValues> signed_values(const Options& options, const signing::SigningRequest& request,
                                    const signing::Key& key) {
   SignedValues values;
   if (key.kind() == signing::Key::Kind::kSecret) {
-    Result<std::string> token = signing::sign_akamai(wish, key);
+    Result<std::string> token = signing::sign_akamai(request, key);
     if (!token) return Failure(token.error());
     values.emplace_back(options.token_name, *std::move(token));
     return values;
   }
-  const auto parts = signing::sign_cloudfront(wish, key, wire::percent_encoded(options.key_id));
+  const auto parts = signing::sign_cloudfront(request, key, wire::percent_encoded(options.key_id));
   if (!parts) return Failure(parts.error());
   const std::string prefix(options.cookies ? signing::kCloudFrontCookie : std::string_view());
   for (std::size_t i = 0; i < parts->size(); ++i) {
@@ -120,18 +121,18 @@ Result<void> run_sign(const Options& options) {
   const std::size_t fragment = std::min(options.url.find('#'), options.url.size());
   const Result<http::TargetKey> url = url_to_sign(std::string_view(options.url).substr(0, fragment));
   if (!url) return Failure(url.error());
-  const Result<signing::Wish> wish = wish_of(options, *url);
-  if (!wish) return Failure(wish.error());
+  const Result<signing::SigningRequest> request = make_signing_request(options, *url);
+  if (!request) return Failure(request.error());
   const Result<signing::Key> key = read_signing_key(signing_key_file(options));
   if (!key) return Failure(key.error());
-  const Result<SignedValues> values = signed_values(options, *wish, *key);
+  const Result<SignedValues> values = signed_values(options, *request, *key);
   if (!values) return Failure(values.error());
   std::string signed_url = url->text;
   for (std::size_t i = 0; !options.cookies && i < values->size(); ++i) {
     signed_url += signed_url.find('?') == std::string::npos ? '?' : '&';
     signed_url.append((*values)[i].first).append("=").append((*values)[i].second);
   }
-  print_signed(options, signed_url + options.url.substr(fragment), *values, wish->expires_s);
+  print_signed(options, signed_url + options.url.substr(fragment), *values, request->expires_s);
   return {};
 }
 

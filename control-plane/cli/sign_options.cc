@@ -5,13 +5,13 @@
 
 namespace meridian::cli {
 
-void add_sign(CLI::App& app, Options& options) {
+void add_sign_command(CLI::App& app, Options& options) {
   CLI::App* const sign = app.add_subcommand("sign", "sign a URL for a site that has require.signature");
   sign->add_option("url", options.url, "the URL, as clients will ask for it")->required()->type_name("URL");
   sign->add_option("--for", options.for_ms, "how long the signature is valid")
       ->required()
       ->type_name("DURATION")
-      ->transform(CLI::Validator(take_duration, ""));
+      ->transform(CLI::Validator(convert_duration_to_ms, ""));
   sign->add_option("--key", options.file,
                    "file with a private key in PEM (CloudFront's format) or a secret in hex digits "
                    "(Akamai's); default: "

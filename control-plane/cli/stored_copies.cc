@@ -17,15 +17,15 @@ std::string meaning_of(const http::ResponseHead& head) {
     return "has stored nothing for this URL; it asks other edges or the origin";
   const std::string_view status = head.fields.value(http::FieldId::kCacheStatus);
   return "answers " + std::to_string(head.status) +
-         (status.empty() ? "" : " (" + without_controls(status, '?') + ")");
+         (status.empty() ? "" : " (" + replace_control_chars(status, '?') + ")");
 }
 
-std::string ask(EventLoop& loop, Resolver& resolver, const http::ClientServer& server,
+std::string ask(EventLoop& loop, Resolver& resolver, const http::ServerEndpoint& server,
                 const std::string& url) {
   http::Client client(loop, resolver, server);
   http::ClientRequest request;
   request.method = "HEAD";
-  request.target = target_of(url);
+  request.target = url_request_target(url);
   http::append_field(request.fields, "Cache-Control", "only-if-cached");
   request.timeout_ms = kCopyAnswerMs;
   std::string copy;
@@ -40,27 +40,28 @@ std::string ask(EventLoop& loop, Resolver& resolver, const http::ClientServer& s
   handlers.on_end = [&](const Result<void>& result) {
     end(result ? "gives no answer" : "cannot be asked: " + result.error().context);
   };
-  const auto operation = client.stream(std::move(request), std::move(handlers));
+  const auto operation = client.send_streaming(std::move(request), std::move(handlers));
   while (copy.empty()) loop.run();
   return copy;
 }
 
 }  // namespace
 
-Result<std::vector<StoredCopy>> stored_copies(const std::vector<wire::Json>& edges, const std::string& url) {
+Result<std::vector<EdgeCacheStatus>> probe_edge_caches(const std::vector<wire::Json>& edges,
+                                                       const std::string& url) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   auto tls = TlsClientContext::create({});
   if (!tls) return Failure(tls.error());
   const std::unique_ptr<Resolver> resolver = Resolver::create(**loop, {});
-  std::vector<StoredCopy> copies;
+  std::vector<EdgeCacheStatus> copies;
   for (const wire::Json& edge : edges) {
-    const std::string address = address_for(edge, url);
-    const Result<http::ClientServer> server = server_for(address, url, *tls);
-    copies.push_back({text_of(edge, "name"), address.empty()
-                                                 ? "was added without an --address for this scheme"
-                                             : server ? ask(**loop, *resolver, *server, url)
-                                                      : server.error().context});
+    const std::string address = edge_address_for_url(edge, url);
+    const Result<http::ServerEndpoint> server = edge_server_for_url(address, url, *tls);
+    copies.push_back({json_member_text(edge, "name"), address.empty()
+                                                          ? "was added without an --address for this scheme"
+                                                      : server ? ask(**loop, *resolver, *server, url)
+                                                               : server.error().context});
   }
   return copies;
 }

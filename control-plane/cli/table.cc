@@ -28,10 +28,10 @@ std::int64_t time_of(const wire::Json& json) {
 // As a person wants to see it in a line: of a long text, or one of several lines (a certificate, a document),
 // how it begins.
 void write_short(const wire::Json& json, wire::JsonWriter& to) {
-  constexpr std::size_t kMostTextBytes = 200;
+  constexpr std::size_t kMaxTextBytes = 200;
   if (json.is(wire::Json::Kind::kString)) {
     const std::string_view text = json.text();
-    const std::string begin = wire::fitting(text.substr(0, text.find('\n')), kMostTextBytes);
+    const std::string begin = wire::truncate_utf8(text.substr(0, text.find('\n')), kMaxTextBytes);
     to.string(begin.size() == text.size() ? begin : begin + "...");
   } else if (json.is(wire::Json::Kind::kArray)) {
     to.begin_array();
@@ -48,23 +48,24 @@ void write_short(const wire::Json& json, wire::JsonWriter& to) {
 }
 
 std::string what_of(const wire::Json& entry) {
-  constexpr std::size_t kMostBytes = 1000;
+  constexpr std::size_t kMaxBytes = 1000;
   const wire::Json* const payload = entry.find("payload");
   if (payload == nullptr) return {};
   std::string text;
   wire::JsonWriter writer(text);
   write_short(*payload, writer);
-  return text.size() <= kMostBytes ? text : wire::fitting(text, kMostBytes) + "...";
+  return text.size() <= kMaxBytes ? text : wire::truncate_utf8(text, kMaxBytes) + "...";
 }
 
 std::string from_of(const wire::Json& entry) {
-  const std::string from = text_of(entry, "from");
-  return text_of(entry, "author") + (from.empty() ? "" : " from " + from) + " at " + text_of(entry, "node");
+  const std::string from = json_member_text(entry, "from");
+  return json_member_text(entry, "author") + (from.empty() ? "" : " from " + from) + " at " +
+         json_member_text(entry, "node");
 }
 
 }  // namespace
 
-std::string time_text(std::int64_t ms) {
+std::string format_utc_time(std::int64_t ms) {
   const std::time_t seconds = ms / 1000;
   std::tm parts{};
   std::array<char, 32> text{};
@@ -73,13 +74,13 @@ std::string time_text(std::int64_t ms) {
   return std::string(text.data(), size);
 }
 
-std::string table(const std::vector<std::vector<std::string>>& rows) {
+std::string format_table(const std::vector<std::vector<std::string>>& rows) {
   std::vector<std::size_t> widths;
   std::vector<std::vector<std::string>> shown = rows;
   for (auto& row : shown) {
     widths.resize(std::max(widths.size(), row.size()));
     for (std::size_t i = 0; i < row.size(); ++i) {
-      row[i] = without_controls(row[i], '?');
+      row[i] = replace_control_chars(row[i], '?');
       widths[i] = std::max(widths[i], width_of(row[i]));
     }
   }
@@ -93,44 +94,49 @@ std::string table(const std::vector<std::vector<std::string>>& rows) {
   return text;
 }
 
-std::vector<std::string> entry_head() { return {"SEQ", "EPOCH", "TIME (UTC)", "KIND", "BY", "WHAT"}; }
+std::vector<std::string> log_table_header() { return {"SEQ", "EPOCH", "TIME (UTC)", "KIND", "BY", "WHAT"}; }
 
-std::vector<std::string> entry_row(const wire::Json& entry) {
-  return {text_of(entry, "seq"),  text_of(entry, "epoch"), time_text(time_of(entry)),
-          text_of(entry, "kind"), from_of(entry),          what_of(entry)};
+std::vector<std::string> log_entry_row(const wire::Json& entry) {
+  return {json_member_text(entry, "seq"),
+          json_member_text(entry, "epoch"),
+          format_utc_time(time_of(entry)),
+          json_member_text(entry, "kind"),
+          from_of(entry),
+          what_of(entry)};
 }
 
-std::string columns(const std::vector<std::string>& row, std::span<const std::size_t> widths) {
+std::string format_fixed_row(const std::vector<std::string>& row, std::span<const std::size_t> widths) {
   std::string line;
   for (std::size_t i = 0; i < widths.size(); ++i) {
-    append_padded(without_controls(row[i], '?'), widths[i], line);
+    append_padded(replace_control_chars(row[i], '?'), widths[i], line);
     line += ' ';
   }
-  return line + without_controls(row.back(), '?') + "\n";
+  return line + replace_control_chars(row.back(), '?') + "\n";
 }
 
-std::string entry_line(const wire::Json& entry) {
+std::string format_log_entry(const wire::Json& entry) {
   constexpr std::array<std::size_t, 5> kWidths = {8, 4, 20, 14, 40};
-  return columns(entry_row(entry), kWidths);
+  return format_fixed_row(log_entry_row(entry), kWidths);
 }
 
-std::string state_text(const wire::Json& state) {
+std::string format_cluster_state(const wire::Json& state) {
   std::vector<std::vector<std::string>> rows;
   for (const std::string_view name : {"seq", "epoch", "leader", "edge_seq", "chain", "idempotency_keys"})
-    rows.push_back({std::string(name), text_of(state, name)});
+    rows.push_back({std::string(name), json_member_text(state, name)});
   if (const wire::Json* const purges = state.find("purges")) {
-    rows.push_back({"purges kept", text_of(*purges, "kept")});
-    rows.push_back({"purge floor", text_of(*purges, "floor")});
+    rows.push_back({"purges kept", json_member_text(*purges, "kept")});
+    rows.push_back({"purge floor", json_member_text(*purges, "floor")});
   }
-  std::string text = table(rows);
+  std::string text = format_table(rows);
   std::vector<std::vector<std::string>> tokens = {{"TOKEN", "NAME", "ROLE", "SITES", "SINCE"}};
   if (const wire::Json* const all = state.find("tokens")) {
     for (const wire::Json& token : all->items()) {
-      tokens.push_back({text_of(token, "id"), text_of(token, "name"), text_of(token, "role"),
-                        text_of(token, "sites"), text_of(token, "seq")});
+      tokens.push_back({json_member_text(token, "id"), json_member_text(token, "name"),
+                        json_member_text(token, "role"), json_member_text(token, "sites"),
+                        json_member_text(token, "seq")});
     }
   }
-  return text + "\n" + table(tokens);
+  return text + "\n" + format_table(tokens);
 }
 
 }  // namespace meridian::cli

@@ -7,18 +7,18 @@
 
 namespace meridian::control {
 
-Result<void> CertificateFollowers::take(const std::string& edge, const wire::Json& said, const State& state,
-                                        std::int64_t now_ms) {
-  constexpr std::uint64_t kMostAgainMs = 3'600'000, kMissed = 3;
-  wire::JsonFields fields(said, "has");
+Result<void> CertificateSyncTracker::record_progress(const std::string& edge, const wire::Json& progress,
+                                                     const ClusterState& state, std::int64_t now_ms) {
+  constexpr std::uint64_t kMaxAgainMs = 3'600'000, kMissed = 3;
+  wire::JsonObjectReader fields(progress, "has");
   fields.allow_unknown();
   Follower follower;
   follower.era = fields.number("era");
   follower.revision = fields.number("revision");
-  follower.thumbprint = fields.text("thumbprint", 0, wire::kMostAcmeTextBytes);
-  follower.waits_for = fields.text("waits_for", 0, wire::kMostAcmeTextBytes);
+  follower.thumbprint = fields.text("thumbprint", 0, wire::kMaxAcmeTextBytes);
+  follower.waits_for = fields.text("waits_for", 0, wire::kMaxAcmeTextBytes);
   follower.silent_ms =
-      now_ms + static_cast<std::int64_t>(kMissed * std::min(fields.number("again_ms"), kMostAgainMs));
+      now_ms + static_cast<std::int64_t>(kMissed * std::min(fields.number("again_ms"), kMaxAgainMs));
   if (auto finished = fields.finish(); !finished) return finished;
   followers_[edge] = std::move(follower);
   const Membership::Edges& edges = state.members().edges();
@@ -27,7 +27,8 @@ Result<void> CertificateFollowers::take(const std::string& edge, const wire::Jso
   return {};
 }
 
-bool CertificateFollowers::all_have(const State& state, std::uint64_t revision, std::int64_t now_ms) const {
+bool CertificateSyncTracker::all_edges_synced(const ClusterState& state, std::uint64_t revision,
+                                              std::int64_t now_ms) const {
   const Membership::Edges& edges = state.members().edges();
   return std::all_of(edges.begin(), edges.end(), [&](const auto& edge) {
     if (!edge.second.has_joined()) return true;
@@ -41,7 +42,7 @@ bool CertificateFollowers::all_have(const State& state, std::uint64_t revision, 
   });
 }
 
-std::string CertificateFollowers::obstacle(std::int64_t now_ms) const {
+std::string CertificateSyncTracker::blocking_reason(std::int64_t now_ms) const {
   for (const auto& [name, follower] : followers_) {
     if (now_ms < follower.silent_ms && !follower.waits_for.empty()) return follower.waits_for;
   }

@@ -10,35 +10,35 @@ CertificateSecrets::CertificateSecrets(const Aes256Gcm::Key& cluster_key)
     : seal_(cluster_key, "meridian: keys of managed certificates"),
       tickets_(derive_key(cluster_key, "meridian: secrets of session tickets")) {}
 
-Result<wire::ManagedCertificate> CertificateSecrets::seal(wire::ManagedCertificate record) const {
+Result<wire::ManagedCertificate> CertificateSecrets::encrypt_keys(wire::ManagedCertificate record) const {
   for (std::string* const key : {&record.key, &record.order.key}) {
     if (key->empty()) continue;
-    *key = seal_.seal(*key, record.name);
+    *key = seal_.encrypt_key(*key, record.name);
     if (key->empty())
       return fail(ErrorCode::kUnavailable, ErrorSource::kEdge, "cannot encrypt the key", true);
   }
   return record;
 }
 
-Result<wire::ManagedCertificate> CertificateSecrets::unseal(wire::ManagedCertificate record) const {
+Result<wire::ManagedCertificate> CertificateSecrets::decrypt_keys(wire::ManagedCertificate record) const {
   for (std::string* const key : {&record.key, &record.order.key}) {
     if (key->empty()) continue;
-    Result<std::string> open = seal_.unseal(*key, record.name, "the key of " + record.name);
+    Result<std::string> open = seal_.decrypt_key(*key, record.name, "the key of " + record.name);
     if (!open) return Failure(open.error());
     *key = *std::move(open);
   }
   return record;
 }
 
-std::string CertificateSecrets::seal_account(std::string_view key, std::string_view thumbprint) const {
-  return seal_.seal(key, thumbprint);
+std::string CertificateSecrets::encrypt_account_key(std::string_view key, std::string_view thumbprint) const {
+  return seal_.encrypt_key(key, thumbprint);
 }
 
-Result<std::string> CertificateSecrets::account_key(const CertificateLog& log) const {
-  return seal_.unseal(log.account_key(), log.thumbprint(), "the key of the ACME account");
+Result<std::string> CertificateSecrets::decrypt_account_key(const CertificateState& log) const {
+  return seal_.decrypt_key(log.account_key(), log.thumbprint(), "the key of the ACME account");
 }
 
-std::string CertificateSecrets::digest_of(const Membership& members) {
+std::string CertificateSecrets::membership_digest(const Membership& members) {
   std::string list;
   for (const auto& [name, edge] : members.edges()) {
     if (edge.has_joined()) list.append(name).append(" ").append(edge.token ? edge.token->digest : "") += '\n';

@@ -18,18 +18,18 @@ class CertificateSecrets {
 
   explicit CertificateSecrets(const Aes256Gcm::Key& cluster_key);
 
-  [[nodiscard]] Result<wire::ManagedCertificate> seal(wire::ManagedCertificate record) const;
-  [[nodiscard]] Result<wire::ManagedCertificate> unseal(wire::ManagedCertificate record) const;
-  std::string seal_account(std::string_view key, std::string_view thumbprint) const;
-  [[nodiscard]] Result<std::string> account_key(const CertificateLog& log) const;
+  [[nodiscard]] Result<wire::ManagedCertificate> encrypt_keys(wire::ManagedCertificate record) const;
+  [[nodiscard]] Result<wire::ManagedCertificate> decrypt_keys(wire::ManagedCertificate record) const;
+  std::string encrypt_account_key(std::string_view key, std::string_view thumbprint) const;
+  [[nodiscard]] Result<std::string> decrypt_account_key(const CertificateState& log) const;
   // The same on all nodes without an entry in the log, so that fleets without `acme` have one too. Differs
   // for each `members`, so that an edge which has left knows no secret that is still in use.
   std::string ticket_secret(std::int64_t now_ms, std::string_view members) const;
   // The digest of the edges that have joined, each with its join token: one that joins again is another.
-  static std::string digest_of(const Membership& members);
+  static std::string membership_digest(const Membership& members);
 
  private:
-  const KeySeal seal_;
+  const PrivateKeyCipher seal_;
   const Aes256Gcm::Key tickets_;
 };
 

@@ -14,42 +14,43 @@ Failure unavailable(std::string why) {
 
 }  // namespace
 
-ClusterAuthority::ClusterAuthority(const Aes256Gcm::Key& cluster_key) : seal_(cluster_key, kPurpose) {}
+ClusterCa::ClusterCa(const Aes256Gcm::Key& cluster_key) : seal_(cluster_key, kPurpose) {}
 
-Result<SigningAuthority> ClusterAuthority::signer(const Membership& members) {
-  const Authority* const signing = members.signing();
+Result<SigningCa> ClusterCa::load_signing_ca(const Membership& members) {
+  const CaRecord* const signing = members.signing_ca();
   if (signing == nullptr) return unavailable("the cluster has no certificate authority yet");
-  if (!open_ || open_->certificate != signing->certificate) {
-    Result<std::string> key = seal_.unseal(signing->sealed_key, signing->certificate, "the authority's key");
+  if (!cached_ca_ || cached_ca_->certificate != signing->certificate) {
+    Result<std::string> key =
+        seal_.decrypt_key(signing->encrypted_key, signing->certificate, "the authority's key");
     if (!key) return Failure(key.error());
-    open_ = SigningAuthority{*std::move(key), signing->certificate};
+    cached_ca_ = SigningCa{*std::move(key), signing->certificate};
   }
-  return *open_;
+  return *cached_ca_;
 }
 
-Result<Authority> ClusterAuthority::make_next(const Membership& members, std::int64_t now_ms) {
-  Authority next;
-  next.number = members.authorities().empty() ? 1 : members.authorities().back().number + 1;
+Result<CaRecord> ClusterCa::create_next_ca(const Membership& members, std::int64_t now_ms) {
+  CaRecord next;
+  next.number = members.cas().empty() ? 1 : members.cas().back().number + 1;
   const std::string name = "Meridian cluster authority " + std::to_string(next.number) + " " + random_hex(4);
-  const Result<SigningAuthority> made = make_authority(name, {now_ms - kBackdateMs, now_ms + kLifeMs});
+  const Result<SigningCa> made = make_self_signed_ca(name, {now_ms - kBackdateMs, now_ms + kLifeMs});
   if (!made) return Failure(made.error());
   next.certificate = made->certificate;
-  if (members.signing() != nullptr) {
-    const Result<SigningAuthority> before = signer(members);
+  if (members.signing_ca() != nullptr) {
+    const Result<SigningCa> before = load_signing_ca(members);
     if (!before) return Failure(before.error());
     Result<std::string> cross = cross_sign(*before, made->certificate);
     if (!cross) return Failure(cross.error());
-    next.cross = *std::move(cross);
+    next.cross_signed_certificate = *std::move(cross);
   }
-  next.sealed_key = seal_.seal(made->key, made->certificate);
-  if (next.sealed_key.empty()) return unavailable("cannot encrypt the authority's key");
+  next.encrypted_key = seal_.encrypt_key(made->key, made->certificate);
+  if (next.encrypted_key.empty()) return unavailable("cannot encrypt the authority's key");
   return next;
 }
 
-Result<ClusterAuthority::Issued> ClusterAuthority::issue(const Membership& members,
-                                                         const CertificatePurpose& purpose,
-                                                         std::string_view request) {
-  const Result<SigningAuthority> authority = signer(members);
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue(const Membership& members,
+                                                      const CertificateProfile& purpose,
+                                                      std::string_view request) {
+  const Result<SigningCa> authority = load_signing_ca(members);
   if (!authority) return Failure(authority.error());
   Result<std::string> certificate = sign_certificate(*authority, request, purpose);
   if (!certificate) return Failure(certificate.error());
@@ -57,41 +58,42 @@ Result<ClusterAuthority::Issued> ClusterAuthority::issue(const Membership& membe
   if (!info) return Failure(info.error());
   // Who has not heard of this authority yet knows one before it: a way to each that is still trusted.
   std::string chain = *std::move(certificate);
-  const std::vector<Authority>& authorities = members.authorities();
+  const std::vector<CaRecord>& authorities = members.cas();
   for (std::size_t i = authorities.size(); i-- > 1;) {
-    if (authorities[i].number <= members.signs()) chain += authorities[i].cross;
+    if (authorities[i].number <= members.signing_ca_number())
+      chain += authorities[i].cross_signed_certificate;
   }
-  return Issued{std::move(chain), info->serial, info->public_key, info->not_after_ms};
+  return IssuedCertificate{std::move(chain), info->serial, info->public_key, info->not_after_ms};
 }
 
-Result<ClusterAuthority::Issued> ClusterAuthority::issue_for_edge(const Membership& members,
-                                                                  const std::string& edge,
-                                                                  std::string_view request,
-                                                                  std::int64_t now_ms, std::int64_t life_ms) {
-  CertificatePurpose purpose;
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue_for_edge(const Membership& members,
+                                                               const std::string& edge,
+                                                               std::string_view request, std::int64_t now_ms,
+                                                               std::int64_t life_ms) {
+  CertificateProfile purpose;
   purpose.common_name = edge;
-  purpose.names = {wire::certificate_name(edge), std::string(wire::kAnyEdge)};
+  purpose.names = {wire::edge_certificate_name(edge), std::string(wire::kAnyEdge)};
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};
   return issue(members, purpose, request);
 }
 
-Result<ClusterAuthority::Issued> ClusterAuthority::issue_for_node(const Membership& members,
-                                                                  const std::string& node,
-                                                                  const std::vector<std::string>& names,
-                                                                  std::string_view request,
-                                                                  std::int64_t now_ms, std::int64_t life_ms) {
-  CertificatePurpose purpose;
+Result<ClusterCa::IssuedCertificate> ClusterCa::issue_for_node(const Membership& members,
+                                                               const std::string& node,
+                                                               const std::vector<std::string>& names,
+                                                               std::string_view request, std::int64_t now_ms,
+                                                               std::int64_t life_ms) {
+  CertificateProfile purpose;
   // No edge can be called so.
   purpose.common_name = ("node " + node).substr(0, 64);
   purpose.names = names;
   purpose.validity = {now_ms - kBackdateMs, now_ms + life_ms};
   purpose.for_clients = false;
-  Result<Issued> issued = issue(members, purpose, request);
-  if (issued) issued->chain += members.trusted();
+  Result<IssuedCertificate> issued = issue(members, purpose, request);
+  if (issued) issued->chain += members.trusted_ca_pem();
   return issued;
 }
 
-std::string fingerprint_text(const Authority& authority) {
+std::string fingerprint_text(const CaRecord& authority) {
   const Result<CertificateInfo> info = read_certificate(authority.certificate);
   return info ? "sha256:" + info->fingerprint : std::string();
 }

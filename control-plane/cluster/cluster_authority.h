@@ -17,18 +17,18 @@ namespace meridian::control {
 // The cluster's own certificate authority, as one node can use it. The log holds the authority's key,
 // encrypted with the cluster key, which only the nodes have, each in a file. This class decrypts the key to
 // sign, keeps it in memory for the next time, and never shows it. On one thread.
-class ClusterAuthority {
+class ClusterCa {
  public:
-  explicit ClusterAuthority(const Aes256Gcm::Key& cluster_key);
+  explicit ClusterCa(const Aes256Gcm::Key& cluster_key);
 
   // How long an authority lives; and how far in the past its certificates begin, as clocks differ.
   static constexpr std::int64_t kLifeMs = 10LL * 365 * 86'400'000;
   static constexpr std::int64_t kBackdateMs = 3'600'000;
 
   // Makes the next authority, with its key encrypted. The new and the current authority both sign it.
-  [[nodiscard]] Result<Authority> make_next(const Membership& members, std::int64_t now_ms);
+  [[nodiscard]] Result<CaRecord> create_next_ca(const Membership& members, std::int64_t now_ms);
 
-  struct Issued {
+  struct IssuedCertificate {
     std::string chain;  // the certificate, followed by those to send with it
     std::string serial;
     std::string key;  // digest of the public key
@@ -36,25 +36,26 @@ class ClusterAuthority {
   };
   // Signs a certificate for an edge, for use as a server and as a client. The common name is the edge's name;
   // other programs check it for wire::certificate_name(), or for wire::kAnyEdge.
-  [[nodiscard]] Result<Issued> issue_for_edge(const Membership& members, const std::string& edge,
-                                              std::string_view request, std::int64_t now_ms,
-                                              std::int64_t life_ms);
+  [[nodiscard]] Result<IssuedCertificate> issue_for_edge(const Membership& members, const std::string& edge,
+                                                         std::string_view request, std::int64_t now_ms,
+                                                         std::int64_t life_ms);
   // Signs a certificate for a node's own listener. Every trusted authority follows in the chain, so that a
   // client that knows one of them by its fingerprint finds it there.
-  [[nodiscard]] Result<Issued> issue_for_node(const Membership& members, const std::string& node,
-                                              const std::vector<std::string>& names, std::string_view request,
-                                              std::int64_t now_ms, std::int64_t life_ms);
+  [[nodiscard]] Result<IssuedCertificate> issue_for_node(const Membership& members, const std::string& node,
+                                                         const std::vector<std::string>& names,
+                                                         std::string_view request, std::int64_t now_ms,
+                                                         std::int64_t life_ms);
 
  private:
-  [[nodiscard]] Result<SigningAuthority> signer(const Membership& members);
-  [[nodiscard]] Result<Issued> issue(const Membership& members, const CertificatePurpose& purpose,
-                                     std::string_view request);
+  [[nodiscard]] Result<SigningCa> load_signing_ca(const Membership& members);
+  [[nodiscard]] Result<IssuedCertificate> issue(const Membership& members, const CertificateProfile& purpose,
+                                                std::string_view request);
 
-  const KeySeal seal_;
-  std::optional<SigningAuthority> open_;  // the one that was used last
+  const PrivateKeyCipher seal_;
+  std::optional<SigningCa> cached_ca_;  // the one that was used last
 };
 
 // The fingerprint of an authority for people: SHA-256 of its certificate, as "sha256:..." in hex.
-std::string fingerprint_text(const Authority& authority);
+std::string fingerprint_text(const CaRecord& authority);
 
 }  // namespace meridian::control

@@ -11,15 +11,17 @@ namespace meridian::control {
 
 // The version that a rollback restores by default: the one that was in force before the current
 // one, or before the one that is being rolled out. Returns nullptr if there is none.
-const ConfigVersion* version_before(const ConfigHistory& history);
+const ConfigVersion* default_rollback_version(const ConfigHistory& history);
 
 // The entry of a new version, with its whole text; append_config() cuts it.
-wire::ConfigEntry new_version(const ConfigHistory& history, std::string text, std::string message);
+wire::ConfigEntry make_config_entry(const ConfigHistory& history, std::string text, std::string message);
 // The entry of a new version with the text of `to`, which every edge gets at once.
-wire::ConfigEntry rollback_entry(const ConfigHistory& history, const ConfigVersion& to, std::string message);
+wire::ConfigEntry make_rollback_entry(const ConfigHistory& history, const ConfigVersion& to,
+                                      std::string message);
 
 // Appends a version, its pieces first. `like` has the author and so on, and the key of the entry that counts.
 // Calls `done` once. kInvalid: another version has come first, and this one no longer follows.
-void append_config(ClusterLog& log, const Command& like, wire::ConfigEntry entry, ClusterLog::Done done);
+void append_config(ClusterLog& log, const LogCommand& prototype, wire::ConfigEntry entry,
+                   ClusterLog::AppendCallback done);
 
 }  // namespace meridian::control

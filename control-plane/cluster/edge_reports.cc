@@ -16,41 +16,41 @@ double rate(std::uint64_t before, std::uint64_t after, std::int64_t span_ms) {
 
 }  // namespace
 
-std::string_view name_of(EdgeReports::Presence presence) {
+std::string_view name_of(EdgeReports::Liveness presence) {
   constexpr std::array<std::string_view, 5> kNames = {"not-joined", "unreachable", "late", "draining", "up"};
   return kNames[static_cast<std::size_t>(presence)];
 }
 
-std::optional<std::int64_t> EdgeReports::Known::applied_ms(std::uint64_t seq) const {
+std::optional<std::int64_t> EdgeReports::EdgeStatus::applied_at_ms(std::uint64_t seq) const {
   // What it had before it was first heard of, it may have had for long.
   if (seq <= first_seq) return std::nullopt;
   const auto found =
       std::lower_bound(steps.begin(), steps.end(), seq,
-                       [](const Step& step, std::uint64_t wanted) { return step.seq < wanted; });
+                       [](const ProgressRecord& step, std::uint64_t wanted) { return step.seq < wanted; });
   // Before the first step that is remembered lies what is forgotten.
-  if (found == steps.end() || (found == steps.begin() && steps.size() == kMostSteps)) return std::nullopt;
+  if (found == steps.end() || (found == steps.begin() && steps.size() == kMaxSteps)) return std::nullopt;
   return found->wall_ms;
 }
 
-std::optional<double> EdgeReports::Known::hit_ratio() const {
+std::optional<double> EdgeReports::EdgeStatus::hit_ratio() const {
   const std::uint64_t requests = samples.back().requests - samples.front().requests;
   if (requests == 0) return std::nullopt;
   return static_cast<double>(samples.back().hits - samples.front().hits) / static_cast<double>(requests);
 }
 
-double EdgeReports::Known::requests_per_s() const {
+double EdgeReports::EdgeStatus::requests_per_s() const {
   return rate(samples.front().requests, samples.back().requests,
               samples.back().now_ms - samples.front().now_ms);
 }
 
-double EdgeReports::Known::errors_per_s() const {
+double EdgeReports::EdgeStatus::errors_per_s() const {
   return rate(samples.front().errors, samples.back().errors, samples.back().now_ms - samples.front().now_ms);
 }
 
-void EdgeReports::add(const wire::Report& report, std::string from, std::int64_t now_ms,
+void EdgeReports::add(const wire::EdgeStatusReport& report, std::string from, std::int64_t now_ms,
                       std::int64_t wall_ms) {
-  const bool is_new = !known_.contains(report.edge);
-  Known& known = known_[report.edge];
+  const bool is_new = !statuses_.contains(report.edge);
+  EdgeStatus& known = statuses_[report.edge];
   if (is_new) known.first_seq = report.applied_seq;
   // A report that was overtaken by a later one says nothing new; but an edge that has begun anew, on an older
   // disk perhaps, has really gone back.
@@ -63,13 +63,13 @@ void EdgeReports::add(const wire::Report& report, std::string from, std::int64_t
   }
   if (!is_new && report.applied_seq > known.report.applied_seq) {
     known.steps.push_back({report.applied_seq, wall_ms});
-    if (known.steps.size() > kMostSteps) known.steps.pop_front();
+    if (known.steps.size() > kMaxSteps) known.steps.pop_front();
   }
-  for (const wire::PurgeHits& hits : report.purge_hits) {
+  for (const wire::PurgeMatchCount& hits : report.purge_hits) {
     std::uint64_t& objects = known.hits[hits.seq];
     objects = std::max(objects, hits.objects);
   }
-  while (known.hits.size() > kMostHits) known.hits.erase(known.hits.begin());
+  while (known.hits.size() > kMaxHits) known.hits.erase(known.hits.begin());
   const bool counts_anew = !is_same_run || report.requests < known.samples.back().requests ||
                            report.hits < known.samples.back().hits ||
                            report.errors < known.samples.back().errors;
@@ -81,35 +81,35 @@ void EdgeReports::add(const wire::Report& report, std::string from, std::int64_t
     known.samples.erase(known.samples.end() - 2);
   while (known.samples.size() > 2 && known.samples[1].now_ms <= now_ms - kWindowMs) known.samples.pop_front();
   known.report = report;
-  known.heard_ms = now_ms;
-  known.heard_wall_ms = wall_ms;
+  known.received_ms = now_ms;
+  known.received_wall_ms = wall_ms;
   known.from = std::move(from);
   for (ReportObserver* observer : std::vector<ReportObserver*>(observers_)) {
     if (std::find(observers_.begin(), observers_.end(), observer) != observers_.end())
       observer->on_report(report.edge);
   }
   // They have added it up, and it would take much room.
-  if (const auto last = known_.find(report.edge); last != known_.end()) last->second.report.sites = {};
+  if (const auto last = statuses_.find(report.edge); last != statuses_.end()) last->second.report.sites = {};
 }
 
-void EdgeReports::forget_applied() {
-  for (auto& [name, known] : known_) {
+void EdgeReports::reset_applied_seqs() {
+  for (auto& [name, known] : statuses_) {
     known.report.applied_seq = known.first_seq = 0;
     known.steps.clear();
     known.hits.clear();
   }
 }
 
-void EdgeReports::keep_only(const Membership::Edges& edges) {
-  std::erase_if(known_, [&](const auto& known) { return !edges.contains(known.first); });
+void EdgeReports::erase_unknown_edges(const Membership::Edges& edges) {
+  std::erase_if(statuses_, [&](const auto& known) { return !edges.contains(known.first); });
 }
 
-const EdgeReports::Known* EdgeReports::find(std::string_view edge) const {
-  const auto found = known_.find(edge);
-  return found == known_.end() ? nullptr : &found->second;
+const EdgeReports::EdgeStatus* EdgeReports::find(std::string_view edge) const {
+  const auto found = statuses_.find(edge);
+  return found == statuses_.end() ? nullptr : &found->second;
 }
 
-void EdgeReports::on_log(std::uint64_t edge_seq, std::int64_t now_ms) {
+void EdgeReports::on_log_advanced(std::uint64_t edge_seq, std::int64_t now_ms) {
   if (!log_.empty() && log_.back().seq == edge_seq) return;
   // By the tenth of what decides, so that a flood of entries costs little memory.
   const bool is_close = log_.size() > 1 && now_ms - log_[log_.size() - 2].now_ms < limits_.late_ms / 16;
@@ -121,25 +121,25 @@ void EdgeReports::on_log(std::uint64_t edge_seq, std::int64_t now_ms) {
   while (log_.size() > 1 && log_[1].now_ms <= now_ms - limits_.late_ms) log_.pop_front();
 }
 
-std::uint64_t EdgeReports::due_seq(std::int64_t now_ms) const {
+std::uint64_t EdgeReports::expected_applied_seq(std::int64_t now_ms) const {
   std::uint64_t due = 0;
-  for (const Moment& moment : log_) {
+  for (const LogPosition& moment : log_) {
     if (moment.now_ms <= now_ms - limits_.late_ms) due = moment.seq;
   }
   return due;
 }
 
-bool EdgeReports::is_silent(std::string_view edge, std::int64_t now_ms) const {
-  const Known* const known = find(edge);
-  return known == nullptr || now_ms - known->heard_ms > limits_.silence_ms;
+bool EdgeReports::has_stopped_reporting(std::string_view edge, std::int64_t now_ms) const {
+  const EdgeStatus* const known = find(edge);
+  return known == nullptr || now_ms - known->received_ms > limits_.silence_ms;
 }
 
-EdgeReports::Presence EdgeReports::presence(const EdgeRecord& edge, std::int64_t now_ms) const {
-  if (!edge.has_joined()) return Presence::kNotJoined;
-  if (is_silent(edge.name, now_ms)) return Presence::kUnreachable;
-  const Known& known = *find(edge.name);
-  if (!known.has_applied(due_seq(now_ms))) return Presence::kLate;
-  return edge.draining || known.report.draining ? Presence::kDraining : Presence::kUp;
+EdgeReports::Liveness EdgeReports::edge_liveness(const EdgeRecord& edge, std::int64_t now_ms) const {
+  if (!edge.has_joined()) return Liveness::kNotJoined;
+  if (has_stopped_reporting(edge.name, now_ms)) return Liveness::kUnreachable;
+  const EdgeStatus& known = *find(edge.name);
+  if (!known.has_applied(expected_applied_seq(now_ms))) return Liveness::kLate;
+  return edge.draining || known.report.draining ? Liveness::kDraining : Liveness::kUp;
 }
 
 }  // namespace meridian::control

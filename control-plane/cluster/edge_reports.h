@@ -34,31 +34,31 @@ class EdgeReports {
   explicit EdgeReports(const Limits& limits) : limits_(limits) {}
 
   // How many steps and hits of purges are remembered for each edge.
-  static constexpr std::size_t kMostSteps = 512;
-  static constexpr std::size_t kMostHits = 512;
+  static constexpr std::size_t kMaxSteps = 512;
+  static constexpr std::size_t kMaxHits = 512;
   static constexpr std::int64_t kWindowMs = 10'000;
 
   // When an edge reported that it had applied the log up to `seq`.
-  struct Step {
+  struct ProgressRecord {
     std::uint64_t seq = 0;
     std::int64_t wall_ms = 0;
   };
-  struct Sample {
+  struct CounterSample {
     std::int64_t now_ms = 0;
     std::uint64_t requests = 0, hits = 0, errors = 0;
   };
-  struct Known {
-    wire::Report report;  // the latest; its `sites` are there only for observers
-    std::int64_t heard_ms = 0;
-    std::int64_t heard_wall_ms = 0;
+  struct EdgeStatus {
+    wire::EdgeStatusReport report;  // the latest; its `sites` are there only for observers
+    std::int64_t received_ms = 0;
+    std::int64_t received_wall_ms = 0;
     std::string from;                             // the address that the report came from
     std::uint64_t first_seq = 0;                  // applied_seq of the first report
-    std::deque<Step> steps;                       // oldest first
+    std::deque<ProgressRecord> steps;             // oldest first
     std::map<std::uint64_t, std::uint64_t> hits;  // objects by seq of the purge
-    std::deque<Sample> samples;                   // within the window
+    std::deque<CounterSample> samples;            // within the window
 
     // When the edge reported that it had applied an entry; nothing: not yet, or before this node had started.
-    std::optional<std::int64_t> applied_ms(std::uint64_t seq) const;
+    std::optional<std::int64_t> applied_at_ms(std::uint64_t seq) const;
     bool has_applied(std::uint64_t seq) const { return report.applied_seq >= seq; }
     // The hit ratio of the requests in the window; nothing: there were none.
     std::optional<double> hit_ratio() const;
@@ -66,41 +66,41 @@ class EdgeReports {
     double errors_per_s() const;
   };
 
-  void add(const wire::Report& report, std::string from, std::int64_t now_ms, std::int64_t wall_ms);
+  void add(const wire::EdgeStatusReport& report, std::string from, std::int64_t now_ms, std::int64_t wall_ms);
   // A new era has begun: the positions that edges have applied belong to the previous era.
-  void forget_applied();
+  void reset_applied_seqs();
   // Forgets the edges that are not, or no longer, in the log.
-  void keep_only(const Membership::Edges& edges);
-  const Known* find(std::string_view edge) const;
+  void erase_unknown_edges(const Membership::Edges& edges);
+  const EdgeStatus* find(std::string_view edge) const;
 
   // Notes how far the part of the log that edges follow has come.
-  void on_log(std::uint64_t edge_seq, std::int64_t now_ms);
+  void on_log_advanced(std::uint64_t edge_seq, std::int64_t now_ms);
 
-  enum class Presence : std::uint8_t {
+  enum class Liveness : std::uint8_t {
     kNotJoined,    // not yet, or not again since it was revoked
     kUnreachable,  // this node gets no reports from it
     kLate,         // the edge reports, but has not applied an entry in time
     kDraining,
     kUp,
   };
-  Presence presence(const EdgeRecord& edge, std::int64_t now_ms) const;
-  bool is_silent(std::string_view edge, std::int64_t now_ms) const;
+  Liveness edge_liveness(const EdgeRecord& edge, std::int64_t now_ms) const;
+  bool has_stopped_reporting(std::string_view edge, std::int64_t now_ms) const;
   // The entry that every edge should have applied by now.
-  std::uint64_t due_seq(std::int64_t now_ms) const;
+  std::uint64_t expected_applied_seq(std::int64_t now_ms) const;
 
-  void observe(ReportObserver& observer) { observers_.push_back(&observer); }
-  void forget(ReportObserver& observer) { std::erase(observers_, &observer); }
+  void add_observer(ReportObserver& observer) { observers_.push_back(&observer); }
+  void remove_observer(ReportObserver& observer) { std::erase(observers_, &observer); }
 
  private:
   const Limits limits_;
-  std::map<std::string, Known, std::less<>> known_;
-  struct Moment {
+  std::map<std::string, EdgeStatus, std::less<>> statuses_;
+  struct LogPosition {
     std::int64_t now_ms = 0;
     std::uint64_t seq = 0;
   };
-  std::deque<Moment> log_;  // the last one that is old enough, and those behind it
+  std::deque<LogPosition> log_;  // the last one that is old enough, and those behind it
   std::vector<ReportObserver*> observers_;
 };
-std::string_view name_of(EdgeReports::Presence presence);
+std::string_view name_of(EdgeReports::Liveness presence);
 
 }  // namespace meridian::control

@@ -7,10 +7,10 @@
 namespace meridian::console {
 
 // HTML, compressed by gzip.
-std::string_view page();
+std::string_view gzipped_page_html();
 // The Content-Security-Policy that the page needs, and no more.
-std::string_view policy();
+std::string_view content_security_policy();
 // The section of docs/runbooks that an alert or a finding names, in Markdown; "": there is none.
-std::string_view runbook(std::string_view name);
+std::string_view runbook_markdown(std::string_view name);
 
 }  // namespace meridian::console

@@ -4,9 +4,9 @@
 
 namespace meridian::name_server {
 
-http::Page admin_page(const http::RequestHead& head, const std::string& why_unready) {
+http::Page handle_admin_request(const http::RequestHead& head, const std::string& why_unready) {
   if (head.method != http::Method::kGet && head.method != http::Method::kHead)
-    return http::with_allow({.text = "Only GET and HEAD are allowed.\n"}, "GET, HEAD");
+    return http::method_not_allowed({.text = "Only GET and HEAD are allowed.\n"}, "GET, HEAD");
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   if (path == "/metrics") return {.is_metrics = true};
   if (path == "/healthz") return {.text = "ok\n"};

@@ -14,10 +14,10 @@ struct Span {
 };
 
 Span span_of(const Cidr& network) {
-  const dns::IpBytes ip = dns::IpBytes::of(network.first().raw());
+  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().raw());
   const unsigned width = ip.size == 4 ? kV4Bits : kV6Bits;
-  const std::uint64_t first = network_of(ip);
-  return {first, first + (std::uint64_t{1} << (width - std::min(network.bits(), width)))};
+  const std::uint64_t first = network_number(ip);
+  return {first, first + (std::uint64_t{1} << (width - std::min(network.prefix_length(), width)))};
 }
 
 // In their order, of IPv4 and then of IPv6.
@@ -35,13 +35,14 @@ const std::vector<Span>& private_networks(int family) {
 
 // Whether the network is the first part of what network_of() counts as one.
 bool begins_a_network(const Cidr& network) {
-  const dns::IpBytes ip = dns::IpBytes::of(network.first().raw());
+  const dns::IpBytes ip = dns::IpBytes::from_sockaddr(network.base_address().raw());
   const std::size_t counted = (ip.size == 4 ? kV4Bits : kV6Bits) / 8;
   return std::all_of(ip.bytes.begin() + counted, ip.bytes.begin() + ip.size,
                      [](unsigned char byte) { return byte == 0; });
 }
 
-void begin_range(std::uint64_t first, ClientAreas::Place place, std::vector<ClientAreas::Range>& to) {
+void begin_range(std::uint64_t first, ClientAreaIndex::Placement place,
+                 std::vector<ClientAreaIndex::Range>& to) {
   if (!to.empty() && to.back().first == first)
     to.back().place = place;
   else if (to.empty() || to.back().place != place)
@@ -50,32 +51,32 @@ void begin_range(std::uint64_t first, ClientAreas::Place place, std::vector<Clie
 
 }  // namespace
 
-ClientAreas::ClientAreas(const geo::Locator& locator)
-    : v4_(ranges_of(locator, AF_INET)),
-      v6_(ranges_of(locator, AF_INET6)),
-      area_table_(table_of(&Place::area)) {
-  if (!pinned_regions_.empty()) pin_table_.emplace(table_of(&Place::pin));
+ClientAreaIndex::ClientAreaIndex(const geo::Locator& locator)
+    : ipv4_ranges_(build_ranges(locator, AF_INET)),
+      ipv6_ranges_(build_ranges(locator, AF_INET6)),
+      area_table_(build_table(&Placement::area)) {
+  if (!pinned_regions_.empty()) pin_table_.emplace(build_table(&Placement::pin));
 }
 
-ClientTable ClientAreas::table_of(std::uint16_t Place::*member) const {
+ClientPrefixTable ClientAreaIndex::build_table(std::uint16_t Placement::*member) const {
   const auto select = [member](const std::vector<Range>& ranges) {
     std::vector<AnswerRange> values;
     values.reserve(ranges.size());
     for (const Range& range : ranges) values.push_back({range.first, range.place.*member});
     return values;
   };
-  return {select(v4_), select(v6_)};
+  return {select(ipv4_ranges_), select(ipv6_ranges_)};
 }
 
-std::vector<ClientAreas::Range> ClientAreas::ranges_of(const geo::Locator& locator, int family) {
+std::vector<ClientAreaIndex::Range> ClientAreaIndex::build_ranges(const geo::Locator& locator, int family) {
   std::vector<Range> ranges;
   locator.for_each_network(family, [&](const Cidr& network, const geo::Place& known) {
     if (!begins_a_network(network)) return;
     const Span span = span_of(network);
-    const Place place = place_of(known);
+    const Placement place = make_placement(known);
     if (known != geo::Place()) return begin_range(span.first, place, ranges);
     const std::vector<Span>& all = private_networks(family);
-    const Place private_place{private_area()};
+    const Placement private_place{private_area()};
     if (std::any_of(all.begin(), all.end(), [&](const Span& each) { return each.contains(span); }))
       return begin_range(span.first, private_place, ranges);
     begin_range(span.first, place, ranges);
@@ -89,12 +90,12 @@ std::vector<ClientAreas::Range> ClientAreas::ranges_of(const geo::Locator& locat
   return ranges;
 }
 
-ClientAreas::Place ClientAreas::place_of(const geo::Place& place) {
-  Place found{geo::area_of(place.country, place.at)};
+ClientAreaIndex::Placement ClientAreaIndex::make_placement(const geo::Place& place) {
+  Placement found{geo::nearest_area(place.country, place.at)};
   if (place.region.empty()) return found;
   const auto known = std::find(pinned_regions_.begin(), pinned_regions_.end(), place.region);
   // The table has room for more names than a fleet has regions, so the further names are not regions.
-  if (known - pinned_regions_.begin() + 1 >= ClientTable::kMostAnswers) return found;
+  if (known - pinned_regions_.begin() + 1 >= ClientPrefixTable::kMaxAnswers) return found;
   found.pin = static_cast<std::uint16_t>(known - pinned_regions_.begin() + 1);
   if (known == pinned_regions_.end()) pinned_regions_.emplace_back(place.region);
   return found;

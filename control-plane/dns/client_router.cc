@@ -8,41 +8,44 @@
 
 namespace meridian::name_server {
 
-ClientRouter::ClientRouter(std::shared_ptr<const ClientAreas> areas, std::shared_ptr<const steering::Map> map,
-                           steering::Map::ClassId of, const std::vector<bool>& may_pin)
-    : areas_(std::move(areas)), map_(std::move(map)), class_(of) {
+ClientRouter::ClientRouter(std::shared_ptr<const ClientAreaIndex> areas,
+                           std::shared_ptr<const steering::SteeringMap> map,
+                           steering::SteeringMap::ClassId class_id, const std::vector<bool>& may_pin)
+    : areas_(std::move(areas)), map_(std::move(map)), class_(class_id) {
   for (std::size_t area = 0; area < geo::areas().size(); ++area) {
-    const std::span<const steering::Share> shares = map_->shares(of, static_cast<geo::AreaId>(area));
+    const std::span<const steering::SteeringShare> shares =
+        map_->shares(class_id, static_cast<geo::AreaId>(area));
     const std::uint16_t region = shares.front().region;
-    const bool is_divided = std::any_of(shares.begin(), shares.end(), [region](const steering::Share& each) {
-      return each.region != region;
-    });
+    const bool is_divided =
+        std::any_of(shares.begin(), shares.end(),
+                    [region](const steering::SteeringShare& each) { return each.region != region; });
     by_area_.push_back(
-        static_cast<std::uint16_t>(is_divided ? kFirstDivided + area : kFirstRegion + std::size_t{region}));
+        static_cast<std::uint16_t>(is_divided ? kFirstSplitArea + area : kFirstRegion + std::size_t{region}));
   }
-  CHECK(kFirstDivided + by_area_.size() <= ClientTable::kMostAnswers);
+  CHECK(kFirstSplitArea + by_area_.size() <= ClientPrefixTable::kMaxAnswers);
   for_unlocated_ = std::exchange(by_area_.back(), kUnlocated);
-  by_area_.push_back(kAsResolver);
+  by_area_.push_back(kUseResolverLocation);
   by_pin_.emplace_back();
   for (const std::string& name : areas_->pinned_regions()) {
-    const std::optional<std::uint16_t> region = map_->region_named(name);
+    const std::optional<std::uint16_t> region = map_->find_region_index(name);
     std::optional<std::uint16_t>& answer = by_pin_.emplace_back();
     if (region && may_pin[*region] && !map_->regions()[*region].is_out)
       answer = static_cast<std::uint16_t>(kFirstRegion + *region);
   }
 }
 
-ClientRouter::ClientRouter(ClientTable answers) : merged_(new ClientTable(std::move(answers))) {}
+ClientRouter::ClientRouter(ClientPrefixTable answers)
+    : merged_table_(new ClientPrefixTable(std::move(answers))) {}
 
-ClientTable::Found ClientRouter::find_by_area(const dns::IpBytes& client) const {
-  const ClientTable::Found pin = areas_->find_pin(client);
+ClientPrefixTable::LookupResult ClientRouter::find_by_area(const dns::IpBytes& client) const {
+  const ClientPrefixTable::LookupResult pin = areas_->find_pinned_region(client);
   if (by_pin_[pin.answer]) return {*by_pin_[pin.answer], pin.scope};
-  const ClientTable::Found area = areas_->find_area(client);
+  const ClientPrefixTable::LookupResult area = areas_->find_area(client);
   return {by_area_[area.answer], std::max(area.scope, pin.scope)};
 }
 
-ClientTable::Found ClientRouter::find_in_divided(geo::AreaId area, const dns::IpBytes& client,
-                                                 std::uint8_t scope) const {
+ClientPrefixTable::LookupResult ClientRouter::find_in_split_area(geo::AreaId area, const dns::IpBytes& client,
+                                                                 std::uint8_t scope) const {
   const std::uint16_t region = map_->region_for(class_, area, steering::network_hash(client.view()));
   return {static_cast<std::uint16_t>(kFirstRegion + region),
           std::max(scope, client.size == 4 ? steering::kV4NetworkBits : steering::kV6NetworkBits)};
@@ -50,27 +53,28 @@ ClientTable::Found ClientRouter::find_in_divided(geo::AreaId area, const dns::Ip
 
 // The scope covers only unlocated networks, for all of which this resolver gets the same answer. It is never
 // 0, which resolvers also apply to clients of the other address family.
-ClientTable::Found ClientRouter::find_by_resolver(const dns::IpBytes& subnet, const dns::IpBytes& resolver,
-                                                  std::uint8_t scope) const {
+ClientPrefixTable::LookupResult ClientRouter::find_by_resolver(const dns::IpBytes& subnet,
+                                                               const dns::IpBytes& resolver,
+                                                               std::uint8_t scope) const {
   scope = std::max<std::uint8_t>(scope, 1);
   const std::uint16_t answer = locate(resolver).answer;
-  if (answer == kUnlocated || answer == kAsResolver) return find_unlocated(subnet, scope);
+  if (answer == kUnlocated || answer == kUseResolverLocation) return find_unlocated(subnet, scope);
   return {answer, scope};
 }
 
-void ClientRouter::widen_scopes() const {
-  if (merged() != nullptr) return;
-  std::vector<AnswerRange> v4 = merge(areas_->v4());
-  std::vector<AnswerRange> v6 = merge(areas_->v6());
+void ClientRouter::widen_ecs_scopes() const {
+  if (merged_table() != nullptr) return;
+  std::vector<AnswerRange> v4 = merge_ranges(areas_->ipv4_ranges());
+  std::vector<AnswerRange> v6 = merge_ranges(areas_->ipv6_ranges());
   // If one region serves everybody, the resolver's location does not matter either.
   if (const std::optional<std::uint16_t> common = common_answer(v4); common && common == common_answer(v6))
     v4 = v6 = {AnswerRange{0, *common}};
-  merged_.store(new ClientTable(v4, v6), std::memory_order_release);
+  merged_table_.store(new ClientPrefixTable(v4, v6), std::memory_order_release);
 }
 
-std::vector<AnswerRange> ClientRouter::merge(const std::vector<ClientAreas::Range>& ranges) const {
+std::vector<AnswerRange> ClientRouter::merge_ranges(const std::vector<ClientAreaIndex::Range>& ranges) const {
   std::vector<AnswerRange> answers;
-  for (const ClientAreas::Range& range : ranges) {
+  for (const ClientAreaIndex::Range& range : ranges) {
     const std::uint16_t answer = by_pin_[range.place.pin].value_or(by_area_[range.place.area]);
     if (answers.empty() || answers.back().answer != answer) answers.push_back({range.first, answer});
   }
@@ -81,8 +85,8 @@ std::optional<std::uint16_t> ClientRouter::common_answer(const std::vector<Answe
   std::optional<std::uint16_t> common;
   for (const AnswerRange& range : ranges) {
     const std::uint16_t answer = range.answer == kUnlocated ? for_unlocated_ : range.answer;
-    if (answer == kAsResolver) continue;
-    if (answer >= kFirstDivided || common.value_or(answer) != answer) return std::nullopt;
+    if (answer == kUseResolverLocation) continue;
+    if (answer >= kFirstSplitArea || common.value_or(answer) != answer) return std::nullopt;
     common = answer;
   }
   return common;

@@ -13,10 +13,10 @@ constexpr std::uint32_t kIsBlock = 1U << 31U;
 constexpr std::size_t kBlock = 256;
 constexpr std::size_t kTops = 65536;  // networks of /16
 
-std::uint16_t packed(ClientTable::Found found) {
+std::uint16_t packed(ClientPrefixTable::LookupResult found) {
   return static_cast<std::uint16_t>((found.answer << kScopeBits) | found.scope);
 }
-ClientTable::Found unpacked(std::uint32_t entry) {
+ClientPrefixTable::LookupResult unpacked(std::uint32_t entry) {
   return {static_cast<std::uint16_t>(entry >> kScopeBits),
           static_cast<std::uint8_t>(entry & ((1U << kScopeBits) - 1))};
 }
@@ -27,7 +27,7 @@ void for_each_network(std::span<const AnswerRange> ranges, unsigned width, Visit
   CHECK(!ranges.empty() && ranges[0].first == 0);
   for (std::size_t i = 0; i < ranges.size();) {
     const std::uint16_t answer = ranges[i].answer;
-    CHECK(answer < ClientTable::kMostAnswers);
+    CHECK(answer < ClientPrefixTable::kMaxAnswers);
     std::uint64_t at = ranges[i].first;
     while (i < ranges.size() && ranges[i].answer == answer) ++i;
     const std::uint64_t end = i < ranges.size() ? ranges[i].first : std::uint64_t{1} << width;
@@ -42,14 +42,15 @@ void for_each_network(std::span<const AnswerRange> ranges, unsigned width, Visit
 
 }  // namespace
 
-std::uint64_t network_of(const dns::IpBytes& ip) {
+std::uint64_t network_number(const dns::IpBytes& ip) {
   std::uint64_t network = 0;
   for (std::size_t i = 0; i < (ip.size == 4 ? kV4Bits : kV6Bits) / 8; ++i)
     network = (network << 8U) | ip.bytes[i];
   return network;
 }
 
-ClientTable::ClientTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6) : v4_(kTops) {
+ClientPrefixTable::ClientPrefixTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6)
+    : v4_(kTops) {
   for_each_network(v4, kV4Bits, [this](std::uint64_t first, unsigned prefix, std::uint16_t answer) {
     add_v4(first, prefix, answer);
   });
@@ -61,7 +62,7 @@ ClientTable::ClientTable(std::span<const AnswerRange> v4, std::span<const Answer
   v6_.shrink_to_fit();
 }
 
-void ClientTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer) {
+void ClientPrefixTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer) {
   ++v4_networks_;
   const std::uint16_t entry = packed({answer, static_cast<std::uint8_t>(prefix)});
   const std::uint64_t count = std::uint64_t{1} << (kV4Bits - prefix);
@@ -78,7 +79,7 @@ void ClientTable::add_v4(std::uint64_t first, unsigned prefix, std::uint16_t ans
   std::fill_n(v4_blocks_.end() - static_cast<std::ptrdiff_t>(kBlock - first % kBlock), count, entry);
 }
 
-void ClientTable::index_v6() {
+void ClientPrefixTable::index_v6() {
   v6_begin_.reserve(kTops + 1);
   std::uint32_t at = 0;
   for (std::uint64_t top = 0; top <= kTops; ++top) {
@@ -87,22 +88,22 @@ void ClientTable::index_v6() {
   }
 }
 
-ClientTable::Found ClientTable::find(const dns::IpBytes& client) const {
-  const std::uint64_t network = network_of(client);
+ClientPrefixTable::LookupResult ClientPrefixTable::find(const dns::IpBytes& client) const {
+  const std::uint64_t network = network_number(client);
   if (client.size != 4) return find_v6(network);
   const std::uint32_t top = v4_[network / kBlock];
   if ((top & kIsBlock) == 0) return unpacked(top);
   return unpacked(v4_blocks_[(top & ~kIsBlock) * kBlock + network % kBlock]);
 }
 
-ClientTable::Found ClientTable::find_v6(std::uint64_t network) const {
+ClientPrefixTable::LookupResult ClientPrefixTable::find_v6(std::uint64_t network) const {
   const std::uint64_t top = network >> (kV6Bits - 16);
   const auto after = std::upper_bound(v6_.begin() + v6_begin_[top], v6_.begin() + v6_begin_[top + 1], network,
                                       [](std::uint64_t n, const Network& each) { return n < each.first; });
   return std::prev(after)->found;
 }
 
-std::size_t ClientTable::bytes() const {
+std::size_t ClientPrefixTable::memory_bytes() const {
   return v4_.capacity() * sizeof v4_[0] + v4_blocks_.capacity() * sizeof v4_blocks_[0] +
          v6_.capacity() * sizeof v6_[0] + v6_begin_.capacity() * sizeof v6_begin_[0];
 }

@@ -19,36 +19,36 @@ inline constexpr unsigned kV4Bits = 24;
 inline constexpr unsigned kV6Bits = 56;
 
 // The network of an address, of an IPv4 or IPv6 one by its size.
-std::uint64_t network_of(const dns::IpBytes& ip);
+std::uint64_t network_number(const dns::IpBytes& ip);
 
 // Finds the answer for a client, and the widest network whose clients all get the same one. These networks
 // never overlap. An IPv4 address costs one or two reads of memory, and two bytes for each /24 of those /16
 // networks that are divided. Immutable.
-class ClientTable {
+class ClientPrefixTable {
  public:
-  static constexpr std::uint16_t kMostAnswers = 2048;
-  struct Found {
+  static constexpr std::uint16_t kMaxAnswers = 2048;
+  struct LookupResult {
     std::uint16_t answer = 0;
     std::uint8_t scope = 0;  // prefix length of the network that gets this answer
-    bool operator==(const Found&) const = default;
+    bool operator==(const LookupResult&) const = default;
   };
 
   // The ranges ascend from 0. Answers are below kMostAnswers.
-  ClientTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6);
+  ClientPrefixTable(std::span<const AnswerRange> v4, std::span<const AnswerRange> v6);
 
-  Found find(const dns::IpBytes& client) const;
+  LookupResult find(const dns::IpBytes& client) const;
   // How many networks have an answer of their own.
-  std::size_t networks() const { return v4_networks_ + v6_.size(); }
-  std::size_t bytes() const;
+  std::size_t network_count() const { return v4_networks_ + v6_.size(); }
+  std::size_t memory_bytes() const;
 
  private:
   struct Network {
     std::uint64_t first;
-    Found found;
+    LookupResult found;
   };
   void add_v4(std::uint64_t first, unsigned prefix, std::uint16_t answer);
   void index_v6();
-  Found find_v6(std::uint64_t network) const;
+  LookupResult find_v6(std::uint64_t network) const;
 
   // For each /16: an answer and its scope, or the number of a block with one for each /24.
   std::vector<std::uint32_t> v4_;

@@ -11,11 +11,11 @@ namespace meridian::name_server {
 namespace {
 
 constexpr std::int64_t kFirstPauseMs = 100;
-constexpr std::uint64_t kMostDoublings = 20;
+constexpr std::uint64_t kMaxDoublings = 20;
 
 wire::JsonLimits state_limits() {
   wire::JsonLimits limits;
-  limits.bytes = wire::kMostEventBytes;
+  limits.bytes = wire::kMaxEventBytes;
   limits.values = 4'000'000;
   return limits;
 }
@@ -39,23 +39,25 @@ std::string fields_with(const std::string& token) {
 
 }  // namespace
 
-Result<std::unique_ptr<FleetStream>> FleetStream::create(EventLoop& loop,
-                                                         const config::DnsControlConfig& config, Take take,
-                                                         Say say) {
-  std::unique_ptr<FleetStream> stream(new FleetStream(loop, config, std::move(take), std::move(say)));
+Result<std::unique_ptr<FleetEventStream>> FleetEventStream::create(EventLoop& loop,
+                                                                   const config::DnsControlConfig& config,
+                                                                   Callbacks callbacks, Say say) {
+  std::unique_ptr<FleetEventStream> stream(
+      new FleetEventStream(loop, config, std::move(callbacks), std::move(say)));
   if (Result<void> opened = stream->open(); !opened) return Failure(opened.error());
   return stream;
 }
 
-FleetStream::FleetStream(EventLoop& loop, const config::DnsControlConfig& config, Take take, Say say)
+FleetEventStream::FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config,
+                                   Callbacks callbacks, Say say)
     : loop_(loop),
       config_(config),
-      take_(std::move(take)),
+      callbacks_(std::move(callbacks)),
       say_(std::move(say)),
       resolver_(Resolver::create(loop, {})),
       retry_(loop, [this] { connect(); }) {}
 
-Result<void> FleetStream::open() {
+Result<void> FleetEventStream::open() {
   const Result<std::string> token = token_of(config_.token_file);
   if (!token) return Failure(token.error());
   fields_ = fields_with(*token);
@@ -64,7 +66,7 @@ Result<void> FleetStream::open() {
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
   for (const std::string& url : config_.servers) {
-    auto server = http::parse_server(url, url.starts_with("https://") ? *tls : nullptr);
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
     nodes_.push_back(std::make_unique<http::Client>(loop_, *resolver_, *std::move(server)));
   }
@@ -74,57 +76,58 @@ Result<void> FleetStream::open() {
   return {};
 }
 
-void FleetStream::connect() {
+void FleetEventStream::connect() {
   // The file may have a new one since. While it cannot be read the last one stays in use.
   if (const Result<std::string> token = token_of(config_.token_file)) fields_ = fields_with(*token);
   http::ClientRequest request;
   request.target = "/v1/stream";
   request.fields = fields_;
   request.timeout_ms = config_.timeout_ms;
-  request.silence_ms = config_.silence_ms;
-  lines_ = std::make_unique<wire::EventLines>();
+  request.idle_timeout_ms = config_.silence_ms;
+  lines_ = std::make_unique<wire::EventStreamParser>();
   has_position_ = false;
   http::Client::StreamHandlers handlers;
-  handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
+  handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>& end) {
-    leave(end ? "the control plane ended the stream" : end.error().context);
+    disconnect_and_retry(end ? "the control plane ended the stream" : end.error().context);
   };
-  stream_ = nodes_[node_]->stream(std::move(request), std::move(handlers));
+  stream_ = nodes_[node_]->send_streaming(std::move(request), std::move(handlers));
 }
 
-void FleetStream::on_head(const http::ResponseHead& head) {
+void FleetEventStream::on_response_head(const http::ResponseHead& head) {
   if (head.status != 200)
-    leave(config_.servers[node_] + " answered the request for the event stream with status " +
-          std::to_string(head.status));
+    disconnect_and_retry(config_.servers[node_] + " answered the request for the event stream with status " +
+                         std::to_string(head.status));
 }
 
-void FleetStream::on_bytes(std::string_view bytes) {
+void FleetEventStream::on_bytes(std::string_view bytes) {
   std::vector<wire::Event> events;
-  Result<void> taken = lines_->take(bytes, events);
+  Result<void> taken = lines_->feed(bytes, events);
   for (const wire::Event& event : events) {
-    if (taken) taken = take_event(event);
+    if (taken) taken = handle_event(event);
   }
   if (!taken)
-    return leave(config_.servers[node_] + " sent an event that cannot be used: " + taken.error().context);
+    return disconnect_and_retry(config_.servers[node_] +
+                                " sent an event that cannot be used: " + taken.error().context);
   if (!has_position_ || is_up_) return;
   is_up_ = true;
   tries_ = 0;
-  said_.clear();
+  last_logged_error_.clear();
   say_("following the log of " + config_.servers[node_]);
 }
 
-Result<void> FleetStream::take_event(const wire::Event& event) {
+Result<void> FleetEventStream::handle_event(const wire::Event& event) {
   // A snapshot does not say it; the next heartbeat does.
   if (event.type != wire::Event::Type::kSnapshot) is_current_ = event.is_current;
-  if (event.type == wire::Event::Type::kSnapshot) return take_snapshot(event);
+  if (event.type == wire::Event::Type::kSnapshot) return apply_snapshot(event);
   if (!has_position_) return bad_event("the event came before a snapshot");
-  if (event.type == wire::Event::Type::kDelta) return take_delta(event);
+  if (event.type == wire::Event::Type::kDelta) return apply_delta(event);
   if (event.seq != seq_ || event.chain != chain_) return bad_event("an earlier event is missing");
   return {};
 }
 
-Result<void> FleetStream::take_snapshot(const wire::Event& snapshot) {
+Result<void> FleetEventStream::apply_snapshot(const wire::Event& snapshot) {
   const Result<wire::Json> state = wire::Json::parse(snapshot.body, state_limits());
   if (!state) return Failure(state.error());
   fleet_ = wire::FleetConfig();
@@ -135,34 +138,35 @@ Result<void> FleetStream::take_snapshot(const wire::Event& snapshot) {
   }
   verdicts_.clear();
   if (const wire::Json* const verdicts = state->find("verdicts")) {
-    for (const wire::Json& verdict : verdicts->items()) take_verdict(verdict);
+    for (const wire::Json& verdict : verdicts->items()) apply_verdict(verdict);
   }
   draining_ = steering::DrainingRegions();
   edges_.clear();
   if (const wire::Json* const edges = state->find("edges")) {
-    for (const wire::Json& edge : edges->items()) take_edge(edge);
+    for (const wire::Json& edge : edges->items()) apply_edge_record(edge);
   }
   if (const wire::Json* const drains = state->find("drains")) {
-    for (const wire::Json& drain : drains->items()) draining_.take_drain(drain);
+    for (const wire::Json& drain : drains->items()) draining_.apply_drain_record(drain);
   }
-  map_ = wire::LoggedMap();
+  map_ = wire::SteeringMapAssembler();
   if (const wire::Json* const logged = state->find("map")) {
-    Result<wire::LoggedMap> map = wire::LoggedMap::parse(*logged);
+    Result<wire::SteeringMapAssembler> map = wire::SteeringMapAssembler::parse(*logged);
     if (!map) return Failure(map.error());
     map_ = *std::move(map);
   }
   has_position_ = true;
   seq_ = snapshot.seq;
   chain_ = snapshot.chain;
-  show_document();
-  show_verdicts();
-  show_edges();
-  show_map();
+  notify_config();
+  notify_verdicts();
+  notify_edges();
+  notify_steering_map();
   return {};
 }
 
-Result<void> FleetStream::take_delta(const wire::Event& delta) {
-  const std::uint64_t chain = wire::next_chain(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
+Result<void> FleetEventStream::apply_delta(const wire::Event& delta) {
+  const std::uint64_t chain =
+      wire::next_chain_checksum(chain_, delta.seq, delta.time_ms, delta.kind, delta.body);
   if (delta.prev != seq_ || delta.chain != chain) return bad_event("an earlier event is missing");
   seq_ = delta.seq;
   chain_ = chain;
@@ -170,84 +174,84 @@ Result<void> FleetStream::take_delta(const wire::Event& delta) {
   const Result<wire::Json> entry = wire::Json::parse(delta.body, state_limits());
   if (!entry) return Failure(entry.error());
   entry_time_ms_ = delta.time_ms;
-  take_entry(delta.kind, *entry);
+  apply_entry(delta.kind, *entry);
   entry_time_ms_.reset();
   return {};
 }
 
 // An entry of another kind, or one that does not fit, is of no concern here or was written by a later
 // release: the next snapshot has its effect.
-void FleetStream::take_entry(std::string_view kind, const wire::Json& entry) {
+void FleetEventStream::apply_entry(std::string_view kind, const wire::Json& entry) {
   if (kind == "verdict") {
-    take_verdict(entry);
-    show_verdicts();
+    apply_verdict(entry);
+    notify_verdicts();
   } else if (kind == "edge") {
-    take_edge(entry);
-    show_edges();
+    apply_edge_record(entry);
+    notify_edges();
   } else if (kind == wire::kRegionDrainKind) {
-    draining_.take_drain(entry);
-    show_draining();
-  } else if (kind == wire::LoggedMap::kKind) {
-    if (map_.apply(entry)) show_map();
-  } else if (wire::FleetConfig::is_kind(kind)) {
-    if (fleet_.apply(kind, entry)) show_document();
+    draining_.apply_drain_record(entry);
+    notify_draining();
+  } else if (kind == wire::SteeringMapAssembler::kKind) {
+    if (map_.apply(entry)) notify_steering_map();
+  } else if (wire::FleetConfig::handles_entry_kind(kind)) {
+    if (fleet_.apply(kind, entry)) notify_config();
   }
 }
 
-void FleetStream::take_verdict(const wire::Json& json) {
+void FleetEventStream::apply_verdict(const wire::Json& json) {
   if (Result<wire::Verdict> verdict = wire::parse_verdict(json))
     verdicts_.insert_or_assign(verdict->region, *verdict);
 }
 
-void FleetStream::show_verdicts() {
+void FleetEventStream::notify_verdicts() {
   std::vector<wire::Verdict> all;
   for (const auto& [region, verdict] : verdicts_) all.push_back(verdict);
-  take_.verdicts(all);
+  callbacks_.verdicts(all);
 }
 
-void FleetStream::take_edge(const wire::Json& record) {
-  const wire::FollowedEdge edge = wire::read_followed_edge(record);
-  draining_.take(edge);
-  edges_.take(edge);
+void FleetEventStream::apply_edge_record(const wire::Json& record) {
+  const wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
+  draining_.apply_edge_update(edge);
+  edges_.apply_edge_update(edge);
 }
 
-void FleetStream::show_edges() {
-  show_draining();
-  std::vector<probe::ObservedEdge> edges = edges_.all();
-  if (told_edges_ == edges) return;
-  told_edges_ = std::move(edges);
-  take_.edges(*told_edges_);
+void FleetEventStream::notify_edges() {
+  notify_draining();
+  std::vector<probe::ObservedEdge> edges = edges_.participating_edges();
+  if (notified_edges_ == edges) return;
+  notified_edges_ = std::move(edges);
+  callbacks_.edges(*notified_edges_);
 }
 
-void FleetStream::show_draining() {
+void FleetEventStream::notify_draining() {
   std::vector<std::string> names = draining_.names();
   if (drained_ == names) return;
   drained_ = std::move(names);
-  take_.draining(*drained_);
+  callbacks_.draining(*drained_);
 }
 
-void FleetStream::show_map() {
-  if (has_shown_map_ && shown_map_ == map_.text()) return;
-  has_shown_map_ = true;
-  shown_map_ = map_.text();
-  take_.map(shown_map_);
+void FleetEventStream::notify_steering_map() {
+  if (has_notified_map_ && notified_map_ == map_.text()) return;
+  has_notified_map_ = true;
+  notified_map_ = map_.text();
+  callbacks_.map(notified_map_);
 }
 
-void FleetStream::show_document() {
-  const wire::FleetDocument* const document = fleet_.stable();
-  if (document == nullptr || document->digest == taken_) return;
-  taken_ = document->digest;
-  take_.document(*document);
+void FleetEventStream::notify_config() {
+  const wire::FleetConfigVersion* const document = fleet_.stable();
+  if (document == nullptr || document->digest == notified_config_digest_) return;
+  notified_config_digest_ = document->digest;
+  callbacks_.document(*document);
 }
 
-void FleetStream::leave(const std::string& why) {
+void FleetEventStream::disconnect_and_retry(const std::string& why) {
   stream_.reset();
   is_up_ = false;
   // Once for each reason, not for each try.
-  if (why != said_) say_("no event stream, so the last document stays in use: " + why);
-  said_ = why;
+  if (why != last_logged_error_) say_("no event stream, so the last document stays in use: " + why);
+  last_logged_error_ = why;
   node_ = (node_ + 1) % nodes_.size();
-  const std::uint64_t rounds = std::min<std::uint64_t>(tries_++ / nodes_.size(), kMostDoublings);
+  const std::uint64_t rounds = std::min<std::uint64_t>(tries_++ / nodes_.size(), kMaxDoublings);
   const std::int64_t longest = std::min(config_.retry_ms, kFirstPauseMs << rounds);
   // All nodes lose a server at the same moment: they do not come back at the same one.
   retry_.arm(longest / 2 +

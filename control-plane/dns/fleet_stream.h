@@ -23,11 +23,11 @@ namespace meridian::name_server {
 // Follows the fleet's document and the health of its regions at the control plane (see lib/wire/event.h).
 // When a node is silent, it asks the next one; until one answers, the owner keeps using the last state. On
 // one loop.
-class FleetStream {
+class FleetEventStream {
  public:
-  struct Take {
+  struct Callbacks {
     // Each version that all edges may run.
-    std::function<void(const wire::FleetDocument&)> document;
+    std::function<void(const wire::FleetConfigVersion&)> document;
     // All that hold now, whenever one changes.
     std::function<void(const std::vector<wire::Verdict>&)> verdicts;
     // The names of all regions that an operator drains, or whose edges all drain, whenever these change.
@@ -38,49 +38,48 @@ class FleetStream {
     std::function<void(const std::vector<probe::ObservedEdge>&)> edges;
   };
   using Say = std::function<void(const std::string&)>;
-  [[nodiscard]] static Result<std::unique_ptr<FleetStream>> create(EventLoop& loop,
-                                                                   const config::DnsControlConfig& config,
-                                                                   Take take, Say say);
-  FleetStream(const FleetStream&) = delete;
-  FleetStream& operator=(const FleetStream&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<FleetEventStream>> create(
+      EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
+  FleetEventStream(const FleetEventStream&) = delete;
+  FleetEventStream& operator=(const FleetEventStream&) = delete;
 
   // Whether a node sends events.
   bool is_up() const { return is_up_; }
   // Whether the node reaches its store too. Else there may be no leader, and the last events may be old.
-  bool hears_leader() const { return is_up_ && is_current_; }
+  bool is_leader_reachable() const { return is_up_ && is_current_; }
   // The time of the log entry that is being passed to `Take`, which is the same on all nodes. Returns nullopt
   // for a snapshot.
   std::optional<std::int64_t> entry_time_ms() const { return entry_time_ms_; }
 
  private:
-  FleetStream(EventLoop& loop, const config::DnsControlConfig& config, Take take, Say say);
+  FleetEventStream(EventLoop& loop, const config::DnsControlConfig& config, Callbacks callbacks, Say say);
   [[nodiscard]] Result<void> open();
   void connect();
-  void on_head(const http::ResponseHead& head);
+  void on_response_head(const http::ResponseHead& head);
   void on_bytes(std::string_view bytes);
-  [[nodiscard]] Result<void> take_event(const wire::Event& event);
-  [[nodiscard]] Result<void> take_snapshot(const wire::Event& snapshot);
-  [[nodiscard]] Result<void> take_delta(const wire::Event& delta);
-  void take_entry(std::string_view kind, const wire::Json& entry);
-  void take_verdict(const wire::Json& json);
-  void show_document();
-  void show_verdicts();
-  void take_edge(const wire::Json& record);
-  void show_edges();
-  void show_draining();
-  void show_map();
-  void leave(const std::string& why);
+  [[nodiscard]] Result<void> handle_event(const wire::Event& event);
+  [[nodiscard]] Result<void> apply_snapshot(const wire::Event& snapshot);
+  [[nodiscard]] Result<void> apply_delta(const wire::Event& delta);
+  void apply_entry(std::string_view kind, const wire::Json& entry);
+  void apply_verdict(const wire::Json& json);
+  void notify_config();
+  void notify_verdicts();
+  void apply_edge_record(const wire::Json& record);
+  void notify_edges();
+  void notify_draining();
+  void notify_steering_map();
+  void disconnect_and_retry(const std::string& why);
 
   EventLoop& loop_;
   const config::DnsControlConfig config_;
-  const Take take_;
+  const Callbacks callbacks_;
   const Say say_;
   std::string fields_;
   std::unique_ptr<Resolver> resolver_;
   std::vector<std::unique_ptr<http::Client>> nodes_;
   std::size_t node_ = 0;     // that is asked
   std::uint64_t tries_ = 0;  // since a node last answered
-  std::string said_;
+  std::string last_logged_error_;
   bool is_up_ = false;
   bool is_current_ = true;  // the node, when it last said so
   // The position in the log, and what the document is there. Each stream begins with a snapshot.
@@ -92,13 +91,13 @@ class FleetStream {
   std::map<std::string, wire::Verdict> verdicts_;  // by region
   steering::DrainingRegions draining_;
   probe::ObservedEdges edges_;
-  std::optional<std::vector<probe::ObservedEdge>> told_edges_;
+  std::optional<std::vector<probe::ObservedEdge>> notified_edges_;
   std::optional<std::vector<std::string>> drained_;  // as they were last told
-  wire::LoggedMap map_;
-  std::shared_ptr<const std::string> shown_map_;  // the text that was last told
-  bool has_shown_map_ = false;
-  std::string taken_;  // digest of the last document
-  std::unique_ptr<wire::EventLines> lines_;
+  wire::SteeringMapAssembler map_;
+  std::shared_ptr<const std::string> notified_map_;  // the text that was last told
+  bool has_notified_map_ = false;
+  std::string notified_config_digest_;  // digest of the last document
+  std::unique_ptr<wire::EventStreamParser> lines_;
   std::unique_ptr<Operation> stream_;
   Timer retry_;
 };

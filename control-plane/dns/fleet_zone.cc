@@ -8,24 +8,25 @@ namespace {
 
 using dns::Record;
 using dns::Type;
-using steering::Map;
+using steering::SteeringMap;
 
 Record address_record(const dns::Name& owner, std::uint32_t ttl_s, const SocketAddress& address) {
   return {owner, address.family() == AF_INET ? Type::kA : Type::kAaaa, ttl_s,
-          std::string(dns::IpBytes::of(address.raw()).view())};
+          std::string(dns::IpBytes::from_sockaddr(address.raw()).view())};
 }
 
 }  // namespace
 
-Zone::Contents zone_contents(const config::ZoneDocument& document, const std::shared_ptr<const Map>& map,
-                             const control::steering::Snapshot& snapshot,
-                             const std::shared_ptr<const ClientAreas>& areas) {
+Zone::Contents build_zone_contents(const config::FleetZoneConfig& document,
+                                   const std::shared_ptr<const SteeringMap>& map,
+                                   const control::steering::SteeringSnapshot& snapshot,
+                                   const std::shared_ptr<const ClientAreaIndex>& areas) {
   const config::FleetConfig& fleet = document.fleet;
   const config::SteeringConfig& steering = *fleet.steering;
   Zone::Contents zone;
   zone.name = config::zone_name(steering);
   zone.contact = config::zone_contact(steering);
-  zone.further_zones = document.layout.further_zones;
+  zone.further_zones = document.layout.additional_zones;
   zone.serial = document.serial;
   zone.ttl_s = steering.ttl_s;
   for (const config::NameServerConfig& server : steering.name_servers) {
@@ -34,12 +35,13 @@ Zone::Contents zone_contents(const config::ZoneDocument& document, const std::sh
       made.addresses.push_back(address_record(made.name, Zone::kServerTtl_s, address));
   }
   zone.records = document.layout.records;
-  SteeredSites sites(steering, map, snapshot, areas);
+  SteeredAnswerBuilder sites(steering, map, snapshot, areas);
   for (const auto& [name, index, region] : document.layout.steered) {
     const config::SiteConfig& site = fleet.sites[index];
-    zone.sites.push_back({name, region.empty() ? sites.add(site) : sites.add_in_region(site, region)});
+    zone.sites.push_back(
+        {name, region.empty() ? sites.add_site(site) : sites.add_regional_site(site, region)});
   }
-  zone.steered = sites.take();
+  zone.steered = sites.release_answers();
   return zone;
 }
 

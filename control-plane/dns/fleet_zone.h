@@ -12,9 +12,9 @@ namespace meridian::name_server {
 
 // The zone of a fleet's document, which has been checked and has `steering.zone`. `map` was made from
 // `snapshot`, and that from the document.
-Zone::Contents zone_contents(const config::ZoneDocument& document,
-                             const std::shared_ptr<const steering::Map>& map,
-                             const control::steering::Snapshot& snapshot,
-                             const std::shared_ptr<const ClientAreas>& areas);
+Zone::Contents build_zone_contents(const config::FleetZoneConfig& document,
+                                   const std::shared_ptr<const steering::SteeringMap>& map,
+                                   const control::steering::SteeringSnapshot& snapshot,
+                                   const std::shared_ptr<const ClientAreaIndex>& areas);
 
 }  // namespace meridian::name_server

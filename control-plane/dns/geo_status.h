@@ -13,21 +13,21 @@ namespace meridian::name_server {
 // Reports on a name server's GeoIP files: readiness, metrics and warnings. Main thread only.
 class GeoStatus {
  public:
-  GeoStatus(const geo::Keeper& keeper, const config::GeoConfig& geo, geo::Keeper::Say say)
+  GeoStatus(const geo::DatabaseReloader& keeper, const config::GeoConfig& geo, geo::DatabaseReloader::Say say)
       : keeper_(keeper), geo_(geo), say_(std::move(say)) {}
 
   // Call when the data or the document have changed. `document` is nullptr while there is none.
-  void update(const config::ZoneDocument* document);
+  void update(const config::FleetZoneConfig* document);
   // Returns why the node is not ready, or "". `is_indexed`: the current zone uses the current data.
-  std::string why_unready(bool is_indexed);
-  void report(stats::Scrape& to) const;
+  std::string not_ready_reason(bool is_indexed);
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
-  const geo::Keeper::File* file_without_data() const;
+  const geo::DatabaseReloader::WatchedFile* file_without_data() const;
 
-  const geo::Keeper& keeper_;
+  const geo::DatabaseReloader& keeper_;
   const config::GeoConfig& geo_;
-  const geo::Keeper::Say say_;
+  const geo::DatabaseReloader::Say say_;
   bool has_incomplete_zone_ = false;  // the zone in use may lack the data of a file
   std::vector<std::string> logged_;
 };

@@ -17,11 +17,11 @@ constexpr std::string_view kEdges = "/edges.json";               // one in each 
 constexpr std::string_view kReached = "/reached";                // one region in each line
 constexpr std::string_view kObserverGroup = "/observers.json";
 constexpr std::string_view kMap = "/map.json";
-constexpr std::size_t kMostLinesBytes = 16 * 1024 * 1024;
+constexpr std::size_t kMaxLinesBytes = 16 * 1024 * 1024;
 
 // None if there is no such file.
 Result<std::vector<std::string>> read_lines(const std::string& file) {
-  const Result<std::optional<std::string>> text = read_private_file(file, kMostLinesBytes);
+  const Result<std::optional<std::string>> text = read_private_file(file, kMaxLinesBytes);
   if (!text) return Failure(text.error());
   std::vector<std::string> lines;
   std::string_view rest = *text ? std::string_view(**text) : std::string_view();
@@ -53,56 +53,56 @@ Result<void> write_verdicts(const std::string& file, const std::vector<wire::Ver
 
 }  // namespace
 
-Result<Kept> read_kept(const std::string& folder) {
-  Kept kept;
+Result<SavedState> read_saved_state(const std::string& folder) {
+  SavedState saved;
   Result<std::optional<std::string>> document =
-      read_private_file(folder + std::string(kDocument), wire::kMostDocumentBytes);
+      read_private_file(folder + std::string(kDocument), wire::kMaxDocumentBytes);
   if (!document) return Failure(document.error());
-  kept.document = std::move(*document).value_or("");
+  saved.document = std::move(*document).value_or("");
   Result<std::vector<wire::Verdict>> verdicts = read_verdicts(folder + std::string(kVerdicts));
   if (!verdicts) return Failure(verdicts.error());
-  kept.verdicts = *std::move(verdicts);
+  saved.verdicts = *std::move(verdicts);
   Result<std::vector<std::string>> draining = read_lines(folder + std::string(kDraining));
   if (!draining) return Failure(draining.error());
-  kept.draining = *std::move(draining);
-  Result<std::optional<std::string>> map = read_private_file(folder + std::string(kMap), kMostLinesBytes);
+  saved.draining = *std::move(draining);
+  Result<std::optional<std::string>> map = read_private_file(folder + std::string(kMap), kMaxLinesBytes);
   if (!map) return Failure(map.error());
-  kept.map = std::move(*map).value_or("");
+  saved.map = std::move(*map).value_or("");
   const Result<std::vector<std::string>> edges = read_lines(folder + std::string(kEdges));
   if (!edges) return Failure(edges.error());
   for (const std::string& line : *edges) {
     const Result<wire::Json> json = wire::Json::parse(line);
     if (!json) continue;
-    wire::FollowedEdge edge = wire::read_followed_edge(*json);
-    kept.edges.push_back(
+    wire::EdgeRecordView edge = wire::parse_edge_record_view(*json);
+    saved.edges.push_back(
         {std::move(edge.name), std::move(edge.region), std::move(edge.addresses), edge.is_draining});
   }
-  return kept;
+  return saved;
 }
 
-Result<void> keep_document(const std::string& folder, std::string_view text) {
+Result<void> save_fleet_config(const std::string& folder, std::string_view text) {
   return write_private_file(folder + std::string(kDocument), text);
 }
 
-Result<void> keep_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+Result<void> save_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
   return write_verdicts(folder + std::string(kVerdicts), verdicts);
 }
 
-Result<std::vector<wire::Verdict>> read_own_verdicts(const std::string& folder) {
+Result<std::vector<wire::Verdict>> read_local_verdicts(const std::string& folder) {
   return read_verdicts(folder + std::string(kOwnVerdicts));
 }
 
-Result<void> keep_own_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
+Result<void> save_local_verdicts(const std::string& folder, const std::vector<wire::Verdict>& verdicts) {
   return write_verdicts(folder + std::string(kOwnVerdicts), verdicts);
 }
 
-Result<std::set<std::string>> read_reached(const std::string& folder) {
+Result<std::set<std::string>> read_reached_regions(const std::string& folder) {
   const Result<std::vector<std::string>> lines = read_lines(folder + std::string(kReached));
   if (!lines) return Failure(lines.error());
   return std::set<std::string>(lines->begin(), lines->end());
 }
 
-Result<void> keep_reached(const std::string& folder, const std::set<std::string>& regions) {
+Result<void> save_reached_regions(const std::string& folder, const std::set<std::string>& regions) {
   std::string lines;
   for (const std::string& region : regions) lines += region + "\n";
   return write_private_file(folder + std::string(kReached), lines);
@@ -114,26 +114,26 @@ Result<std::string> read_observer_group(const std::string& folder) {
   return text->value_or("");
 }
 
-Result<void> keep_observer_group(const std::string& folder, std::string_view text) {
+Result<void> save_observer_group(const std::string& folder, std::string_view text) {
   return write_private_file(folder + std::string(kObserverGroup), text);
 }
 
-Result<void> keep_draining(const std::string& folder, const std::vector<std::string>& regions) {
+Result<void> save_draining_regions(const std::string& folder, const std::vector<std::string>& regions) {
   std::string lines;
   for (const std::string& region : regions) lines += region + "\n";
   return write_private_file(folder + std::string(kDraining), lines);
 }
 
-Result<void> keep_map(const std::string& folder, std::string_view text) {
+Result<void> save_steering_map(const std::string& folder, std::string_view text) {
   return write_private_file(folder + std::string(kMap), text);
 }
 
-Result<void> keep_edges(const std::string& folder, const std::vector<probe::ObservedEdge>& edges) {
+Result<void> save_observed_edges(const std::string& folder, const std::vector<probe::ObservedEdge>& edges) {
   std::string lines;
   for (const probe::ObservedEdge& edge : edges) {
     wire::JsonWriter writer(lines);
     writer.begin_object().key("name").string(edge.name).key("region").string(edge.region);
-    writer.key("draining").flag(edge.is_draining).key("addresses").begin_array();
+    writer.key("draining").boolean(edge.is_draining).key("addresses").begin_array();
     for (const std::string& address : edge.addresses) writer.string(address);
     writer.end_array().end_object();
     lines += '\n';

@@ -10,18 +10,18 @@
 namespace {
 
 using meridian::SignalWatch;
-using meridian::name_server::Program;
+using meridian::name_server::DnsServerProgram;
 
 int run(const meridian::config::DnsConfig& config) {
   SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
-  auto program = Program::create(config);
+  auto program = DnsServerProgram::create(config);
   if (!program) {
     std::fprintf(stderr, "meridian-dns: %s\n", program.error().context.c_str());
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
     if (signal == SIGHUP) return (*program)->reload();
-    meridian::tell_systemd("STOPPING=1");
+    meridian::notify_systemd("STOPPING=1");
     (*program)->loop().stop();
   });
   for (const meridian::SocketAddress& address : (*program)->addresses())
@@ -29,7 +29,7 @@ int run(const meridian::config::DnsConfig& config) {
   if (const auto* admin = (*program)->admin())
     std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
-  meridian::tell_systemd("READY=1");
+  meridian::notify_systemd("READY=1");
   (*program)->run();
   return 0;
 }

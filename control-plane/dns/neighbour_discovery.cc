@@ -19,7 +19,7 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
   for (const std::string& url : self->config_.servers) {
-    auto server = http::parse_server(url, url.starts_with("https://") ? *tls : nullptr);
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
     self->nodes_.push_back({*std::move(server)});
   }
@@ -28,7 +28,7 @@ Result<std::unique_ptr<NeighbourDiscovery>> NeighbourDiscovery::create(EventLoop
   self->saved_ = *std::move(saved);
   // The next round replaces a file that is missing or damaged.
   Result<probe::ObserverGroup> group = probe::parse_observer_group(self->saved_);
-  if (group && !group->secret.empty()) self->adopt(*std::move(group));
+  if (group && !group->secret.empty()) self->apply_group(*std::move(group));
   return self;
 }
 
@@ -42,7 +42,7 @@ NeighbourDiscovery::NeighbourDiscovery(EventLoop& loop, const config::DnsConfig&
       resolver_(Resolver::create(loop, {})),
       timer_(loop, [this] { begin_round(); }) {}
 
-void NeighbourDiscovery::use(const config::FleetConfig& fleet) {
+void NeighbourDiscovery::set_fleet_config(const config::FleetConfig& fleet) {
   if (!fleet.health || !fleet.steering) return timer_.cancel();
   source_ = {};
   for (const config::NameServerConfig& server : fleet.steering->name_servers) {
@@ -55,7 +55,7 @@ void NeighbourDiscovery::use(const config::FleetConfig& fleet) {
   if (!timer_.armed()) timer_.arm(1);
 }
 
-bool NeighbourDiscovery::reaches_control() const {
+bool NeighbourDiscovery::is_control_plane_reachable() const {
   return answered_ms_ && loop_.clock().mono_ms() - *answered_ms_ < 5 * kRoundMs / 2;
 }
 
@@ -70,12 +70,12 @@ void NeighbourDiscovery::begin_round() {
     http::append_field(fields_, "Content-Type", "application/json");
   }
   pending_ = nodes_.size();
-  for (ControlNode& node : nodes_) ask(node);
+  for (ControlNode& node : nodes_) send_registration(node);
 }
 
 // The control node admits by source address. A machine with several addresses may need to choose the listed
 // one, but that may have no route to a control node in a private network.
-void NeighbourDiscovery::ask(ControlNode& node) {
+void NeighbourDiscovery::send_registration(ControlNode& node) {
   node.request.reset();
   if (node.client != nullptr && (!node.answer || node.answer->secret.empty()))
     node.binds_source = !node.binds_source;
@@ -95,13 +95,13 @@ void NeighbourDiscovery::ask(ControlNode& node) {
 
 void NeighbourDiscovery::on_response(ControlNode& node, const Result<http::ClientResponse>& response) {
   if (response) answered_ms_ = loop_.clock().mono_ms();
-  if (response && response->status == 404) report_alone("the control plane runs an older release");
+  if (response && response->status == 404) log_no_neighbours("the control plane runs an older release");
   if (response && response->status == 200) {
     Result<probe::ObserverGroup> group = probe::parse_observer_group(response->body);
     if (group)
       node.answer = *std::move(group);
     else
-      report_alone("cannot read the control plane's list of observers: " + group.error().context);
+      log_no_neighbours("cannot read the control plane's list of observers: " + group.error().context);
   }
   if (--pending_ == 0) end_round();
 }
@@ -120,8 +120,8 @@ void NeighbourDiscovery::end_round() {
   if (admissions.empty()) {
     if (refusal == nullptr) return;
     // A refusal of the machine's default address says nothing about the listed one.
-    if (refusal->binds_source || !source_.valid()) adopt({});
-    return report_alone(refusal->answer.value_or(probe::ObserverGroup()).refusal);
+    if (refusal->binds_source || !source_.valid()) apply_group({});
+    return log_no_neighbours(refusal->answer.value_or(probe::ObserverGroup()).refusal);
   }
   // Control nodes may see different addresses of this node. The one in use is preferred.
   std::stable_partition(admissions.begin(), admissions.end(),
@@ -134,11 +134,11 @@ void NeighbourDiscovery::end_round() {
   if (!merged.is_complete)
     merged.members.insert(merged.members.end(), group_.members.begin(), group_.members.end());
   const std::uint16_t registered_port = merged.self.port();
-  adopt(std::move(merged));
+  apply_group(std::move(merged));
   if (!group_.secret.empty() && group_.self.port() != registered_port && timer_.armed()) timer_.arm(1);
 }
 
-void NeighbourDiscovery::adopt(probe::ObserverGroup group) {
+void NeighbourDiscovery::apply_group(probe::ObserverGroup group) {
   if (group.secret.empty()) {
     observer_.close_neighbours();
   } else if (group.secret == group_.secret && group.self.ip() == group_.self.ip()) {
@@ -149,7 +149,7 @@ void NeighbourDiscovery::adopt(probe::ObserverGroup group) {
     say_("observing with other name servers at UDP address " + group.self.to_string());
   } else {
     group_ = {};
-    return report_alone(port.error().context);
+    return log_no_neighbours(port.error().context);
   }
   std::vector<SocketAddress>& members = group.members;
   std::erase_if(members,
@@ -157,21 +157,21 @@ void NeighbourDiscovery::adopt(probe::ObserverGroup group) {
   std::sort(members.begin(), members.end(),
             [](const auto& a, const auto& b) { return a.to_string() < b.to_string(); });
   members.erase(std::unique(members.begin(), members.end()), members.end());
-  members.resize(std::min(members.size(), probe::ObserverGroup::kMostMembers));
+  members.resize(std::min(members.size(), probe::ObserverGroup::kMaxMembers));
   group.is_complete = true;
   group_ = std::move(group);
-  observer_.use_neighbours(group_.members);
+  observer_.set_neighbours(group_.members);
   std::string text = group_.secret.empty() ? std::string() : serialize(group_);
   if (text == saved_) return;
   saved_ = std::move(text);
-  if (const Result<void> kept = keep_observer_group(config_.data_folder, saved_); !kept)
+  if (const Result<void> kept = save_observer_group(config_.data_folder, saved_); !kept)
     say_("cannot save the neighbours for the next start: " + kept.error().context);
 }
 
 // Prefers the port that the neighbours know. Behind one-to-one NAT the listed address is not local, so the
 // socket takes all addresses. Another node of this machine may have the default port.
 Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup& group) {
-  const Result<probe::MessageSeal> seal = probe::MessageSeal::parse(group.secret);
+  const Result<probe::MessageCipher> seal = probe::MessageCipher::parse(group.secret);
   if (!seal) return Failure(seal.error());
   const SocketAddress any = *SocketAddress::from_ip(group.self.family() == AF_INET6 ? "::" : "0.0.0.0", 0);
   const std::uint16_t preferred = group.self.port() == 0 ? kDefaultPort : group.self.port();
@@ -186,7 +186,7 @@ Result<std::uint16_t> NeighbourDiscovery::open_socket(const probe::ObserverGroup
   return Failure(opened.error());
 }
 
-void NeighbourDiscovery::report_alone(const std::string& why) {
+void NeighbourDiscovery::log_no_neighbours(const std::string& why) {
   if (group_.secret.empty() && !std::exchange(has_reported_alone_, true))
     say_("observing without neighbours: " + why);
 }

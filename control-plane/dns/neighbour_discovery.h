@@ -31,14 +31,14 @@ class NeighbourDiscovery {
   NeighbourDiscovery& operator=(const NeighbourDiscovery&) = delete;
 
   // Registers while the fleet has `health`.
-  void use(const config::FleetConfig& fleet);
+  void set_fleet_config(const config::FleetConfig& fleet);
   // Whether a control node has answered in the last rounds. This shows sooner than the event stream that the
   // control plane is cut off.
-  bool reaches_control() const;
+  bool is_control_plane_reachable() const;
 
  private:
   struct ControlNode {
-    http::ClientServer server;
+    http::ServerEndpoint server;
     bool binds_source = true;  // alternates until the node admits this name server
     std::unique_ptr<http::Client> client = nullptr;
     std::unique_ptr<Operation> request = nullptr;
@@ -47,12 +47,12 @@ class NeighbourDiscovery {
   NeighbourDiscovery(EventLoop& loop, const config::DnsConfig& config, probe::NodeObserver& observer,
                      Say say);
   void begin_round();
-  void ask(ControlNode& node);
+  void send_registration(ControlNode& node);
   void on_response(ControlNode& node, const Result<http::ClientResponse>& response);
   void end_round();
-  void adopt(probe::ObserverGroup group);
+  void apply_group(probe::ObserverGroup group);
   [[nodiscard]] Result<std::uint16_t> open_socket(const probe::ObserverGroup& group);
-  void report_alone(const std::string& why);
+  void log_no_neighbours(const std::string& why);
 
   EventLoop& loop_;
   const config::DnsControlConfig config_;

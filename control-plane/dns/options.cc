@@ -38,7 +38,7 @@ config::CommandLine<config::DnsConfig> check_files_of(const config::DnsConfig& c
   const config::GeoInspection files = config::inspect_geo_files(config.geo, system_clock().wall_ms());
   std::vector<std::string> warnings = files.all_messages();
   if (!config.fleet_file.empty()) {
-    const Result<config::ZoneDocument> document = config::load_zone_document(config.fleet_file);
+    const Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config.fleet_file);
     if (!document) return {std::nullopt, document.error().context + "\n", 2};
     warnings.insert(warnings.end(), document->warnings.begin(), document->warnings.end());
     for (std::string& warning : config::steering_geo_warnings(document->fleet, config.geo, files.coverage))
@@ -56,13 +56,13 @@ config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* 
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);
   if (auto end = config::read_command_line(app, argc, argv)) return *end;
-  Result<config::DnsConfig> loaded = config::load_dns(flags.file);
+  Result<config::DnsConfig> loaded = config::load_dns_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
   if (!flags.check) return {*std::move(loaded), "", 0};
   return check_files_of(*loaded);
 }
 
-config::CommandText command_text() {
+config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-dns"};
   add_options(app, flags);

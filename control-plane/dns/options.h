@@ -8,6 +8,6 @@ namespace meridian::name_server {
 // Reads the command line, and the file that it names.
 config::CommandLine<config::DnsConfig> parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription command_text();
 
 }  // namespace meridian::name_server

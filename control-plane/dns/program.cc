@@ -38,168 +38,170 @@ dns::ServerCookies own_cookies() {
 
 }  // namespace
 
-Result<std::unique_ptr<Program>> Program::create(const config::DnsConfig& config) {
-  std::unique_ptr<Program> program(new Program(config));
+Result<std::unique_ptr<DnsServerProgram>> DnsServerProgram::create(const config::DnsConfig& config) {
+  std::unique_ptr<DnsServerProgram> program(new DnsServerProgram(config));
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   Result<std::unique_ptr<EventLoop>> tcp_loop = EventLoop::create();
   if (!loop || !tcp_loop) return Failure(loop ? tcp_loop.error() : loop.error());
   program->loop_ = *std::move(loop);
   program->tcp_loop_ = *std::move(tcp_loop);
-  if (Result<void> opened = program->open_zone(); !opened) return Failure(opened.error());
+  if (Result<void> opened = program->init_zone(); !opened) return Failure(opened.error());
   if (Result<void> opened = program->open_listeners(); !opened) return Failure(opened.error());
   return program;
 }
 
-Program::Program(const config::DnsConfig& config)
+DnsServerProgram::DnsServerProgram(const config::DnsConfig& config)
     : config_(config),
       registry_(stats::Registry::create(stats::Program::kDns, build_version())),
       limit_(config.rate_limit),
       serial_(serial_folder(config)) {}
 
-Program::~Program() = default;
+DnsServerProgram::~DnsServerProgram() = default;
 
-Result<void> Program::open_zone() {
-  if (Result<void> read = read_cookies(); !read) return read;
-  publish();  // Queries with a cookie need the secret before there is a zone.
-  zones_ = std::make_unique<ZoneKeeper>(*loop_, [this](std::shared_ptr<const Zone> zone) {
-    ++zones_taken_;
+Result<void> DnsServerProgram::init_zone() {
+  if (Result<void> read = load_cookie_secret(); !read) return read;
+  publish_zone();  // Queries with a cookie need the secret before there is a zone.
+  zones_ = std::make_unique<ZoneUpdater>(*loop_, [this](std::shared_ptr<const Zone> zone) {
+    ++zones_accepted_;
     zone_ = std::move(zone);
-    publish();
+    publish_zone();
   });
-  places_ = std::make_unique<geo::Keeper>(
+  places_ = std::make_unique<geo::DatabaseReloader>(
       *loop_,
       [this](std::shared_ptr<const geo::Locator> locator) {
-        zones_->use(std::move(locator));
+        zones_->update_input(std::move(locator));
         geo_status_->update(document_.get());
       },
       say);
   geo_status_ = std::make_unique<GeoStatus>(*places_, config_.geo, say);
-  if (Result<void> opened = open_votes(); !opened) return opened;
-  if (config_.control) return follow_control();
-  Result<config::ZoneDocument> document = config::load_zone_document(config_.fleet_file);
+  if (Result<void> opened = start_health_monitor(); !opened) return opened;
+  if (config_.control) return connect_to_control_plane();
+  Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file);
   if (!document) return Failure(document.error());
-  places_->begin(config::geo_sources(config_.geo, document->fleet.places));
-  if (votes_ != nullptr) zones_->use(votes_->verdicts());
-  use(*std::move(document));
-  if (votes_ != nullptr) votes_->await_first_count();
-  zones_->begin();
+  places_->load_initial(config::geo_sources(config_.geo, document->fleet.places));
+  if (health_monitor_ != nullptr) zones_->update_input(health_monitor_->verdicts());
+  set_fleet_config(*std::move(document));
+  if (health_monitor_ != nullptr) health_monitor_->wait_for_first_probes();
+  zones_->build_first_zone();
   return {};
 }
 
-Result<void> Program::open_votes() {
+Result<void> DnsServerProgram::start_health_monitor() {
   if (!config_.observe && !(config_.control && config_.control->observes)) return {};
-  auto votes = RegionVotes::create(
-      config_, {.loop = *loop_,
-                .hears_leader = [this] { return stream_ != nullptr && stream_->hears_leader(); },
-                .changed = [this](std::vector<wire::Verdict> in_force) { zones_->use(std::move(in_force)); },
-                .say = say});
+  auto votes = RegionHealthMonitor::create(
+      config_,
+      {.loop = *loop_,
+       .is_leader_reachable = [this] { return stream_ != nullptr && stream_->is_leader_reachable(); },
+       .changed = [this](std::vector<wire::Verdict> in_force) { zones_->update_input(std::move(in_force)); },
+       .say = say});
   if (!votes) return Failure(votes.error());
-  votes_ = *std::move(votes);
+  health_monitor_ = *std::move(votes);
   return {};
 }
 
-Result<void> Program::follow_control() {
-  Result<Kept> kept = read_kept(config_.control->data_folder);
-  if (!kept) return Failure(kept.error());
-  places_->begin(config::geo_sources(config_.geo, {}));
-  use_verdicts(std::move(kept->verdicts));
-  if (votes_ != nullptr) votes_->use_edges(std::move(kept->edges));
-  zones_->drain(std::move(kept->draining));
-  follow_map(kept->map);
-  if (!kept->document.empty()) take(kept->document, "the saved document");
-  auto stream =
-      FleetStream::create(*loop_, *config_.control,
-                          {.document = [this](const wire::FleetDocument& document) { take(document); },
-                           .verdicts = [this](const std::vector<wire::Verdict>& verdicts) { take(verdicts); },
-                           .draining = [this](const std::vector<std::string>& regions) { drain(regions); },
-                           .map = [this](const std::shared_ptr<const std::string>& text) { take_map(text); },
-                           .edges = [this](const std::vector<probe::ObservedEdge>& edges) { take(edges); }},
-                          say);
+Result<void> DnsServerProgram::connect_to_control_plane() {
+  Result<SavedState> saved = read_saved_state(config_.control->data_folder);
+  if (!saved) return Failure(saved.error());
+  places_->load_initial(config::geo_sources(config_.geo, {}));
+  set_verdicts(std::move(saved->verdicts));
+  if (health_monitor_ != nullptr) health_monitor_->set_edges(std::move(saved->edges));
+  zones_->set_draining_regions(std::move(saved->draining));
+  apply_steering_map(saved->map);
+  if (!saved->document.empty()) apply_update(saved->document, "the saved document");
+  auto stream = FleetEventStream::create(
+      *loop_, *config_.control,
+      {.document = [this](const wire::FleetConfigVersion& document) { apply_update(document); },
+       .verdicts = [this](const std::vector<wire::Verdict>& verdicts) { apply_update(verdicts); },
+       .draining = [this](const std::vector<std::string>& regions) { on_draining_regions(regions); },
+       .map = [this](const std::shared_ptr<const std::string>& text) { on_steering_map(text); },
+       .edges = [this](const std::vector<probe::ObservedEdge>& edges) { apply_update(edges); }},
+      say);
   if (!stream) return Failure(stream.error());
   stream_ = *std::move(stream);
-  if (votes_ != nullptr) votes_->await_first_count();
-  zones_->begin();
+  if (health_monitor_ != nullptr) health_monitor_->wait_for_first_probes();
+  zones_->build_first_zone();
   return {};
 }
 
-bool Program::take(std::string_view text, const std::string& name) {
-  Result<config::ZoneDocument> document = config::load_zone_text(text, name);
+bool DnsServerProgram::apply_update(std::string_view text, const std::string& name) {
+  Result<config::FleetZoneConfig> document = config::parse_fleet_zone_config(text, name);
   if (!document) {
-    refuse(document.error());
+    log_rejected_config(document.error());
     return false;
   }
-  use(*std::move(document));
+  set_fleet_config(*std::move(document));
   return true;
 }
 
-void Program::take(const wire::FleetDocument& document) {
-  if (!take(*document.text, "version " + std::to_string(document.version))) return;
-  if (const Result<void> kept = keep_document(config_.control->data_folder, *document.text); !kept)
-    say("cannot save the document for the next start: " + kept.error().context);
+void DnsServerProgram::apply_update(const wire::FleetConfigVersion& document) {
+  if (!apply_update(*document.text, "version " + std::to_string(document.version))) return;
+  if (const Result<void> saved = save_fleet_config(config_.control->data_folder, *document.text); !saved)
+    say("cannot save the document for the next start: " + saved.error().context);
 }
 
-void Program::take(const std::vector<wire::Verdict>& verdicts) {
-  use_verdicts(verdicts);
-  if (const Result<void> kept = keep_verdicts(config_.control->data_folder, verdicts); !kept)
-    say("cannot save the health of regions for the next start: " + kept.error().context);
+void DnsServerProgram::apply_update(const std::vector<wire::Verdict>& verdicts) {
+  set_verdicts(verdicts);
+  if (const Result<void> saved = save_verdicts(config_.control->data_folder, verdicts); !saved)
+    say("cannot save the health of regions for the next start: " + saved.error().context);
 }
 
-void Program::take(const std::vector<probe::ObservedEdge>& edges) {
-  if (votes_ == nullptr) return;
-  votes_->use_edges(edges);
-  if (const Result<void> kept = keep_edges(config_.control->data_folder, edges); !kept)
-    say("cannot save the probe addresses of regions for the next start: " + kept.error().context);
+void DnsServerProgram::apply_update(const std::vector<probe::ObservedEdge>& edges) {
+  if (health_monitor_ == nullptr) return;
+  health_monitor_->set_edges(edges);
+  if (const Result<void> saved = save_observed_edges(config_.control->data_folder, edges); !saved)
+    say("cannot save the probe addresses of regions for the next start: " + saved.error().context);
 }
 
-void Program::use_verdicts(std::vector<wire::Verdict> verdicts) {
-  if (votes_ == nullptr) return zones_->use(std::move(verdicts));
-  votes_->use_leaders(std::move(verdicts));
+void DnsServerProgram::set_verdicts(std::vector<wire::Verdict> verdicts) {
+  if (health_monitor_ == nullptr) return zones_->update_input(std::move(verdicts));
+  health_monitor_->set_leader_verdicts(std::move(verdicts));
 }
 
-void Program::drain(const std::vector<std::string>& regions) {
-  zones_->drain(regions);
-  if (const Result<void> kept = keep_draining(config_.control->data_folder, regions); !kept)
-    say("cannot save the list of drained regions for the next start: " + kept.error().context);
+void DnsServerProgram::on_draining_regions(const std::vector<std::string>& regions) {
+  zones_->set_draining_regions(regions);
+  if (const Result<void> saved = save_draining_regions(config_.control->data_folder, regions); !saved)
+    say("cannot save the list of drained regions for the next start: " + saved.error().context);
 }
 
-void Program::take_map(const std::shared_ptr<const std::string>& text) {
+void DnsServerProgram::on_steering_map(const std::shared_ptr<const std::string>& text) {
   const std::string_view map = text == nullptr ? std::string_view() : *text;
-  if (!follow_map(map)) return;
-  if (const Result<void> kept = keep_map(config_.control->data_folder, map); !kept)
-    say("cannot save the map for the next start: " + kept.error().context);
+  if (!apply_steering_map(map)) return;
+  if (const Result<void> saved = save_steering_map(config_.control->data_folder, map); !saved)
+    say("cannot save the map for the next start: " + saved.error().context);
 }
 
-bool Program::follow_map(std::string_view text) {
-  std::shared_ptr<const steering::Map> leaders;
+bool DnsServerProgram::apply_steering_map(std::string_view text) {
+  std::shared_ptr<const steering::SteeringMap> leaders;
   if (!text.empty()) {
-    Result<steering::Map> map = steering::parse_map(text);
+    Result<steering::SteeringMap> map = steering::parse_map(text);
     if (!map) {
       say("cannot read the control plane's map, so the last one stays in use; update this node: " +
           map.error().context);
       return false;
     }
-    leaders = std::make_shared<const steering::Map>(*std::move(map));
+    leaders = std::make_shared<const steering::SteeringMap>(*std::move(map));
   }
-  zones_->follow(std::move(leaders));
+  zones_->set_leader_map(std::move(leaders));
   return true;
 }
 
-void Program::use(config::ZoneDocument document) {
+void DnsServerProgram::set_fleet_config(config::FleetZoneConfig document) {
   // New sources are indexed from the start, which takes seconds with a city database.
-  const geo::Keeper::Sources sources = config::geo_sources(config_.geo, document.fleet.places);
-  if (document_ && config::geo_sources(config_.geo, document_->fleet.places).by_hand == sources.by_hand)
+  const geo::DatabaseReloader::Sources sources = config::geo_sources(config_.geo, document.fleet.places);
+  if (document_ && config::geo_sources(config_.geo, document_->fleet.places).configured_networks ==
+                       sources.configured_networks)
     places_->check_files();
   else
-    places_->use(sources);
-  if (votes_ != nullptr) votes_->use(document.fleet);
+    places_->update_sources(sources);
+  if (health_monitor_ != nullptr) health_monitor_->set_fleet_config(document.fleet);
   for (const std::string& warning : document.warnings) say(warning);
   document.serial = next_serial(document.checksum);
-  document_ = std::make_shared<const config::ZoneDocument>(std::move(document));
-  zones_->use(document_);
+  document_ = std::make_shared<const config::FleetZoneConfig>(std::move(document));
+  zones_->update_input(document_);
   geo_status_->update(document_.get());
 }
 
-std::uint32_t Program::next_serial(std::uint32_t checksum) {
+std::uint32_t DnsServerProgram::next_serial(std::uint32_t checksum) {
   std::int64_t changed_ms = loop_->wall_ms();
   if (stream_ != nullptr) changed_ms = stream_->entry_time_ms().value_or(changed_ms);
   if (!config_.control) {
@@ -214,12 +216,12 @@ std::uint32_t Program::next_serial(std::uint32_t checksum) {
   return serial;
 }
 
-void Program::refuse(const Error& error) {
+void DnsServerProgram::log_rejected_config(const Error& error) {
   ++zones_refused_;
   say("cannot use the document, so the old zone stays in use:\n" + error.context);
 }
 
-Result<void> Program::read_cookies() {
+Result<void> DnsServerProgram::load_cookie_secret() {
   if (config_.cookie_secret_file.empty()) {
     if (cookies_ == nullptr) cookies_ = std::make_shared<dns::ServerCookies>(own_cookies());
     return {};
@@ -234,32 +236,32 @@ Result<void> Program::read_cookies() {
   return {};
 }
 
-void Program::publish() { published_.publish({zone_, cookies_}); }
+void DnsServerProgram::publish_zone() { published_.publish({zone_, cookies_}); }
 
-std::string Program::why_unready() {
-  return zone_ == nullptr ? "there is no zone yet" : geo_status_->why_unready(zones_->is_idle());
+std::string DnsServerProgram::not_ready_reason() {
+  return zone_ == nullptr ? "there is no zone yet" : geo_status_->not_ready_reason(zones_->is_idle());
 }
 
-Result<void> Program::open_listeners() {
+Result<void> DnsServerProgram::open_listeners() {
   for (const config::DnsListenConfig& listen : config_.listen) {
     if (Result<void> opened = open_address(listen.address); !opened) return opened;
   }
-  stats::Sheet& sheet = registry_->add_sheet();
-  tcp_ = std::make_unique<TcpServer>(*tcp_loop_, sockets_,
-                                     Responder(published_, limit_, sheet, Responder::Transport::kTcp), sheet,
-                                     TcpServer::Limits{config_.tcp_connections, config_.tcp_idle_ms});
-  source_ = registry_->add_source([this](stats::Scrape& scrape) { report(scrape); });
+  stats::ThreadCounters& counters = registry_->add_thread_counters();
+  tcp_ = std::make_unique<TcpServer>(
+      *tcp_loop_, sockets_, DnsResponder(published_, limit_, counters, DnsResponder::Transport::kTcp),
+      counters, TcpServer::Limits{config_.tcp_connections, config_.tcp_idle_ms});
+  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_metrics(scrape); });
   if (!config_.admin.valid()) return {};
   Result<ListenSocket> socket = ListenSocket::open(config_.admin);
   if (!socket) return Failure(socket.error());
   admin_ = std::make_unique<http::PageServer>(
       *loop_, *std::move(socket), *registry_,
-      [this](const http::RequestHead& head) { return admin_page(head, why_unready()); });
+      [this](const http::RequestHead& head) { return handle_admin_request(head, not_ready_reason()); });
   return {};
 }
 
 // The socket for TCP fails if another program has the address, which those for UDP would share with it.
-Result<void> Program::open_address(const SocketAddress& address) {
+Result<void> DnsServerProgram::open_address(const SocketAddress& address) {
   Error last;
   for (int tries = address.port() == 0 ? kPortTries : 1; tries > 0; --tries) {
     Result<ListenSocket> socket = ListenSocket::open(address);
@@ -267,7 +269,7 @@ Result<void> Program::open_address(const SocketAddress& address) {
     const SocketAddress chosen = socket->address();
     std::vector<std::unique_ptr<UdpWorker>> workers;
     while (workers.size() < config_.workers) {
-      auto worker = UdpWorker::open(chosen, {published_, limit_, registry_->add_sheet()});
+      auto worker = UdpWorker::open(chosen, {published_, limit_, registry_->add_thread_counters()});
       if (!worker) {
         last = worker.error();
         break;
@@ -283,11 +285,12 @@ Result<void> Program::open_address(const SocketAddress& address) {
   return Failure(last);
 }
 
-void Program::run() {
+void DnsServerProgram::run() {
   for (const auto& worker : workers_) worker->start();
   std::thread by_tcp([this] { tcp_loop_->run(); });
-  const Heartbeat heartbeat(*loop_, {tcp_loop_.get()}, watchdog_interval_ms(), [this] {
-    return std::all_of(workers_.begin(), workers_.end(), [](auto& worker) { return worker->has_turned(); });
+  const SystemdWatchdog heartbeat(*loop_, {tcp_loop_.get()}, watchdog_interval_ms(), [this] {
+    return std::all_of(workers_.begin(), workers_.end(),
+                       [](auto& worker) { return worker->has_made_progress(); });
   });
   loop_->run();
   tcp_loop_->stop();
@@ -295,42 +298,42 @@ void Program::run() {
   workers_.clear();
 }
 
-void Program::reload() {
-  if (const Result<void> read = read_cookies(); !read)
+void DnsServerProgram::reload() {
+  if (const Result<void> read = load_cookie_secret(); !read)
     say("cannot reload the secret for cookies, so the old one stays in use: " + read.error().context);
-  publish();
+  publish_zone();
   if (config_.control) return;
-  if (Result<config::ZoneDocument> document = config::load_zone_document(config_.fleet_file))
-    use(*std::move(document));
+  if (Result<config::FleetZoneConfig> document = config::load_fleet_zone_config(config_.fleet_file))
+    set_fleet_config(*std::move(document));
   else
-    refuse(document.error());
+    log_rejected_config(document.error());
 }
 
-void Program::report(stats::Scrape& scrape) const {
-  using stats::Sourced;
+void DnsServerProgram::report_metrics(stats::MetricSink& scrape) const {
+  using stats::SourcedMetric;
   std::uint64_t dropped = 0;
-  for (const auto& worker : workers_) dropped += worker->dropped();
-  scrape.set(Sourced::kDnsDropped, static_cast<double>(dropped));
-  scrape.set(Sourced::kDnsZones, static_cast<double>(zones_taken_), {"taken"});
-  scrape.set(Sourced::kDnsZones, static_cast<double>(zones_refused_), {"refused"});
-  if (stream_ != nullptr) scrape.set(Sourced::kDnsControlUp, stream_->is_up() ? 1 : 0);
-  if (votes_ != nullptr) votes_->report(scrape);
-  geo_status_->report(scrape);
+  for (const auto& worker : workers_) dropped += worker->dropped_queries();
+  scrape.set(SourcedMetric::kDnsDropped, static_cast<double>(dropped));
+  scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_accepted_), {"taken"});
+  scrape.set(SourcedMetric::kDnsZones, static_cast<double>(zones_refused_), {"refused"});
+  if (stream_ != nullptr) scrape.set(SourcedMetric::kDnsControlUp, stream_->is_up() ? 1 : 0);
+  if (health_monitor_ != nullptr) health_monitor_->report_metrics(scrape);
+  geo_status_->report_metrics(scrape);
   if (zone_ == nullptr) return;
-  scrape.set(Sourced::kDnsSerial, document_->checksum);
-  scrape.set(Sourced::kDnsSoaSerial, zone_->serial());
+  scrape.set(SourcedMetric::kDnsSerial, document_->checksum);
+  scrape.set(SourcedMetric::kDnsSoaSerial, zone_->serial());
   std::size_t networks = 0, bytes = 0;
   std::set<const void*> counted;
-  for (const SteeredAddresses& steered : zone_->steered()) {
-    const ClientAreas* const areas = steered.v4.clients->areas();
-    if (areas != nullptr && counted.insert(areas).second) bytes += areas->bytes();
-    const ClientTable* const merged = steered.v4.clients->merged();
+  for (const SteeredAddresses& steered : zone_->steered_addresses()) {
+    const ClientAreaIndex* const areas = steered.v4.clients->areas();
+    if (areas != nullptr && counted.insert(areas).second) bytes += areas->memory_bytes();
+    const ClientPrefixTable* const merged = steered.v4.clients->merged_table();
     if (merged == nullptr || !counted.insert(merged).second) continue;
-    networks += merged->networks();
-    bytes += merged->bytes();
+    networks += merged->network_count();
+    bytes += merged->memory_bytes();
   }
-  scrape.set(Sourced::kDnsNetworks, static_cast<double>(networks));
-  scrape.set(Sourced::kDnsTableBytes, static_cast<double>(bytes));
+  scrape.set(SourcedMetric::kDnsNetworks, static_cast<double>(networks));
+  scrape.set(SourcedMetric::kDnsTableBytes, static_cast<double>(bytes));
 }
 
 }  // namespace meridian::name_server

@@ -23,11 +23,11 @@ namespace meridian::name_server {
 
 // A whole meridian-dns. The owner's thread runs the main loop, with the admin listener and the making of
 // zones; one more thread answers by TCP, and the workers by UDP.
-class Program {
+class DnsServerProgram {
  public:
   // Opens everything that can fail: the files, the first zone, the sockets.
-  [[nodiscard]] static Result<std::unique_ptr<Program>> create(const config::DnsConfig& config);
-  ~Program();
+  [[nodiscard]] static Result<std::unique_ptr<DnsServerProgram>> create(const config::DnsConfig& config);
+  ~DnsServerProgram();
 
   // In the order of the configuration, with the ports that the kernel chose.
   const std::vector<SocketAddress>& addresses() const { return addresses_; }
@@ -39,30 +39,30 @@ class Program {
   void reload();
 
  private:
-  explicit Program(const config::DnsConfig& config);
-  [[nodiscard]] Result<void> open_zone();
-  [[nodiscard]] Result<void> open_votes();
-  [[nodiscard]] Result<void> follow_control();
+  explicit DnsServerProgram(const config::DnsConfig& config);
+  [[nodiscard]] Result<void> init_zone();
+  [[nodiscard]] Result<void> start_health_monitor();
+  [[nodiscard]] Result<void> connect_to_control_plane();
   [[nodiscard]] Result<void> open_listeners();
   [[nodiscard]] Result<void> open_address(const SocketAddress& address);
-  [[nodiscard]] Result<void> read_cookies();
-  void use(config::ZoneDocument document);
+  [[nodiscard]] Result<void> load_cookie_secret();
+  void set_fleet_config(config::FleetZoneConfig document);
   std::uint32_t next_serial(std::uint32_t checksum);
-  void refuse(const Error& error);
+  void log_rejected_config(const Error& error);
   // Returns false for a document that cannot be used.
-  bool take(std::string_view text, const std::string& name);
-  void take(const wire::FleetDocument& document);
-  void take(const std::vector<wire::Verdict>& verdicts);
-  void take(const std::vector<probe::ObservedEdge>& edges);
-  void drain(const std::vector<std::string>& regions);
-  void use_verdicts(std::vector<wire::Verdict> verdicts);
-  void take_map(const std::shared_ptr<const std::string>& text);
+  bool apply_update(std::string_view text, const std::string& name);
+  void apply_update(const wire::FleetConfigVersion& document);
+  void apply_update(const std::vector<wire::Verdict>& verdicts);
+  void apply_update(const std::vector<probe::ObservedEdge>& edges);
+  void on_draining_regions(const std::vector<std::string>& regions);
+  void set_verdicts(std::vector<wire::Verdict> verdicts);
+  void on_steering_map(const std::shared_ptr<const std::string>& text);
   // Empty: the control plane has none. Returns false for a map that cannot be read.
-  bool follow_map(std::string_view text);
-  void publish();
+  bool apply_steering_map(std::string_view text);
+  void publish_zone();
   // Returns "" if the node is ready.
-  std::string why_unready();
-  void report(stats::Scrape& scrape) const;
+  std::string not_ready_reason();
+  void report_metrics(stats::MetricSink& scrape) const;
 
   // In the order in which each is used by what follows it.
   const config::DnsConfig config_;
@@ -70,23 +70,23 @@ class Program {
   std::unique_ptr<EventLoop> loop_;
   std::shared_ptr<const dns::ServerCookies> cookies_;
   std::shared_ptr<const Zone> zone_;
-  std::uint64_t zones_taken_ = 0;
+  std::uint64_t zones_accepted_ = 0;
   std::uint64_t zones_refused_ = 0;
   PublishedZone published_;
-  RateLimit limit_;
+  ResponseRateLimiter limit_;
   SoaSerial serial_;
-  std::unique_ptr<ZoneKeeper> zones_;
-  std::shared_ptr<const config::ZoneDocument> document_;
-  std::unique_ptr<geo::Keeper> places_;
+  std::unique_ptr<ZoneUpdater> zones_;
+  std::shared_ptr<const config::FleetZoneConfig> document_;
+  std::unique_ptr<geo::DatabaseReloader> places_;
   std::unique_ptr<GeoStatus> geo_status_;
-  std::unique_ptr<FleetStream> stream_;  // nullptr: the document is a file
-  std::unique_ptr<RegionVotes> votes_;   // nullptr: this node does not observe
+  std::unique_ptr<FleetEventStream> stream_;             // nullptr: the document is a file
+  std::unique_ptr<RegionHealthMonitor> health_monitor_;  // nullptr: this node does not observe
   std::vector<SocketAddress> addresses_;
   std::vector<std::unique_ptr<UdpWorker>> workers_;
   std::vector<ListenSocket> sockets_;
   std::unique_ptr<EventLoop> tcp_loop_;
   std::unique_ptr<TcpServer> tcp_;
-  std::unique_ptr<stats::Registry::Source> source_;
+  std::unique_ptr<stats::Registry::SourceHandle> source_;
   std::unique_ptr<http::PageServer> admin_;
 };
 

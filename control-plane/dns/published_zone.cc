@@ -4,7 +4,7 @@
 
 namespace meridian::name_server {
 
-void PublishedZone::publish(Served served) {
+void PublishedZone::publish(ZoneSnapshot served) {
   {
     const MutexLock lock(mutex_);
     std::swap(served_, served);
@@ -13,8 +13,8 @@ void PublishedZone::publish(Served served) {
   before_ = std::move(served);
 }
 
-void PublishedZone::Reader::renew() {
-  Served newest;
+void PublishedZone::Reader::refresh_snapshot() {
+  ZoneSnapshot newest;
   {
     const MutexLock lock(from_.mutex_);
     newest = from_.served_;

@@ -11,7 +11,7 @@
 namespace meridian::name_server {
 
 // The data that all threads answer from.
-struct Served {
+struct ZoneSnapshot {
   std::shared_ptr<const Zone> zone;  // nullptr: there is none yet
   std::shared_ptr<const dns::ServerCookies> cookies;
 };
@@ -20,30 +20,30 @@ struct Served {
 class PublishedZone {
  public:
   // On one thread.
-  void publish(Served served) EXCLUDES(mutex_);
+  void publish(ZoneSnapshot served) EXCLUDES(mutex_);
 
   // For one thread. The result of current() stays valid until the next call.
   class Reader {
    public:
     explicit Reader(const PublishedZone& from) : from_(from) {}
-    const Served& current() {
-      if (from_.version_.load(std::memory_order_acquire) != version_) renew();
+    const ZoneSnapshot& current() {
+      if (from_.version_.load(std::memory_order_acquire) != version_) refresh_snapshot();
       return served_;
     }
 
    private:
-    void renew();
+    void refresh_snapshot();
     const PublishedZone& from_;
     std::uint64_t version_ = 0;
-    Served served_;
+    ZoneSnapshot served_;
   };
 
  private:
   std::atomic<std::uint64_t> version_{0};
   // Guards what is served. Held while pointers are copied.
   mutable Mutex mutex_;
-  Served served_ GUARDED_BY(mutex_);
-  Served before_;  // kept, so that no thread that answers has to free it
+  ZoneSnapshot served_ GUARDED_BY(mutex_);
+  ZoneSnapshot before_;  // kept, so that no thread that answers has to free it
 };
 
 }  // namespace meridian::name_server

@@ -11,11 +11,11 @@ namespace meridian::name_server {
 // Counts answers by the network that they go to, so that an attacker cannot have many of them sent to a
 // forged address. Networks that share a counter share its limit; which ones do is different in each process.
 // Any thread; no locks.
-class RateLimit {
+class ResponseRateLimiter {
  public:
   // `per_second`: to one network, /24 or /56; 0: no limit.
-  explicit RateLimit(unsigned per_second);
-  bool allows(const dns::IpBytes& client, std::uint32_t now_s);
+  explicit ResponseRateLimiter(unsigned per_second);
+  bool allow_response(const dns::IpBytes& client, std::uint32_t now_s);
 
  private:
   static constexpr std::size_t kCounters = 65536;

@@ -30,48 +30,49 @@ bool is_transfer(std::uint16_t type) {
 
 }  // namespace
 
-std::size_t Responder::answer(std::string_view message, const dns::IpBytes& client, char* to) {
+std::size_t DnsResponder::answer_query(std::string_view message, const dns::IpBytes& client, char* to) {
   Query query;
-  const std::optional<Rcode> code = dns::read_query(message, query);
+  const std::optional<Rcode> code = dns::parse_query(message, query);
   if (!code) {
-    count(DnsResult::kIgnored);
+    count_result(DnsResult::kIgnored);
     return 0;
   }
-  if (query.subnet.tells()) sheet_.add(stats::kDnsSubnets);
+  if (query.subnet.has_prefix()) counters_.add(stats::kDnsSubnets);
   Reply reply{.rcode = *code};
   if (*code == Rcode::kNoError)
     reply = reply_to(query, client);
   else
-    count(*code == Rcode::kFormErr ? DnsResult::kMalformed : DnsResult::kRefused);
+    count_result(*code == Rcode::kFormErr ? DnsResult::kMalformed : DnsResult::kRefused);
   std::array<char, dns::kServerCookieBytes> cookie;
   bool is_known = is_tcp_;
   if (!query.cookie_option.empty()) {
     const dns::ServerCookies& cookies = *served_->cookies;
     is_known = is_known || cookies.is_valid(query.cookie_option, client, now_s_);
-    cookies.make(query.cookie_option.substr(0, dns::kClientCookieBytes), client, now_s_, cookie.data());
+    cookies.write_cookie(query.cookie_option.substr(0, dns::kClientCookieBytes), client, now_s_,
+                         cookie.data());
     reply.server_cookie = {cookie.data(), cookie.size()};
   }
-  if (!is_known && !limit_.allows(client, now_s_)) {
-    sheet_.add(stats::kDnsTruncated, stats::DnsTruncation::kRate);
+  if (!is_known && !limit_.allow_response(client, now_s_)) {
+    counters_.add(stats::kDnsTruncated, stats::DnsTruncation::kRate);
     reply.is_truncated = true;
   }
-  if (is_tcp_) return dns::write_reply(query, reply, dns::kMostMessageBytes, to);
-  const std::size_t room = std::min<std::size_t>(query.udp_bytes, dns::kMostUdpBytes);
-  const std::size_t size = dns::write_reply(query, reply, room, to);
+  if (is_tcp_) return dns::write_reply(query, reply, dns::kMaxMessageBytes, to);
+  const std::size_t capacity = std::min<std::size_t>(query.udp_bytes, dns::kMaxUdpBytes);
+  const std::size_t size = dns::write_reply(query, reply, capacity, to);
   if (!reply.is_truncated && dns::is_truncated(to))
-    sheet_.add(stats::kDnsTruncated, stats::DnsTruncation::kSize);
+    counters_.add(stats::kDnsTruncated, stats::DnsTruncation::kSize);
   return size;
 }
 
-Reply Responder::reply_to(const Query& query, const dns::IpBytes& client) {
+Reply DnsResponder::reply_to(const Query& query, const dns::IpBytes& client) {
   const Zone* const zone = served_->zone.get();
   if (zone == nullptr) {
-    count(DnsResult::kUnready);
+    count_result(DnsResult::kUnready);
     return {.rcode = Rcode::kServFail};
   }
-  const Zone::Match match = zone->closest(query.name());
-  if (query.record_class != dns::kInternet || is_transfer(query.type) || match.entry == nullptr) {
-    count(DnsResult::kRefused);
+  const Zone::Match match = zone->find_closest_encloser(query.name());
+  if (query.record_class != dns::kClassInternet || is_transfer(query.type) || match.entry == nullptr) {
+    count_result(DnsResult::kRefused);
     return {.rcode = Rcode::kRefused};
   }
   // The DS record of a name belongs to the parent's side of a zone cut (RFC 4035 section 3.1.4.1).
@@ -82,14 +83,14 @@ Reply Responder::reply_to(const Query& query, const dns::IpBytes& client) {
       return negative_reply(*parent, query, Rcode::kNoError);
   }
   if (const Zone::SubtreeAnswer* const referral = match.entry->referral) {
-    count(DnsResult::kAnswered);
-    return {.answer = &referral->answer, .moved = query.name_bytes - referral->name_bytes};
+    count_result(DnsResult::kAnswered);
+    return {.answer = &referral->answer, .pointer_shift = query.name_bytes - referral->name_bytes};
   }
-  return reply_within(*zone, match, query, client);
+  return reply_from_zone(*zone, match, query, client);
 }
 
-Reply Responder::reply_within(const Zone& zone, Zone::Match match, const Query& query,
-                              const dns::IpBytes& client) {
+Reply DnsResponder::reply_from_zone(const Zone& zone, Zone::Match match, const Query& query,
+                                    const dns::IpBytes& client) {
   if (match.name_bytes != query.name_bytes) {
     if (match.entry->wildcard == nullptr) return negative_reply(*match.entry, query, Rcode::kNxDomain);
     match = {match.entry->wildcard, match.name_bytes + kWildcardLabelBytes};
@@ -98,40 +99,40 @@ Reply Responder::reply_within(const Zone& zone, Zone::Match match, const Query& 
   Reply reply{.is_authoritative = true};
   // These answers have no name but the question's, so they fit any question without a move.
   if (query.type == static_cast<std::uint16_t>(Type::kAny) && !entry.alias)
-    reply.answer = &zone.any_type();
+    reply.answer = &zone.any_query_answer();
   else if (entry.steered != nullptr)
-    reply.answer = steered(*entry.steered, query, client, reply.scope);
+    reply.answer = select_steered_answer(*entry.steered, query, client, reply.scope);
   if (reply.answer == nullptr) {
     reply.answer = static_answer(entry, query.type);
-    reply.moved = query.name_bytes - match.name_bytes;
+    reply.pointer_shift = query.name_bytes - match.name_bytes;
   }
   if (reply.answer == nullptr) return negative_reply(entry, query, Rcode::kNoError);
-  count(DnsResult::kAnswered);
+  count_result(DnsResult::kAnswered);
   return reply;
 }
 
-Reply Responder::negative_reply(const Zone::Entry& closest, const Query& query, Rcode code) {
-  count(code == Rcode::kNxDomain ? DnsResult::kNoName : DnsResult::kNoData);
+Reply DnsResponder::negative_reply(const Zone::Entry& closest, const Query& query, Rcode code) {
+  count_result(code == Rcode::kNxDomain ? DnsResult::kNoName : DnsResult::kNoData);
   return {.rcode = code,
           .is_authoritative = true,
           .answer = &closest.negative->answer,
-          .moved = query.name_bytes - closest.negative->name_bytes};
+          .pointer_shift = query.name_bytes - closest.negative->name_bytes};
 }
 
-const Answer* Responder::steered(const SteeredAddresses& addresses, const Query& query,
-                                 const dns::IpBytes& client, std::uint8_t& scope) const {
+const Answer* DnsResponder::select_steered_answer(const SteeredAddresses& addresses, const Query& query,
+                                                  const dns::IpBytes& client, std::uint8_t& scope) const {
   const bool is_v4 = query.type == static_cast<std::uint16_t>(Type::kA);
   if (!is_v4 && query.type != static_cast<std::uint16_t>(Type::kAaaa)) return nullptr;
-  const SteeredFamily& family = is_v4 ? addresses.v4 : addresses.v6;
+  const AddressFamilyAnswers& family = is_v4 ? addresses.v4 : addresses.v6;
   if (family.answers.empty()) return nullptr;
-  std::uint16_t answer = kAsResolver;
-  if (query.subnet.tells()) {
-    const ClientTable::Found found = family.clients->find(query.subnet.address, client);
+  std::uint16_t answer = kUseResolverLocation;
+  if (query.subnet.has_prefix()) {
+    const ClientPrefixTable::LookupResult found = family.clients->find(query.subnet.address, client);
     scope = found.scope;
     answer = found.answer;
   }
-  if (answer == kAsResolver) answer = family.clients->find(client).answer;
-  if (answer == kAsResolver) answer = family.otherwise;
+  if (answer == kUseResolverLocation) answer = family.clients->find(client).answer;
+  if (answer == kUseResolverLocation) answer = family.fallback_answer;
   return &family.answers[answer];
 }
 

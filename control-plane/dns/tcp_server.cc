@@ -5,10 +5,10 @@
 namespace meridian::name_server {
 namespace {
 
-constexpr std::size_t kLengthBytes = 2;      // before each message
-constexpr std::size_t kMostQueryTcp = 4096;  // a question with options is much shorter
+constexpr std::size_t kLengthBytes = 2;     // before each message
+constexpr std::size_t kMaxQueryTcp = 4096;  // a question with options is much shorter
 // Answers that wait for a client; then no more of its queries are read or answered.
-constexpr std::size_t kMostWaitingBytes = 64 * 1024;
+constexpr std::size_t kMaxWaitingBytes = 64 * 1024;
 
 }  // namespace
 
@@ -17,19 +17,19 @@ class TcpServer::Connection final : public StreamHandler {
   Connection(TcpServer& server, std::unique_ptr<Stream> stream)
       : server_(server),
         stream_(std::move(stream)),
-        client_(dns::IpBytes::of(stream_->peer().raw())),
-        quiet_(server.loop_, [this] { end(stats::DnsClosed::kTimeout); }) {}
+        client_(dns::IpBytes::from_sockaddr(stream_->peer().raw())),
+        idle_timer_(server.loop_, [this] { end(stats::DnsClosed::kTimeout); }) {}
 
   void start(Connections::iterator self) {
     self_ = self;
     stream_->set_handler(this);
-    stream_->want(true, false);
-    quiet_.arm(server_.limits_.idle_ms);
+    stream_->set_interest(true, false);
+    idle_timer_.arm(server_.limits_.idle_ms);
   }
   void on_readable() override { serve(); }
   void on_writable() override { serve(); }
   void end(stats::DnsClosed why) {
-    server_.sheet_.add(stats::kDnsConnectionsClosed, why);
+    server_.counters_.add(stats::kDnsConnectionsClosed, why);
     server_.close(self_);  // `this` is gone
   }
 
@@ -38,7 +38,7 @@ class TcpServer::Connection final : public StreamHandler {
   void serve() {
     if (!read() || !answer_all() || !write()) return end(stats::DnsClosed::kClient);
     // Queries that were read already go on when the client has taken answers.
-    stream_->want(!is_full_, is_full_ || !out_.empty());
+    stream_->set_interest(!is_full_, is_full_ || !out_.empty());
   }
 
   bool read() {
@@ -52,24 +52,24 @@ class TcpServer::Connection final : public StreamHandler {
   // False: the client sends what is no query.
   bool answer_all() {
     std::string_view rest = in_;
-    while (out_.size() < kMostWaitingBytes && rest.size() >= kLengthBytes) {
+    while (out_.size() < kMaxWaitingBytes && rest.size() >= kLengthBytes) {
       const std::size_t size = dns::read_u16(rest.data());
-      if (size > kMostQueryTcp) return false;
+      if (size > kMaxQueryTcp) return false;
       if (rest.size() < kLengthBytes + size) break;
-      const std::size_t answered = server_.answer(rest.substr(kLengthBytes, size), client_);
+      const std::size_t answered = server_.answer_query(rest.substr(kLengthBytes, size), client_);
       if (answered == 0) return false;
       dns::append_u16(out_, answered);
       out_.append(server_.answer_.get(), answered);
       rest.remove_prefix(kLengthBytes + size);
-      note_query();
+      record_activity();
     }
     in_.erase(0, in_.size() - rest.size());
-    is_full_ = out_.size() >= kMostWaitingBytes;
+    is_full_ = out_.size() >= kMaxWaitingBytes;
     return true;
   }
 
-  void note_query() {
-    quiet_.arm(server_.limits_.idle_ms);
+  void record_activity() {
+    idle_timer_.arm(server_.limits_.idle_ms);
     server_.connections_.splice(server_.connections_.end(), server_.connections_, self_);
   }
 
@@ -88,19 +88,20 @@ class TcpServer::Connection final : public StreamHandler {
   std::string in_;
   std::string out_;
   bool is_full_ = false;  // so that `in_` may still have whole queries
-  Timer quiet_;
+  Timer idle_timer_;
 };
 
-TcpServer::TcpServer(EventLoop& loop, const std::vector<ListenSocket>& sockets, Responder responder,
-                     stats::Sheet& sheet, const Limits& limits)
+TcpServer::TcpServer(EventLoop& loop, const std::vector<ListenSocket>& sockets, DnsResponder responder,
+                     stats::ThreadCounters& counters, const Limits& limits)
     : loop_(loop),
       responder_(std::move(responder)),
-      sheet_(sheet),
+      counters_(counters),
       limits_(limits),
-      answer_(new char[dns::kMostMessageBytes]) {
+      answer_(new char[dns::kMaxMessageBytes]) {
   for (const ListenSocket& socket : sockets) {
     listeners_.push_back(std::make_unique<Listener>(
-        loop, socket, nullptr, [this](std::unique_ptr<Stream> stream) { add(std::move(stream)); }));
+        loop, socket, nullptr,
+        [this](std::unique_ptr<Stream> stream) { add_connection(std::move(stream)); }));
   }
 }
 
@@ -108,21 +109,21 @@ TcpServer::~TcpServer() {
   while (!connections_.empty()) close(connections_.begin());
 }
 
-void TcpServer::add(std::unique_ptr<Stream> stream) {
+void TcpServer::add_connection(std::unique_ptr<Stream> stream) {
   if (connections_.size() >= limits_.connections) connections_.front()->end(stats::DnsClosed::kLimit);
   connections_.push_back(std::make_unique<Connection>(*this, std::move(stream)));
-  sheet_.change(stats::kDnsConnections, +1);
+  counters_.change(stats::kDnsConnections, +1);
   connections_.back()->start(std::prev(connections_.end()));
 }
 
 void TcpServer::close(Connections::iterator connection) {
-  sheet_.change(stats::kDnsConnections, -1);
+  counters_.change(stats::kDnsConnections, -1);
   connections_.erase(connection);
 }
 
-std::size_t TcpServer::answer(std::string_view query, const dns::IpBytes& client) {
-  responder_.begin(static_cast<std::uint32_t>(loop_.wall_ms() / 1000));
-  return responder_.answer(query, client, answer_.get());
+std::size_t TcpServer::answer_query(std::string_view query, const dns::IpBytes& client) {
+  responder_.begin_batch(static_cast<std::uint32_t>(loop_.wall_ms() / 1000));
+  return responder_.answer_query(query, client, answer_.get());
 }
 
 }  // namespace meridian::name_server

@@ -21,8 +21,8 @@ class TcpServer {
     std::size_t connections = 0;
     std::int64_t idle_ms = 0;  // until a whole query has come, and until its answer has gone
   };
-  TcpServer(EventLoop& loop, const std::vector<ListenSocket>& sockets, Responder responder,
-            stats::Sheet& sheet, const Limits& limits);
+  TcpServer(EventLoop& loop, const std::vector<ListenSocket>& sockets, DnsResponder responder,
+            stats::ThreadCounters& counters, const Limits& limits);
   ~TcpServer();
   TcpServer(const TcpServer&) = delete;
   TcpServer& operator=(const TcpServer&) = delete;
@@ -30,14 +30,14 @@ class TcpServer {
  private:
   class Connection;
   using Connections = std::list<std::unique_ptr<Connection>>;
-  void add(std::unique_ptr<Stream> stream);
+  void add_connection(std::unique_ptr<Stream> stream);
   void close(Connections::iterator connection);
   // The size of the answer; 0: the query gets none.
-  std::size_t answer(std::string_view query, const dns::IpBytes& client);
+  std::size_t answer_query(std::string_view query, const dns::IpBytes& client);
 
   EventLoop& loop_;
-  Responder responder_;
-  stats::Sheet& sheet_;
+  DnsResponder responder_;
+  stats::ThreadCounters& counters_;
   const Limits limits_;
   std::unique_ptr<char[]> answer_;  // the last one
   Connections connections_;         // the quietest first

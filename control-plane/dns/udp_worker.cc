@@ -17,7 +17,7 @@ namespace {
 
 // Messages that one system call moves.
 constexpr unsigned kBatch = 32;
-constexpr std::size_t kMostQueryBytes = 1500;
+constexpr std::size_t kMaxQueryBytes = 1500;
 constexpr int kReceiveBufferBytes = 4 * 1024 * 1024;  // as far as the system allows it
 constexpr timeval kLongestWait{1, 0};                 // for a query, until the thread shows that it works
 
@@ -27,7 +27,7 @@ bool set_option(int fd, int level, int option, const Value& value) {
 }
 
 // A socket of all addresses has to answer from the one that was asked.
-bool tells_own_address(int fd, const SocketAddress& address) {
+bool enable_packet_info(int fd, const SocketAddress& address) {
   if (!address.is_any()) return true;
   return address.family() == AF_INET ? set_option(fd, IPPROTO_IP, IP_PKTINFO, 1)
                                      : set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
@@ -42,12 +42,12 @@ bool prepare_udp(int fd, const SocketAddress& address) {
   else
     set_option(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_OMIT);
   return set_option(fd, SOL_SOCKET, SO_RCVTIMEO, kLongestWait) &&
-         set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1) && tells_own_address(fd, address) &&
+         set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1) && enable_packet_info(fd, address) &&
          (is_v4 || set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1));
 }
 
 // The interface by which the question came need not be the one by which the answer goes.
-void forget_interface(msghdr& header) {
+void clear_interface_index(msghdr& header) {
   cmsghdr* const control = CMSG_FIRSTHDR(&header);
   if (control == nullptr) return;
   if (control->cmsg_level == IPPROTO_IP)
@@ -61,8 +61,8 @@ void forget_interface(msghdr& header) {
 
 // The memory of one batch. An answer takes the place of its question among the headers, as it goes back to
 // where that came from.
-struct UdpWorker::Messages {
-  explicit Messages(bool has_control) {
+struct UdpWorker::DatagramBatch {
+  explicit DatagramBatch(bool has_control) {
     for (unsigned i = 0; i < kBatch; ++i) {
       in_parts[i] = {in[i].data(), in[i].size()};
       msghdr& header = received[i].msg_hdr;
@@ -86,24 +86,24 @@ struct UdpWorker::Messages {
   std::array<iovec, kBatch> out_parts{};
   std::array<sockaddr_in6, kBatch> clients{};
   alignas(cmsghdr) std::array<std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))>, kBatch> controls{};
-  std::array<std::array<char, kMostQueryBytes>, kBatch> in;
-  std::array<std::array<char, dns::kMostUdpBytes>, kBatch> out;
+  std::array<std::array<char, kMaxQueryBytes>, kBatch> in;
+  std::array<std::array<char, dns::kMaxUdpBytes>, kBatch> out;
 };
 
-Result<std::unique_ptr<UdpWorker>> UdpWorker::open(const SocketAddress& address, const Parts& parts) {
+Result<std::unique_ptr<UdpWorker>> UdpWorker::open(const SocketAddress& address, const Dependencies& deps) {
   const int fd = ::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  std::unique_ptr<UdpWorker> worker(new UdpWorker(fd, address, parts));
+  std::unique_ptr<UdpWorker> worker(new UdpWorker(fd, address, deps));
   if (fd >= 0 && prepare_udp(fd, address) && ::bind(fd, address.raw(), address.raw_size()) == 0)
     return worker;
   const int error = errno;
   return bind_failure("cannot receive queries at " + address.to_string() + " by UDP", address.port(), error);
 }
 
-UdpWorker::UdpWorker(int fd, const SocketAddress& address, const Parts& parts)
+UdpWorker::UdpWorker(int fd, const SocketAddress& address, const Dependencies& deps)
     : fd_(fd),
       address_(address),
-      sheet_(parts.sheet),
-      responder_(parts.zone, parts.limit, parts.sheet, Responder::Transport::kUdp) {}
+      counters_(deps.counters),
+      responder_(deps.zone, deps.limit, deps.counters, DnsResponder::Transport::kUdp) {}
 
 UdpWorker::~UdpWorker() {
   is_ending_.store(true, std::memory_order_relaxed);
@@ -117,49 +117,49 @@ void UdpWorker::start() {
   thread_ = std::thread([this] { run(); });
 }
 
-std::uint64_t UdpWorker::dropped() const {
+std::uint64_t UdpWorker::dropped_queries() const {
   std::array<std::uint32_t, SK_MEMINFO_VARS> info{};
   socklen_t size = sizeof info;
   return ::getsockopt(fd_, SOL_SOCKET, SO_MEMINFO, info.data(), &size) == 0 ? info[SK_MEMINFO_DROPS] : 0;
 }
 
 void UdpWorker::run() {
-  const auto messages = std::make_unique<Messages>(address_.is_any());
+  const auto messages = std::make_unique<DatagramBatch>(address_.is_any());
   messages->expect(kBatch);
   while (!is_ending_.load(std::memory_order_relaxed)) {
-    has_turned_.store(true, std::memory_order_relaxed);
+    has_made_progress_.store(true, std::memory_order_relaxed);
     const int count = ::recvmmsg(fd_, messages->received.data(), kBatch, MSG_WAITFORONE, nullptr);
     // Nobody has asked; or an error belongs to one message, or to an answer that could not be delivered.
     if (count <= 0) continue;
-    responder_.begin(static_cast<std::uint32_t>(std::time(nullptr)));
-    send(*messages, answer(*messages, static_cast<unsigned>(count)));
+    responder_.begin_batch(static_cast<std::uint32_t>(std::time(nullptr)));
+    send_responses(*messages, answer_batch(*messages, static_cast<unsigned>(count)));
     messages->expect(static_cast<unsigned>(count));
   }
 }
 
-unsigned UdpWorker::answer(Messages& messages, unsigned count) {
+unsigned UdpWorker::answer_batch(DatagramBatch& messages, unsigned count) {
   unsigned answers = 0;
   for (unsigned i = 0; i < count; ++i) {
     msghdr& from = messages.received[i].msg_hdr;
     if ((from.msg_flags & MSG_TRUNC) != 0 || from.msg_namelen == 0) continue;
     const std::string_view query(messages.in[i].data(), messages.received[i].msg_len);
-    const auto client = dns::IpBytes::of(reinterpret_cast<const sockaddr*>(&messages.clients[i]));
-    const std::size_t size = responder_.answer(query, client, messages.out[answers].data());
+    const auto client = dns::IpBytes::from_sockaddr(reinterpret_cast<const sockaddr*>(&messages.clients[i]));
+    const std::size_t size = responder_.answer_query(query, client, messages.out[answers].data());
     if (size == 0) continue;
     messages.out_parts[answers] = {messages.out[answers].data(), size};
     msghdr& to = messages.sent[answers].msg_hdr;
     to = from;
     to.msg_iov = &messages.out_parts[answers];
-    if (to.msg_controllen > 0) forget_interface(to);
+    if (to.msg_controllen > 0) clear_interface_index(to);
     ++answers;
   }
   return answers;
 }
 
-void UdpWorker::send(Messages& messages, unsigned count) {
+void UdpWorker::send_responses(DatagramBatch& messages, unsigned count) {
   for (unsigned at = 0; at < count;) {
     const int sent = ::sendmmsg(fd_, &messages.sent[at], count - at, MSG_DONTWAIT);
-    if (sent < 0) sheet_.add(stats::kDnsUnsent);
+    if (sent < 0) counters_.add(stats::kDnsUnsent);
     // The error belongs to the first one. Its client will ask again.
     at += sent < 0 ? 1 : static_cast<unsigned>(sent);
   }

@@ -14,13 +14,13 @@ namespace meridian::name_server {
 // divides the clients between them.
 class UdpWorker {
  public:
-  struct Parts {
+  struct Dependencies {
     const PublishedZone& zone;
-    RateLimit& limit;
-    stats::Sheet& sheet;
+    ResponseRateLimiter& limit;
+    stats::ThreadCounters& counters;
   };
   [[nodiscard]] static Result<std::unique_ptr<UdpWorker>> open(const SocketAddress& address,
-                                                               const Parts& parts);
+                                                               const Dependencies& deps);
   ~UdpWorker();  // ends the thread
   UdpWorker(const UdpWorker&) = delete;
   UdpWorker& operator=(const UdpWorker&) = delete;
@@ -28,24 +28,24 @@ class UdpWorker {
   void start();
   const SocketAddress& address() const { return address_; }  // with the port that the kernel chose
   // How many queries the kernel has dropped because they came faster than they were read. Any thread.
-  std::uint64_t dropped() const;
+  std::uint64_t dropped_queries() const;
   // Whether the thread has worked, or looked for queries in vain, since this was last asked. The thread looks
   // at least once a second. Any thread.
-  bool has_turned() { return has_turned_.exchange(false, std::memory_order_relaxed); }
+  bool has_made_progress() { return has_made_progress_.exchange(false, std::memory_order_relaxed); }
 
  private:
-  struct Messages;
-  UdpWorker(int fd, const SocketAddress& address, const Parts& parts);
+  struct DatagramBatch;
+  UdpWorker(int fd, const SocketAddress& address, const Dependencies& deps);
   void run();
-  unsigned answer(Messages& messages, unsigned count);
-  void send(Messages& messages, unsigned count);
+  unsigned answer_batch(DatagramBatch& messages, unsigned count);
+  void send_responses(DatagramBatch& messages, unsigned count);
 
   const int fd_;
   const SocketAddress address_;
-  stats::Sheet& sheet_;
-  Responder responder_;
+  stats::ThreadCounters& counters_;
+  DnsResponder responder_;
   std::atomic<bool> is_ending_{false};
-  std::atomic<bool> has_turned_{false};
+  std::atomic<bool> has_made_progress_{false};
   std::thread thread_;
 };
 

@@ -19,7 +19,7 @@ std::vector<const Record*> addresses_of_targets(
   std::vector<const Record*> found;
   std::set<std::string_view> hosts;
   for (const Record* record : records) {
-    const auto host = addresses.find(dns::target_of(*record));
+    const auto host = addresses.find(dns::record_target(*record));
     if (host != addresses.end() && hosts.insert(host->first).second)
       found.insert(found.end(), host->second.begin(), host->second.end());
   }
@@ -40,37 +40,37 @@ Zone::Zone(Contents contents) : contents_(std::move(contents)) {
   zones.push_back(contents_.name);
   // Entries point to the negative answers and referrals, so these come first.
   for (const dns::Name& zone : zones)
-    negatives_[std::string(zone.wire())] = {AnswerBuilder(zone).authority(soa_of(zone)).finish(),
+    negatives_[std::string(zone.wire())] = {AnswerBuilder(zone).add_authority(make_soa_record(zone)).finish(),
                                             zone.wire().size()};
   add_referrals(addresses);
   for (const dns::Name& zone : zones) add_apex(zone);
   add_records(addresses);
   for (const Site& site : contents_.sites)
-    entry(site.name.wire()).steered = &contents_.steered[site.addresses];
+    find_or_create_entry(site.name.wire()).steered = &contents_.steered[site.addresses];
   // Its data are two texts: the name of the RFC that says what this answer means, and nothing.
   const Record hint{contents_.name, Type::kHinfo, kServerTtl_s, std::string("\7RFC8482\0", 9)};
-  any_type_ = AnswerBuilder(contents_.name).answer(hint).finish();
+  any_query_answer_ = AnswerBuilder(contents_.name).add_answer(hint).finish();
 }
 
-Record Zone::soa_of(const dns::Name& zone) const {
+Record Zone::make_soa_record(const dns::Name& zone) const {
   const dns::Name& first = contents_.servers.empty() ? zone : contents_.servers.front().name;
   return {zone, Type::kSoa, contents_.ttl_s,
-          dns::soa_data(first, contents_.contact, contents_.serial, contents_.ttl_s)};
+          dns::build_soa_data(first, contents_.contact, contents_.serial, contents_.ttl_s)};
 }
 
 // Also creates the empty non-terminals above the name, up to the apex of the outermost zone.
-Zone::Entry& Zone::entry(std::string_view name) {
+Zone::Entry& Zone::find_or_create_entry(std::string_view name) {
   if (const auto known = entries_.find(name); known != entries_.end()) return known->second;
   Entry& made = entries_[std::string(name)];
   longest_name_bytes_ = std::max(longest_name_bytes_, name.size());
   if (const auto apex = negatives_.find(name); apex != negatives_.end()) {
     made.negative = &apex->second;
     for (std::string_view above = dns::parent_of(name); above.size() > 1; above = dns::parent_of(above)) {
-      if (negatives_.contains(above)) entry(dns::parent_of(name));
+      if (negatives_.contains(above)) find_or_create_entry(dns::parent_of(name));
     }
     return made;
   }
-  Entry& parent = entry(dns::parent_of(name));
+  Entry& parent = find_or_create_entry(dns::parent_of(name));
   made.negative = parent.negative;
   const auto delegation = referrals_.find(name);
   made.referral = delegation != referrals_.end() ? &delegation->second : parent.referral;
@@ -85,22 +85,23 @@ void Zone::add_referrals(const RecordsByName& addresses) {
   }
   for (const auto& [name, servers] : delegations) {
     AnswerBuilder builder(servers.front()->owner);
-    for (const Record* server : servers) builder.authority(*server);
+    for (const Record* server : servers) builder.add_authority(*server);
     // Glue that does not fit makes the client retry over TCP (RFC 9471).
-    for (const Record* glue : addresses_of_targets(servers, addresses)) builder.additional(*glue);
+    for (const Record* glue : addresses_of_targets(servers, addresses)) builder.add_additional(*glue);
     referrals_[std::string(name)] = {builder.finish(), name.size()};
   }
 }
 
 void Zone::add_apex(const dns::Name& zone) {
-  Entry& apex = entry(zone.wire());
-  apex.answers.emplace_back(number_of(Type::kSoa), AnswerBuilder(zone).answer(soa_of(zone)).finish());
+  Entry& apex = find_or_create_entry(zone.wire());
+  apex.answers.emplace_back(number_of(Type::kSoa),
+                            AnswerBuilder(zone).add_answer(make_soa_record(zone)).finish());
   if (contents_.servers.empty()) return;
   AnswerBuilder servers(zone);
   for (const Server& server : contents_.servers)
-    servers.answer({zone, Type::kNs, kServerTtl_s, std::string(server.name.wire())});
+    servers.add_answer({zone, Type::kNs, kServerTtl_s, std::string(server.name.wire())});
   for (const Server& server : contents_.servers) {
-    for (const Record& address : server.addresses) servers.optional_additional(address);
+    for (const Record& address : server.addresses) servers.add_optional_additional(address);
   }
   apex.answers.emplace_back(number_of(Type::kNs), servers.finish());
 }
@@ -110,14 +111,15 @@ void Zone::add_records(const RecordsByName& addresses) {
   for (const Record& record : contents_.records) sets[{record.owner.wire(), record.type}].push_back(&record);
   for (const auto& [key, records] : sets) {
     const auto [name, type] = key;
-    Entry& own = entry(name);
+    Entry& own = find_or_create_entry(name);
     if (own.referral != nullptr) continue;
     AnswerBuilder builder(records.front()->owner);
-    for (const Record* record : records) builder.answer(*record);
+    for (const Record* record : records) builder.add_answer(*record);
     // Steered addresses are left out: they would make the whole answer depend on the client.
     if (type == Type::kMx || type == Type::kSrv) {
       for (const Record* address : addresses_of_targets(records, addresses)) {
-        if (entry(address->owner.wire()).referral == nullptr) builder.optional_additional(*address);
+        if (find_or_create_entry(address->owner.wire()).referral == nullptr)
+          builder.add_optional_additional(*address);
       }
     }
     if (type == Type::kCname)

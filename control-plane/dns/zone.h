@@ -18,10 +18,10 @@
 namespace meridian::name_server {
 
 // The A or the AAAA answers of some sites.
-struct SteeredFamily {
+struct AddressFamilyAnswers {
   std::shared_ptr<const ClientRouter> clients;
   // The answer for a private address that asks for itself.
-  std::uint16_t otherwise = 0;
+  std::uint16_t fallback_answer = 0;
   // By the answers of the router. Empty: no client gets an address of this family, because resolvers cache a
   // negative answer for all of their clients.
   std::vector<dns::Answer> answers;
@@ -30,8 +30,8 @@ struct SteeredFamily {
 // The addresses of sites that all clients get from the same regions. The two families share their router,
 // unless a region has lost one of them.
 struct SteeredAddresses {
-  SteeredFamily v4;
-  SteeredFamily v6;
+  AddressFamilyAnswers v4;
+  AddressFamilyAnswers v6;
 };
 
 // All answers of the zones that the node serves, made when the map changes. Immutable.
@@ -86,15 +86,15 @@ class Zone {
 
   std::string_view name() const { return contents_.name.wire(); }
   std::uint32_t serial() const { return contents_.serial; }
-  std::size_t names() const { return entries_.size(); }
-  const std::vector<SteeredAddresses>& steered() const { return contents_.steered; }
+  std::size_t name_count() const { return entries_.size(); }
+  const std::vector<SteeredAddresses>& steered_addresses() const { return contents_.steered; }
 
   // `name` as a Query has it; nullptr: unknown.
   const Entry* find(std::string_view name) const {
     const auto found = entries_.find(name);
     return found == entries_.end() ? nullptr : &found->second;
   }
-  Match closest(std::string_view name) const {
+  Match find_closest_encloser(std::string_view name) const {
     for (;; name = dns::parent_of(name)) {
       // The length check saves hashing for queries with many labels.
       const Entry* const entry = name.size() <= longest_name_bytes_ ? find(name) : nullptr;
@@ -102,7 +102,7 @@ class Zone {
     }
   }
   // The answer of every existing name to "any type" (RFC 8482).
-  const dns::Answer& any_type() const { return any_type_; }
+  const dns::Answer& any_query_answer() const { return any_query_answer_; }
 
  private:
   struct Hash {
@@ -112,8 +112,8 @@ class Zone {
   // Records by the wire format of a name.
   using RecordsByName = std::map<std::string_view, std::vector<const dns::Record*>>;
   using SubtreeAnswers = std::map<std::string, SubtreeAnswer, std::less<>>;
-  dns::Record soa_of(const dns::Name& zone) const;
-  Entry& entry(std::string_view name);
+  dns::Record make_soa_record(const dns::Name& zone) const;
+  Entry& find_or_create_entry(std::string_view name);
   void add_referrals(const RecordsByName& addresses);
   void add_apex(const dns::Name& zone);
   void add_records(const RecordsByName& addresses);
@@ -123,7 +123,7 @@ class Zone {
   std::size_t longest_name_bytes_ = 0;
   SubtreeAnswers negatives_;  // by zone
   SubtreeAnswers referrals_;  // by delegated name
-  dns::Answer any_type_;
+  dns::Answer any_query_answer_;
 };
 
 }  // namespace meridian::name_server

@@ -20,60 +20,60 @@ namespace meridian::name_server {
 // Makes the zone anew when the fleet's document, the health of regions or the geo data have changed. Work
 // whose duration depends on the size of the geo data runs on a second thread, so that no change of the map
 // waits for it. Lives on one loop.
-class ZoneKeeper {
+class ZoneUpdater {
  public:
   // While clients move, and while regions are ill or return, the map changes with time.
   static constexpr std::int64_t kStepMs = 1000;
 
   // Where zones are made, as that may take a while. kLoop: nothing else happens there meanwhile.
-  enum class Place : std::uint8_t { kThread, kLoop };
+  enum class BuildMode : std::uint8_t { kThread, kLoop };
 
-  using Take = std::function<void(std::shared_ptr<const Zone>)>;
-  ZoneKeeper(EventLoop& loop, Take take, Place place = Place::kThread);
-  ZoneKeeper(const ZoneKeeper&) = delete;
-  ZoneKeeper& operator=(const ZoneKeeper&) = delete;
+  using ZoneCallback = std::function<void(std::shared_ptr<const Zone>)>;
+  ZoneUpdater(EventLoop& loop, ZoneCallback on_zone, BuildMode place = BuildMode::kThread);
+  ZoneUpdater(const ZoneUpdater&) = delete;
+  ZoneUpdater& operator=(const ZoneUpdater&) = delete;
 
-  void use(std::shared_ptr<const config::ZoneDocument> document);
-  void use(std::shared_ptr<const geo::Locator> locator);
+  void update_input(std::shared_ptr<const config::FleetZoneConfig> document);
+  void update_input(std::shared_ptr<const geo::Locator> locator);
   // Regions without a verdict are well.
-  void use(std::vector<wire::Verdict> verdicts);
+  void update_input(std::vector<wire::Verdict> verdicts);
   // The names of all regions that clients are to leave step by step.
-  void drain(std::vector<std::string> regions);
+  void set_draining_regions(std::vector<std::string> regions);
   // The map that the control plane's leader has made; nullptr: there is none, and the keeper makes its own.
-  void follow(std::shared_ptr<const steering::Map> leaders_map);
+  void set_leader_map(std::shared_ptr<const steering::SteeringMap> leaders_map);
   // At the start, when there is a locator: returns when the first zone has been taken, if there is a
   // document.
-  void begin();
+  void build_first_zone();
   // Returns true if the last zone reflects all inputs so far.
-  bool is_idle() const { return !new_locator_ && !is_geo_thread_busy_ && !is_making_; }
+  bool is_idle() const { return !new_locator_ && !is_geo_thread_busy_ && !is_building_; }
 
  private:
   // The inputs of a zone. The previous map is one of them, so that few clients move.
-  struct Sources {
-    std::shared_ptr<const config::ZoneDocument> document;
-    std::shared_ptr<const ClientAreas> areas;
+  struct BuildInputs {
+    std::shared_ptr<const config::FleetZoneConfig> document;
+    std::shared_ptr<const ClientAreaIndex> areas;
     std::vector<wire::Verdict> verdicts;
     std::vector<std::string> draining;
-    std::shared_ptr<const steering::Map> leaders_map;
-    std::shared_ptr<const steering::Map> map;  // the last one in use
-    bool has_changed = true;                   // more than the time and the verdicts
+    std::shared_ptr<const steering::SteeringMap> leaders_map;
+    std::shared_ptr<const steering::SteeringMap> map;  // the last one in use
+    bool has_changed = true;                           // more than the time and the verdicts
   };
-  struct Made {
-    Sources sources;
+  struct BuildResult {
+    BuildInputs sources;
     std::shared_ptr<const Zone> zone;  // nullptr: it would be the same
     bool is_settled = false;           // time changes nothing
   };
-  static Made make(Sources sources, std::int64_t now_ms);
-  void change();
-  void take(Made made);
+  static BuildResult build_zone(BuildInputs sources, std::int64_t now_ms);
+  void schedule_rebuild();
+  void on_zone_built(BuildResult made);
   void run_geo_work();
 
   EventLoop& loop_;
-  const Take take_;
-  Sources sources_;
+  const ZoneCallback on_zone_;
+  BuildInputs sources_;
   bool has_begun_ = false;
-  bool is_making_ = false;
-  bool has_waited_ = false;  // a change, for the zone that is being made
+  bool is_building_ = false;
+  bool rebuild_pending_ = false;  // a change, for the zone that is being made
   Timer step_;
   std::unique_ptr<BlockingThread> thread_;  // nullptr: the loop does all work
   // The waiting work of the second thread. Newer work replaces older work of the same kind.

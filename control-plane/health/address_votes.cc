@@ -15,17 +15,17 @@ namespace {
 using wire::AddressFault;
 
 // Verdicts list one reason for each fault, and must fit into a log entry.
-constexpr std::size_t kMostFaultReasonBytes = 200;
+constexpr std::size_t kMaxFaultReasonBytes = 200;
 
-bool has_opinion(const Statement& statement, const std::string& address) {
-  const wire::Observation& seen = *statement.what;
+bool has_opinion(const AttributedObservation& statement, const std::string& address) {
+  const wire::Observation& seen = *statement.observation;
   return seen.state != wire::RegionState::kDead && seen.faults &&
          std::find(seen.abstains.begin(), seen.abstains.end(), address) == seen.abstains.end();
 }
 
-const AddressFault* find_fault(const Statement& statement, const std::string& site,
+const AddressFault* find_fault(const AttributedObservation& statement, const std::string& site,
                                const std::string& address) {
-  const std::vector<AddressFault>& faults = *statement.what->faults;
+  const std::vector<AddressFault>& faults = *statement.observation->faults;
   const auto found = std::find_if(faults.begin(), faults.end(), [&](const AddressFault& each) {
     return each.address == address && each.site == site;
   });
@@ -34,16 +34,16 @@ const AddressFault* find_fault(const Statement& statement, const std::string& si
 
 // Returns the fault with the mildest state that any of its voters has seen, or nullopt without a majority.
 std::optional<AddressFault> vote_on(const std::string& site, const std::string& address,
-                                    std::span<const Statement> statements) {
+                                    std::span<const AttributedObservation> statements) {
   std::map<std::string_view, int> lead_by_region;  // observers that see the fault, less those that do not
   std::optional<AddressFault> mildest;
-  for (const Statement& each : statements) {
+  for (const AttributedObservation& each : statements) {
     if (!has_opinion(each, address)) continue;
     const AddressFault* const fault = find_fault(each, site, address);
-    lead_by_region[each.by->region] += fault != nullptr ? 1 : -1;
+    lead_by_region[each.report->region] += fault != nullptr ? 1 : -1;
     if (fault == nullptr || (mildest && mildest->state <= fault->state)) continue;
     mildest = *fault;
-    mildest->why = wire::fitting(each.by->observer + ": " + fault->why, kMostFaultReasonBytes);
+    mildest->why = wire::truncate_utf8(each.report->observer + ": " + fault->why, kMaxFaultReasonBytes);
   }
   const auto votes = static_cast<std::size_t>(std::count_if(
       lead_by_region.begin(), lead_by_region.end(), [](const auto& each) { return each.second > 0; }));
@@ -52,26 +52,27 @@ std::optional<AddressFault> vote_on(const std::string& site, const std::string& 
 
 }  // namespace
 
-std::optional<AddressCount> count_addresses(std::span<const Statement> others,
-                                            std::span<const Statement> own) {
+std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
+                                                     std::span<const AttributedObservation> own) {
   bool is_reached = false;
-  std::set<std::pair<std::string, std::string>> accused;  // site and address
+  std::set<std::pair<std::string, std::string>> reported_faults;  // site and address
   std::set<std::string> doubted;
-  for (const std::span<const Statement> statements : {others, own}) {
-    for (const Statement& each : statements) {
-      is_reached = is_reached || each.what->state != wire::RegionState::kDead;
-      doubted.insert(each.what->abstains.begin(), each.what->abstains.end());
-      if (!each.what->faults) continue;
-      for (const AddressFault& fault : *each.what->faults) accused.emplace(fault.site, fault.address);
+  for (const std::span<const AttributedObservation> statements : {others, own}) {
+    for (const AttributedObservation& each : statements) {
+      is_reached = is_reached || each.observation->state != wire::RegionState::kDead;
+      doubted.insert(each.observation->abstains.begin(), each.observation->abstains.end());
+      if (!each.observation->faults) continue;
+      for (const AddressFault& fault : *each.observation->faults)
+        reported_faults.emplace(fault.site, fault.address);
     }
   }
   if (!is_reached) return std::nullopt;
-  const auto has_voter = [](std::span<const Statement> statements, const std::string& address) {
+  const auto has_voter = [](std::span<const AttributedObservation> statements, const std::string& address) {
     return std::any_of(statements.begin(), statements.end(),
-                       [&](const Statement& each) { return has_opinion(each, address); });
+                       [&](const AttributedObservation& each) { return has_opinion(each, address); });
   };
-  AddressCount count;
-  for (const auto& [site, address] : accused) {
+  AddressVoteResult count;
+  for (const auto& [site, address] : reported_faults) {
     std::optional<AddressFault> fault = vote_on(site, address, has_voter(others, address) ? others : own);
     if (fault) count.faults.push_back(*std::move(fault));
   }
@@ -81,7 +82,7 @@ std::optional<AddressCount> count_addresses(std::span<const Statement> others,
   return count;
 }
 
-void normalize(std::vector<AddressFault>& faults) {
+void sort_and_dedup_faults(std::vector<AddressFault>& faults) {
   std::stable_sort(faults.begin(), faults.end(), [](const AddressFault& a, const AddressFault& b) {
     return std::tie(a.site, a.address, b.state) < std::tie(b.site, b.address, a.state);
   });
@@ -89,7 +90,7 @@ void normalize(std::vector<AddressFault>& faults) {
     return a.site == b.site && a.address == b.address;
   };
   faults.erase(std::unique(faults.begin(), faults.end(), is_same), faults.end());
-  if (faults.size() > wire::kMostFaults) faults.resize(wire::kMostFaults);
+  if (faults.size() > wire::kMaxFaults) faults.resize(wire::kMaxFaults);
 }
 
 }  // namespace meridian::control

@@ -11,13 +11,13 @@
 namespace meridian::control {
 
 // One observer's observation of one region.
-struct Statement {
-  const Witness* by;
-  const wire::Observation* what;
+struct AttributedObservation {
+  const ObserverReport* report;
+  const wire::Observation* observation;
 };
 
 // The votes on the addresses of one region.
-struct AddressCount {
+struct AddressVoteResult {
   std::vector<wire::AddressFault> faults;  // sorted by site and address
   std::vector<std::string> undecided;      // addresses on which every observer abstains; sorted
 };
@@ -26,10 +26,10 @@ struct AddressCount {
 // an opinion on the address, and a fault needs the majority of those votes. The region's own observers vote
 // only if no other does, as in a fleet of one region. Returns nullopt if no observer reaches the region.
 // Pure.
-std::optional<AddressCount> count_addresses(std::span<const Statement> others,
-                                            std::span<const Statement> own);
+std::optional<AddressVoteResult> count_address_votes(std::span<const AttributedObservation> others,
+                                                     std::span<const AttributedObservation> own);
 
 // Sorts faults as verdicts have them, and keeps the worst of each site and address.
-void normalize(std::vector<wire::AddressFault>& faults);
+void sort_and_dedup_faults(std::vector<wire::AddressFault>& faults);
 
 }  // namespace meridian::control

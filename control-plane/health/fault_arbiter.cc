@@ -29,8 +29,8 @@ bool has_address_left(const wire::Verdict& verdict, const std::vector<std::strin
 
 }  // namespace
 
-void prefer_own_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
-                       const RegionAddresses& regions) {
+void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
+                                 const RegionAddresses& regions) {
   for (const bool is_ipv6 : {false, true}) {
     std::size_t living = 0;
     bool has_address = false;
@@ -51,7 +51,7 @@ void prefer_own_faults(std::vector<wire::Verdict>& in_force, std::span<const wir
       std::erase_if(verdict.faults, is_of_family);
       std::copy_if(replacement.faults.begin(), replacement.faults.end(), std::back_inserter(verdict.faults),
                    is_of_family);
-      normalize(verdict.faults);
+      sort_and_dedup_faults(verdict.faults);
     }
   }
 }

@@ -19,7 +19,7 @@ using RegionAddresses = std::map<std::string, std::vector<std::string>>;  // IP 
 //   that family in both directions.
 //
 // `in_force` is the result of OwnVerdicts::with(), and `own` that of OwnVerdicts::all(). Pure.
-void prefer_own_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
-                       const RegionAddresses& regions);
+void prefer_local_address_faults(std::vector<wire::Verdict>& in_force, std::span<const wire::Verdict> own,
+                                 const RegionAddresses& regions);
 
 }  // namespace meridian::control

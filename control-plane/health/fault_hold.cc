@@ -4,7 +4,7 @@
 
 namespace meridian::control {
 
-void FaultHold::follow(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms) {
+void FaultHysteresis::update_histories(const std::vector<wire::AddressFault>& in_force, std::int64_t now_ms) {
   std::erase_if(histories_, [&](const auto& each) { return now_ms - each.second.in_force_ms > kRelapseMs; });
   std::map<std::pair<std::string, std::string>, History> before = histories_;
   for (auto& [key, history] : histories_) history.is_in_force = false;
@@ -13,7 +13,7 @@ void FaultHold::follow(const std::vector<wire::AddressFault>& in_force, std::int
     History& history = found->second;
     if (is_new || !before[found->first].is_in_force) {
       const bool is_relapse = !is_new && fault.state != wire::AddressState::kDraining;
-      history.hold_ms = is_relapse ? std::clamp(2 * history.hold_ms, kFirstHoldMs, kMostHoldMs) : 0;
+      history.hold_ms = is_relapse ? std::clamp(2 * history.hold_ms, kFirstHoldMs, kMaxHoldMs) : 0;
       history.voted_ms = now_ms;
     }
     history.is_in_force = true;
@@ -21,10 +21,10 @@ void FaultHold::follow(const std::vector<wire::AddressFault>& in_force, std::int
   }
 }
 
-std::vector<wire::AddressFault> FaultHold::next(const std::vector<wire::AddressFault>& in_force,
-                                                const std::optional<AddressCount>& count,
-                                                std::int64_t settle_ms, std::int64_t now_ms) {
-  follow(in_force, now_ms);
+std::vector<wire::AddressFault> FaultHysteresis::update_faults(
+    const std::vector<wire::AddressFault>& in_force, const std::optional<AddressVoteResult>& count,
+    std::int64_t settle_ms, std::int64_t now_ms) {
+  update_histories(in_force, now_ms);
   std::vector<wire::AddressFault> faults = count ? count->faults : std::vector<wire::AddressFault>();
   for (const wire::AddressFault& fault : in_force) {
     History& history = histories_[{fault.site, fault.address}];
@@ -37,7 +37,7 @@ std::vector<wire::AddressFault> FaultHold::next(const std::vector<wire::AddressF
     if (!is_voted && now_ms - history.voted_ms < std::max(settle_ms, history.hold_ms))
       faults.push_back(fault);
   }
-  normalize(faults);
+  sort_and_dedup_faults(faults);
   return faults;
 }
 

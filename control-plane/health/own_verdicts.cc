@@ -11,39 +11,40 @@ namespace {
 using wire::RegionState;
 
 // An ill region may serve, and one that some cannot reach does.
-Count of_death(Count count) {
+VoteTally reduce_to_dead_or_alive(VoteTally count) {
   if (count.state == RegionState::kIll) count.state = RegionState::kUp;
   count.unreachable_from.clear();
   return count;
 }
 
 // The own faults include those that were adopted from the leader, and replace them while it is not heard.
-void merge_faults(const wire::Verdict& own, bool is_leader_heard,
+void merge_faults(const wire::Verdict& own, bool is_leader_reachable,
                   std::map<std::string, wire::Verdict, std::less<>>& in_force) {
   if (own.faults.empty() && !in_force.contains(own.region)) return;
   wire::Verdict& verdict = in_force[own.region];
   verdict.region = own.region;
   if (verdict.state == RegionState::kDead) return;
-  if (!is_leader_heard) verdict.faults.clear();
+  if (!is_leader_reachable) verdict.faults.clear();
   verdict.faults.insert(verdict.faults.end(), own.faults.begin(), own.faults.end());
-  normalize(verdict.faults);
+  sort_and_dedup_faults(verdict.faults);
 }
 
 }  // namespace
 
-OwnVerdicts::OwnVerdicts() : judge_(1000, kListenMs) {}
+LocalHealthVerdicts::LocalHealthVerdicts() : hysteresis_(1000, kWarmupMs) {}
 
-void OwnVerdicts::adopt_faults(const wire::Verdict& verdict) {
+void LocalHealthVerdicts::import_faults(const wire::Verdict& verdict) {
   if (verdict.faults.empty()) return;
   wire::Verdict& own = known_[verdict.region].verdict;
   own.region = verdict.region;
   if (own.state == RegionState::kDead) return;
   own.faults.insert(own.faults.end(), verdict.faults.begin(), verdict.faults.end());
-  normalize(own.faults);
+  sort_and_dedup_faults(own.faults);
 }
 
 // Drops the faults that no name server can vote on, and that the leader does not have.
-void OwnVerdicts::heed_faults(std::span<const wire::Verdict> leaders, Known& known) {
+void LocalHealthVerdicts::drop_unconfirmed_faults(std::span<const wire::Verdict> leaders,
+                                                  RegionRecord& known) {
   const auto leader = std::find_if(leaders.begin(), leaders.end(), [&](const wire::Verdict& each) {
     return each.region == known.verdict.region;
   });
@@ -57,19 +58,19 @@ void OwnVerdicts::heed_faults(std::span<const wire::Verdict> leaders, Known& kno
   });
 }
 
-void OwnVerdicts::adopt(std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
+void LocalHealthVerdicts::import_verdicts(std::span<const wire::Verdict> verdicts, std::int64_t now_ms) {
   for (const wire::Verdict& verdict : verdicts) {
-    adopt_faults(verdict);
+    import_faults(verdict);
     if (verdict.state != RegionState::kDead) continue;
-    Known& known = known_[verdict.region];
+    RegionRecord& known = known_[verdict.region];
     known.is_overruled = false;
     if (known.verdict.state != RegionState::kDead) known = {verdict, now_ms, known.has_votes};
   }
 }
 
-void OwnVerdicts::heed(std::span<const wire::Verdict> leaders) {
+void LocalHealthVerdicts::apply_leader_verdicts(std::span<const wire::Verdict> leaders) {
   for (auto& [region, known] : known_) {
-    heed_faults(leaders, known);
+    drop_unconfirmed_faults(leaders, known);
     if (known.has_votes || known.verdict.state != RegionState::kDead) continue;
     known.is_overruled =
         std::none_of(leaders.begin(), leaders.end(), [&name = region](const wire::Verdict& each) {
@@ -78,33 +79,34 @@ void OwnVerdicts::heed(std::span<const wire::Verdict> leaders) {
   }
 }
 
-bool OwnVerdicts::count(std::span<const Witness> witnesses, std::span<const std::string> regions,
-                        std::int64_t now_ms) {
+bool LocalHealthVerdicts::count_votes(std::span<const ObserverReport> witnesses,
+                                      std::span<const std::string> regions, std::int64_t now_ms) {
   const std::set<std::string, std::less<>> names(regions.begin(), regions.end());
-  judge_.keep_only(names);
+  hysteresis_.retain_regions(names);
   bool has_changed = std::erase_if(known_, [&](const auto& each) { return !names.contains(each.first); }) > 0;
-  Poll::Regions dead;
+  HealthVoteCounter::Regions dead;
   for (const auto& [region, known] : known_) {
     if (known.verdict.state == RegionState::kDead && !known.is_overruled) dead.insert(region);
   }
-  const Poll poll(witnesses, std::move(dead));
+  const HealthVoteCounter poll(witnesses, std::move(dead));
   for (const std::string& region : names) {
-    const Count count = of_death(poll.of(region));
+    const VoteTally count = reduce_to_dead_or_alive(poll.tally_region(region));
     const auto known = known_.find(region);
     const bool is_known = known != known_.end();
-    if (is_known && known->second.has_votes == count.is_open) {
-      Known& own = known->second;
-      own.has_votes = !count.is_open;
+    if (is_known && known->second.has_votes == count.is_inconclusive) {
+      RegionRecord& own = known->second;
+      own.has_votes = !count.is_inconclusive;
       // Whoever votes from now on may agree with the leader.
       if (own.is_overruled && own.has_votes && count.state != RegionState::kDead)
         own = {{region, RegionState::kUp, {}, own.verdict.relapses, count.votes}, now_ms, true};
       own.is_overruled = false;
       has_changed = true;
     }
-    const auto verdict = judge_.consider(region, is_known ? &known->second.verdict : nullptr,
-                                         is_known ? now_ms - known->second.since_ms : 0, count, now_ms);
+    const auto verdict =
+        hysteresis_.next_verdict(region, is_known ? &known->second.verdict : nullptr,
+                                 is_known ? now_ms - known->second.since_ms : 0, count, now_ms);
     if (!verdict && !is_known) continue;
-    Known& own = known_[region];
+    RegionRecord& own = known_[region];
     own.undecided = count.addresses ? std::optional(count.addresses->undecided) : std::nullopt;
     if (!verdict) continue;
     if (!verdict->only_changes_faults(own.verdict)) {
@@ -118,7 +120,7 @@ bool OwnVerdicts::count(std::span<const Witness> witnesses, std::span<const std:
   return has_changed;
 }
 
-std::vector<wire::Verdict> OwnVerdicts::all() const {
+std::vector<wire::Verdict> LocalHealthVerdicts::local_verdicts() const {
   std::vector<wire::Verdict> all;
   for (const auto& [region, known] : known_) {
     if (!known.is_overruled) all.push_back(known.verdict);
@@ -126,18 +128,18 @@ std::vector<wire::Verdict> OwnVerdicts::all() const {
   return all;
 }
 
-std::vector<wire::Verdict> OwnVerdicts::with(std::span<const wire::Verdict> leaders,
-                                             bool is_leader_heard) const {
+std::vector<wire::Verdict> LocalHealthVerdicts::merged_with_leader(std::span<const wire::Verdict> leaders,
+                                                                   bool is_leader_reachable) const {
   std::map<std::string, wire::Verdict, std::less<>> in_force;
   for (const wire::Verdict& verdict : leaders) {
-    if (verdict.state != RegionState::kDead || is_leader_heard) in_force.emplace(verdict.region, verdict);
+    if (verdict.state != RegionState::kDead || is_leader_reachable) in_force.emplace(verdict.region, verdict);
   }
   for (const auto& [region, known] : known_) {
     if (known.verdict.state != RegionState::kDead) {
-      merge_faults(known.verdict, is_leader_heard, in_force);
+      merge_faults(known.verdict, is_leader_reachable, in_force);
       continue;
     }
-    if (known.has_votes || (!is_leader_heard && !known.is_overruled))
+    if (known.has_votes || (!is_leader_reachable && !known.is_overruled))
       in_force.insert_or_assign(region, known.verdict);
   }
   std::vector<wire::Verdict> all;

@@ -15,16 +15,16 @@
 namespace meridian::control {
 
 // The votes about one region, and what follows from them.
-struct Count {
+struct VoteTally {
   // No region votes, or only one that may not decide alone: the previous verdict stays.
-  bool is_open = true;
+  bool is_inconclusive = true;
   // No further votes are needed: several regions vote, or the region in question no longer reports.
-  bool is_sure = false;
+  bool is_conclusive = false;
   wire::RegionState state = wire::RegionState::kUp;
-  std::vector<std::string> unreachable_from;  // regions; none while the region is dead
-  std::vector<wire::Vote> votes;              // by region
-  std::vector<std::string> abstain;           // observers that see too little themselves
-  std::optional<AddressCount> addresses;      // nullopt if no observer reaches the region
+  std::vector<std::string> unreachable_from;   // regions; none while the region is dead
+  std::vector<wire::Vote> votes;               // by region
+  std::vector<std::string> abstain;            // observers that see too little themselves
+  std::optional<AddressVoteResult> addresses;  // nullopt if no observer reaches the region
 };
 
 // Counts the findings of observers. Each region has one vote, by the majority of its observers. A region is
@@ -35,28 +35,29 @@ struct Count {
 // itself, and abstains. An "ill" or "dead" from observers in a region that is dead for the fleet counts only
 // where no other region votes: when it was cut off and returns, they need some time to find the others alive.
 // Pure; lives no longer than the witnesses.
-class Poll {
+class HealthVoteCounter {
  public:
   using Regions = std::set<std::string, std::less<>>;
 
   // `dead`: the regions that are dead by the verdicts in force.
-  explicit Poll(std::span<const Witness> witnesses, Regions dead = {});
-  Count of(std::string_view region) const;
+  explicit HealthVoteCounter(std::span<const ObserverReport> witnesses, Regions dead = {});
+  VoteTally tally_region(std::string_view region) const;
 
  private:
-  using Statements = std::vector<Statement>;
+  using Observations = std::vector<AttributedObservation>;
 
-  const Statements& about(std::string_view region) const;
-  bool has_living_voice(std::string_view region) const;
-  bool is_known(std::string_view region, wire::RegionState as, std::string_view without) const;
-  bool is_lost(const Witness& witness, std::string_view accused, wire::RegionState as) const;
-  Statements from_inside(std::string_view region) const;
-  bool accuses(std::string_view region, std::string_view other) const;
-  void weigh_single(std::string_view region, bool sees_outside, Count& count) const;
+  const Observations& observations_of_region(std::string_view region) const;
+  bool has_voter_in_live_region(std::string_view region) const;
+  bool is_known_reachable(std::string_view region, wire::RegionState as, std::string_view without) const;
+  bool is_observer_isolated(const ObserverReport& witness, std::string_view accused,
+                            wire::RegionState as) const;
+  Observations internal_observations(std::string_view region) const;
+  bool reports_other_dead(std::string_view region, std::string_view other) const;
+  void evaluate_single_vote(std::string_view region, bool sees_outside, VoteTally& count) const;
 
   const Regions dead_;
-  std::map<std::string, Statements, std::less<>> about_;
-  std::map<std::string, std::vector<const Witness*>, std::less<>> witnesses_;  // by their own region
+  std::map<std::string, Observations, std::less<>> about_;
+  std::map<std::string, std::vector<const ObserverReport*>, std::less<>> witnesses_;  // by their own region
 };
 
 }  // namespace meridian::control

@@ -6,34 +6,38 @@
 
 namespace meridian::control {
 
-DrainKeeper::DrainKeeper(EventLoop& loop, ClusterLog& log, const Leadership& leadership)
-    : loop_(loop), log_(log), leadership_(leadership), timer_(loop, [this] { look(*log_.state()); }) {
-  log_.add(*this);
+DrainExpiryController::DrainExpiryController(EventLoop& loop, ClusterLog& log,
+                                             const LeaderElection& leadership)
+    : loop_(loop),
+      log_(log),
+      leadership_(leadership),
+      timer_(loop, [this] { check_expired_drains(*log_.state()); }) {
+  log_.add_observer(*this);
 }
 
-DrainKeeper::~DrainKeeper() { log_.remove(*this); }
+DrainExpiryController::~DrainExpiryController() { log_.remove_observer(*this); }
 
-void DrainKeeper::look(const State& state) {
-  const KeptDrain* next = nullptr;
+void DrainExpiryController::check_expired_drains(const ClusterState& state) {
+  const DrainRecord* next = nullptr;
   for (const auto& [region, kept] : state.steering().drains()) {
     if (kept.drain.until_ms && (next == nullptr || *kept.drain.until_ms < *next->drain.until_ms))
       next = &kept;
   }
   if (next == nullptr) return timer_.cancel();
   const std::int64_t rest_ms = *next->drain.until_ms - loop_.wall_ms();
-  if (rest_ms <= 0 && !is_writing_ && leadership_.may_write()) end(next->drain);
-  timer_.arm(rest_ms <= 0 ? kLookMs : std::min(rest_ms, kLookMs));
+  if (rest_ms <= 0 && !is_writing_ && leadership_.may_write()) end_drain(next->drain);
+  timer_.arm(rest_ms <= 0 ? kCheckIntervalMs : std::min(rest_ms, kCheckIntervalMs));
 }
 
-void DrainKeeper::end(wire::RegionDrain drain) {
-  Command command;
+void DrainExpiryController::end_drain(wire::RegionDrain drain) {
+  LogCommand command;
   command.kind = wire::kRegionDrainKind;
   drain.draining = false;
   command.payload = serialize(drain);
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   is_writing_ = true;
-  log_.append(std::move(command), [this, region = drain.region](const Result<Receipt>& receipt) {
+  log_.append(std::move(command), [this, region = drain.region](const Result<AppendReceipt>& receipt) {
     is_writing_ = false;
     if (receipt)
       std::fprintf(stderr, "meridian-control: the drain of region %s has ended, and its clients return\n",

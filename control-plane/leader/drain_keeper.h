@@ -6,27 +6,27 @@
 namespace meridian::control {
 
 // Ends the drains of regions whose time is over, by the leader's clock. On the log's loop.
-class DrainKeeper final : private LogObserver {
+class DrainExpiryController final : private LogObserver {
  public:
-  DrainKeeper(EventLoop& loop, ClusterLog& log, const Leadership& leadership);
-  ~DrainKeeper();
-  DrainKeeper(const DrainKeeper&) = delete;
-  DrainKeeper& operator=(const DrainKeeper&) = delete;
+  DrainExpiryController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership);
+  ~DrainExpiryController();
+  DrainExpiryController(const DrainExpiryController&) = delete;
+  DrainExpiryController& operator=(const DrainExpiryController&) = delete;
 
  private:
   // While another node leads, or the clock may be set.
-  static constexpr std::int64_t kLookMs = 1000;
+  static constexpr std::int64_t kCheckIntervalMs = 1000;
 
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry>) override {
-    look(*state);
+  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
+    check_expired_drains(*state);
   }
-  void on_reset(const std::shared_ptr<const State>& state) override { look(*state); }
-  void look(const State& state);
-  void end(wire::RegionDrain drain);
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override { check_expired_drains(*state); }
+  void check_expired_drains(const ClusterState& state);
+  void end_drain(wire::RegionDrain drain);
 
   EventLoop& loop_;
   ClusterLog& log_;
-  const Leadership& leadership_;
+  const LeaderElection& leadership_;
   bool is_writing_ = false;
   Timer timer_;
 };

@@ -33,8 +33,8 @@ bool takes_part(const EdgeRecord& edge, const JoinedRegions& regions) {
   return !edge.draining || !regions.find(edge.region)->second;
 }
 
-Poll::Regions dead_regions(const Verdicts& verdicts) {
-  Poll::Regions dead;
+HealthVoteCounter::Regions dead_regions(const RegionVerdicts& verdicts) {
+  HealthVoteCounter::Regions dead;
   for (const auto& [region, kept] : verdicts.regions()) {
     if (kept.verdict.state == wire::RegionState::kDead) dead.insert(region);
   }
@@ -43,32 +43,32 @@ Poll::Regions dead_regions(const Verdicts& verdicts) {
 
 }  // namespace
 
-HealthController::HealthController(EventLoop& loop, ClusterLog& log, const Leadership& leadership,
+HealthController::HealthController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
                                    EdgeReports& reports, std::int64_t listen_ms)
     : loop_(loop),
       log_(log),
       leadership_(leadership),
       reports_(reports),
-      judge_(health::Rules().interval_ms, listen_ms),
+      hysteresis_(health::HealthCheckRules().interval_ms, listen_ms),
       timer_(loop, [this] { tick(); }),
       soon_(loop, [this] { tick(); }) {
-  reports_.observe(*this);
+  reports_.add_observer(*this);
 }
 
-HealthController::~HealthController() { reports_.forget(*this); }
+HealthController::~HealthController() { reports_.remove_observer(*this); }
 
-void HealthController::use(const std::optional<health::Rules>& rules) {
+void HealthController::set_rules(const std::optional<health::HealthCheckRules>& rules) {
   rules_ = rules;
   timer_.cancel();
   soon_.cancel();
   if (!rules_) return;
-  judge_.use_interval(rules_->interval_ms);
+  hysteresis_.set_probe_interval(rules_->interval_ms);
   timer_.arm(kTickMs);
 }
 
 void HealthController::on_report(const std::string& edge) {
   if (!rules_ || soon_.armed()) return;
-  const auto& sight = reports_.find(edge)->report.sight;
+  const auto& sight = reports_.find(edge)->report.health_view;
   const bool accuses =
       sight && std::any_of(sight->regions.begin(), sight->regions.end(), [](const wire::Observation& each) {
         return each.state != wire::RegionState::kUp || (each.faults && !each.faults->empty());
@@ -76,22 +76,23 @@ void HealthController::on_report(const std::string& edge) {
   if (accuses) soon_.arm(kSoonMs);
 }
 
-void HealthController::on_news() {
+void HealthController::on_probe_update() {
   if (rules_ && !soon_.armed()) soon_.arm(kSoonMs);
 }
 
-std::vector<Witness> HealthController::witnesses() const {
-  std::vector<Witness> witnesses = nodes_ ? nodes_() : std::vector<Witness>();
+std::vector<ObserverReport> HealthController::collect_observer_reports() const {
+  std::vector<ObserverReport> observer_reports = nodes_ ? nodes_() : std::vector<ObserverReport>();
   const std::int64_t now_ms = loop_.clock().mono_ms();
   const Membership& members = log_.state()->members();
   const JoinedRegions joined = joined_regions(members);
   for (const auto& [name, record] : members.edges()) {
-    const EdgeReports::Known* const known = takes_part(record, joined) ? reports_.find(name) : nullptr;
-    if (known == nullptr || !known->report.sight) continue;
-    auto witness = witness_of(name, record.region, *known->report.sight, now_ms - known->heard_ms);
-    if (witness) witnesses.push_back(*std::move(witness));
+    const EdgeReports::EdgeStatus* const known = takes_part(record, joined) ? reports_.find(name) : nullptr;
+    if (known == nullptr || !known->report.health_view) continue;
+    auto witness =
+        make_observer_report(name, record.region, *known->report.health_view, now_ms - known->received_ms);
+    if (witness) observer_reports.push_back(*std::move(witness));
   }
-  return witnesses;
+  return observer_reports;
 }
 
 std::vector<RegionHealth> HealthController::regions() const {
@@ -103,19 +104,19 @@ std::vector<RegionHealth> HealthController::regions() const {
     region.has_joined = region.has_joined || record.has_joined();
     if (!record.has_joined() || record.draining) continue;
     ++region.edges;
-    const EdgeReports::Known* const known = reports_.find(name);
-    if (known == nullptr || reports_.is_silent(name, now_ms)) continue;
-    ++region.heard;
+    const EdgeReports::EdgeStatus* const known = reports_.find(name);
+    if (known == nullptr || reports_.has_stopped_reporting(name, now_ms)) continue;
+    ++region.reporting_edges;
     const std::optional<bool> reaches =
-        known->report.sight ? known->report.sight->reaches_origin : std::nullopt;
+        known->report.health_view ? known->report.health_view->reaches_origin : std::nullopt;
     if (reaches) region.reaches_origin = region.reaches_origin.value_or(false) || *reaches;
   }
-  const std::vector<Witness> witnesses = this->witnesses();
-  const Poll poll(witnesses, dead_regions(log_.state()->verdicts()));
+  const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
+  const HealthVoteCounter poll(observer_reports, dead_regions(log_.state()->verdicts()));
   std::vector<RegionHealth> all;
   for (auto& [name, region] : regions) {
     region.name = name;
-    region.count = poll.of(name);
+    region.count = poll.tally_region(name);
     all.push_back(std::move(region));
   }
   return all;
@@ -123,38 +124,38 @@ std::vector<RegionHealth> HealthController::regions() const {
 
 void HealthController::tick() {
   timer_.arm(kTickMs);
-  const State& state = *log_.state();
-  const bool may_write = leadership_.leads() && log_.is_current() && state.epoch() == leadership_.epoch();
-  const std::vector<Witness> witnesses = this->witnesses();
-  const Poll poll(witnesses, dead_regions(state.verdicts()));
+  const ClusterState& state = *log_.state();
+  const bool may_write = leadership_.is_leader() && log_.is_current() && state.epoch() == leadership_.epoch();
+  const std::vector<ObserverReport> observer_reports = this->collect_observer_reports();
+  const HealthVoteCounter poll(observer_reports, dead_regions(state.verdicts()));
   const JoinedRegions regions = joined_regions(state.members());
-  judge_.keep_only(regions);
+  hysteresis_.retain_regions(regions);
   const std::int64_t now_ms = loop_.clock().mono_ms();
   if (log_.is_current()) {
-    if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) judge_.listen_again();
+    if (current_ms_ != 0 && now_ms - current_ms_ > kCutOffMs) hysteresis_.restart_warmup();
     current_ms_ = now_ms;
   }
   for (const auto& [region, serves] : regions) {
-    const KeptVerdict* const kept = state.verdicts().find(region);
+    const VerdictRecord* const kept = state.verdicts().find(region);
     const std::int64_t age_ms = kept == nullptr ? 0 : loop_.clock().wall_ms() - kept->since_ms;
-    const auto verdict =
-        judge_.consider(region, kept == nullptr ? nullptr : &kept->verdict, age_ms, poll.of(region), now_ms);
-    if (verdict && may_write && !appending_.contains(region)) append(*verdict);
+    const auto verdict = hysteresis_.next_verdict(region, kept == nullptr ? nullptr : &kept->verdict, age_ms,
+                                                  poll.tally_region(region), now_ms);
+    if (verdict && may_write && !appending_.contains(region)) append_verdict(*verdict);
   }
 }
 
-void HealthController::append(const wire::Verdict& verdict) {
-  Command command;
+void HealthController::append_verdict(const wire::Verdict& verdict) {
+  LogCommand command;
   command.kind = "verdict";
   command.payload = serialize(verdict);
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   appending_.insert(verdict.region);
   // After a failed append, the next tick decides again.
-  log_.append(std::move(command), [this, verdict](const Result<Receipt>& receipt) {
+  log_.append(std::move(command), [this, verdict](const Result<AppendReceipt>& receipt) {
     appending_.erase(verdict.region);
     if (!receipt) return;
-    ++written_[static_cast<std::size_t>(verdict.state)];
+    ++verdicts_written_[static_cast<std::size_t>(verdict.state)];
     const std::string faults = verdict.faults.empty() ? "" : "; " + wire::describe(verdict.faults);
     std::fprintf(stderr, "meridian-control: region %s is %s%s%s; `meridian why %s` says why\n",
                  verdict.region.c_str(), std::string(name_of(verdict.state)).c_str(),

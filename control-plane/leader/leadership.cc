@@ -15,66 +15,67 @@ constexpr std::int64_t kLastRetryMs = 16 * kFirstRetryMs;
 
 }  // namespace
 
-Leadership::Leadership(EventLoop& loop, Store& store, ClusterLog& log, const Window& window, Aids aids)
+LeaderElection::LeaderElection(EventLoop& loop, LogStore& store, ClusterLog& log,
+                               const RetentionWindow& window, Options options)
     : loop_(loop),
       store_(store),
       log_(log),
       window_(window),
-      aids_(std::move(aids)),
+      options_(std::move(options)),
       checkpoint_(log.state()),
       timer_(loop, [this] { on_timer(); }),
-      retry_(loop, [this] { compact(); }) {
-  log_.add(*this);
+      retry_(loop, [this] { compact_log(); }) {
+  log_.add_observer(*this);
 }
 
-Leadership::~Leadership() { log_.remove(*this); }
+LeaderElection::~LeaderElection() { log_.remove_observer(*this); }
 
-void Leadership::start() { try_to_lead(); }
+void LeaderElection::start() { try_acquire_lease(); }
 
-void Leadership::on_timer() {
+void LeaderElection::on_timer() {
   if (resigned_) return;
   // A leader that cannot follow the log cannot judge what it writes. Another node should lead; only a
   // restart of this one helps.
-  if (log_.is_stuck()) return resign([] {});
-  if (!lease_) return try_to_lead();
-  if (loop_.clock().mono_ms() - kept_ms_ >= store_.lease_ms()) step_down();
-  if (lease_) keep();
-  if (lease_ && !announced_ && !announcing_) announce();
+  if (log_.has_fatal_error()) return resign([] {});
+  if (!lease_) return try_acquire_lease();
+  if (loop_.clock().mono_ms() - renewed_ms_ >= store_.lease_ttl_ms()) step_down();
+  if (lease_) renew_lease();
+  if (lease_ && !announced_ && !announcing_) announce_leadership();
 }
 
-void Leadership::try_to_lead() {
-  kept_ms_ = loop_.clock().mono_ms();
-  store_.acquire(log_.node(), [this](Result<Lease> lease) { on_lease(std::move(lease)); });
+void LeaderElection::try_acquire_lease() {
+  renewed_ms_ = loop_.clock().mono_ms();
+  store_.acquire_lease(log_.node(), [this](Result<Lease> lease) { on_lease(std::move(lease)); });
 }
 
-void Leadership::on_lease(Result<Lease> lease) {
+void LeaderElection::on_lease(Result<Lease> lease) {
   if (resigned_) {
-    if (lease) store_.release(*lease, [](Result<void>) {});
+    if (lease) store_.release_lease(*lease, [](Result<void>) {});
     return;
   }
   if (!lease) {
     // Nodes that wait for the same lease to expire must not all come at once.
-    const std::int64_t pause_ms = std::max<std::int64_t>(store_.lease_ms() / 4, 10);
+    const std::int64_t pause_ms = std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10);
     timer_.arm(pause_ms / 2 +
                static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(pause_ms)));
     return;
   }
   lease_ = *std::move(lease);
-  ++terms_;
+  ++term_count_;
   announced_ = false;
-  timer_.arm(std::max<std::int64_t>(store_.lease_ms() / 3, 10));
-  announce();
-  compact();
+  timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 3, 10));
+  announce_leadership();
+  compact_log();
 }
 
-void Leadership::announce() {
-  Command command;
+void LeaderElection::announce_leadership() {
+  LogCommand command;
   command.kind = "leader";
   wire::JsonWriter(command.payload).begin_object().key("node").string(log_.node()).end_object();
   command.author = log_.node();
   command.epoch = lease_->epoch;
   announcing_ = true;
-  log_.append(std::move(command), [this, epoch = lease_->epoch](const Result<Receipt>& receipt) {
+  log_.append(std::move(command), [this, epoch = lease_->epoch](const Result<AppendReceipt>& receipt) {
     announcing_ = false;
     if (epoch != this->epoch()) return;
     announced_ = receipt.has_value();
@@ -83,76 +84,77 @@ void Leadership::announce() {
   });
 }
 
-void Leadership::keep() {
-  const std::int64_t asked_ms = loop_.clock().mono_ms();
-  store_.keep(*lease_, [this, asked_ms, epoch = lease_->epoch](Result<void> kept) {
+void LeaderElection::renew_lease() {
+  const std::int64_t sent_ms = loop_.clock().mono_ms();
+  store_.renew_lease(*lease_, [this, sent_ms, epoch = lease_->epoch](Result<void> kept) {
     if (epoch != this->epoch()) return;
     if (kept) {
       // Answers may come in another order than the requests.
-      kept_ms_ = std::max(kept_ms_, asked_ms);
+      renewed_ms_ = std::max(renewed_ms_, sent_ms);
     } else if (kept.error().code == ErrorCode::kRefused) {
       step_down();
     }
   });
-  timer_.arm(std::max<std::int64_t>(store_.lease_ms() / 3, 10));
+  timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 3, 10));
 }
 
-void Leadership::step_down() {
+void LeaderElection::step_down() {
   // A store whose leases do not expire grants the next one only when this one has been given back.
-  store_.release(*std::exchange(lease_, std::nullopt), [](Result<void>) {});
-  timer_.arm(std::max<std::int64_t>(store_.lease_ms() / 4, 10));
+  store_.release_lease(*std::exchange(lease_, std::nullopt), [](Result<void>) {});
+  timer_.arm(std::max<std::int64_t>(store_.lease_ttl_ms() / 4, 10));
 }
 
-void Leadership::resign(std::function<void()> done) {
+void LeaderElection::resign(std::function<void()> done) {
   resigned_ = true;
   timer_.cancel();
   if (!lease_) return loop_.post(std::move(done));
   const Lease lease = *std::exchange(lease_, std::nullopt);
-  store_.release(lease, [done = std::move(done)](Result<void>) { done(); });
+  store_.release_lease(lease, [done = std::move(done)](Result<void>) { done(); });
 }
 
 // --- compacting
 
 // On every node: the next leader has to know the size of the log, and the leader before may have failed to
 // compact it.
-void Leadership::on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) {
-  for (const Entry& entry : entries) bytes_ += entry.payload.size();
+void LeaderElection::on_entries(const std::shared_ptr<const ClusterState>& state,
+                                std::span<const LogEntry> entries) {
+  for (const LogEntry& entry : entries) bytes_ += entry.payload.size();
   const bool is_due = state->seq() >= checkpoint_->seq() + window_.entries || bytes_ >= window_.bytes;
   if (!is_due || compacting_) return;
-  base_ = std::exchange(checkpoint_, state);
+  pending_snapshot_ = std::exchange(checkpoint_, state);
   bytes_ = 0;
-  compact();
+  compact_log();
 }
 
-void Leadership::on_reset(const std::shared_ptr<const State>& state) {
+void LeaderElection::on_reset(const std::shared_ptr<const ClusterState>& state) {
   // Another node has compacted the log further than this base.
-  base_ = nullptr;
+  pending_snapshot_ = nullptr;
   checkpoint_ = state;
   bytes_ = 0;
 }
 
-void Leadership::compact() {
-  if (!lease_ || compacting_ || base_ == nullptr) return;
+void LeaderElection::compact_log() {
+  if (!lease_ || compacting_ || pending_snapshot_ == nullptr) return;
   compacting_ = true;
   // Writing a large state takes some 100 ms, in which no stream would get its events.
-  const auto write = [base = base_] { return base->to_text(); };
-  const auto replace = [this, seq = base_->seq()](std::string text) {
+  const auto write = [base = pending_snapshot_] { return base->to_text(); };
+  const auto replace = [this, seq = pending_snapshot_->seq()](std::string text) {
     store_.compact({seq, std::move(text)}, [this](const Result<void>& done) { on_compacted(done); });
   };
-  if (aids_.thread == nullptr) return replace(write());
-  aids_.thread->ask(write, replace);
+  if (options_.thread == nullptr) return replace(write());
+  options_.thread->submit_job(write, replace);
 }
 
-void Leadership::on_compacted(const Result<void>& done) {
+void LeaderElection::on_compacted(const Result<void>& done) {
   compacting_ = false;
   if (done) {
     ++compactions_;
     retry_ms_ = 0;
-    base_ = nullptr;
+    pending_snapshot_ = nullptr;
     return;
   }
   ++failed_compactions_;
-  if (retry_ms_ == 0 && aids_.complain) aids_.complain(done.error().context);
+  if (retry_ms_ == 0 && options_.on_compaction_error) options_.on_compaction_error(done.error().context);
   retry_ms_ = std::clamp(2 * retry_ms_, kFirstRetryMs, kLastRetryMs);
   retry_.arm(retry_ms_);
 }

@@ -5,27 +5,28 @@
 
 namespace meridian::control {
 
-LoadKeeper::LoadKeeper(EventLoop& loop, ClusterLog& log, const Leadership& leadership, EdgeReports& reports)
+ClientLoadAggregator::ClientLoadAggregator(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
+                                           EdgeReports& reports)
     : loop_(loop),
       log_(log),
       leadership_(leadership),
       reports_(reports),
       written_ms_(loop.now_ms()),
-      timer_(loop, [this] { pass(); }) {
-  reports_.observe(*this);
-  load_.pass(loop_.wall_ms());
-  timer_.arm(kPassMs);
+      timer_(loop, [this] { update_load(); }) {
+  reports_.add_observer(*this);
+  load_.update_averages(loop_.wall_ms());
+  timer_.arm(kUpdateIntervalMs);
 }
 
-LoadKeeper::~LoadKeeper() { reports_.forget(*this); }
+ClientLoadAggregator::~ClientLoadAggregator() { reports_.remove_observer(*this); }
 
-void LoadKeeper::on_report(const std::string& edge) {
-  const wire::Report& report = reports_.find(edge)->report;
+void ClientLoadAggregator::on_report(const std::string& edge) {
+  const wire::EdgeStatusReport& report = reports_.find(edge)->report;
   // An edge need not know its region: the log does.
   const EdgeRecord* const record = log_.state()->members().edge(edge);
   if (report.areas.empty() || record == nullptr) return;
   const auto [known, is_new] = counted_.try_emplace(edge);
-  Counted& last = known->second;
+  EdgeCounters& last = known->second;
   const bool has_restarted = last.started_ms != report.started_ms;
   if (has_restarted) last = {report.started_ms, {}};
   std::vector<wire::AreaTraffic> fresh;
@@ -40,34 +41,35 @@ void LoadKeeper::on_report(const std::string& edge) {
     before = now;
   }
   // What an edge had counted before this node heard of it was in no known time.
-  if (!is_new) load_.add(record->region, fresh);
+  if (!is_new) load_.add_traffic(record->region, fresh);
 }
 
-void LoadKeeper::pass() {
-  timer_.arm(kPassMs);
+void ClientLoadAggregator::update_load() {
+  timer_.arm(kUpdateIntervalMs);
   // An edge that comes back tells at once what it has counted in hours.
   std::erase_if(counted_, [this, now_ms = loop_.now_ms()](const auto& each) {
-    return log_.state()->members().edge(each.first) == nullptr || reports_.is_silent(each.first, now_ms);
+    return log_.state()->members().edge(each.first) == nullptr ||
+           reports_.has_stopped_reporting(each.first, now_ms);
   });
-  if (const auto& kept = log_.state()->steering().load(); load_.empty() && kept != nullptr) {
+  if (const auto& kept = log_.state()->steering().client_load_json(); load_.empty() && kept != nullptr) {
     // This node has just started: what the leader knew counts on.
     if (Result<steering::ClientLoad> load = steering::ClientLoad::parse(*kept)) load_ = *std::move(load);
   }
-  load_.pass(loop_.wall_ms());
+  load_.update_averages(loop_.wall_ms());
   if (load_.empty()) return;
-  ++changes_;
-  if (leadership_.may_write() && loop_.now_ms() - written_ms_ >= kWriteMs) write();
+  ++update_count_;
+  if (leadership_.may_write() && loop_.now_ms() - written_ms_ >= kWriteMs) write_to_log();
 }
 
-void LoadKeeper::write() {
-  Command command;
-  command.kind = SteeringLog::kLoadKind;
+void ClientLoadAggregator::write_to_log() {
+  LogCommand command;
+  command.kind = SteeringState::kLoadKind;
   command.payload = load_.to_text();
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   written_ms_ = loop_.now_ms();
   // A failed one is made up for by the next.
-  log_.append(std::move(command), [](const Result<Receipt>&) {});
+  log_.append(std::move(command), [](const Result<AppendReceipt>&) {});
 }
 
 }  // namespace meridian::control

@@ -11,17 +11,17 @@
 namespace meridian::control {
 namespace {
 
-using steering::Map;
-using steering::Snapshot;
+using steering::SteeringMap;
+using steering::SteeringSnapshot;
 
 // Whether entries of this kind may change whom a region serves. The document comes by use().
-bool matters(const Entry& entry) {
+bool affects_steering(const LogEntry& entry) {
   constexpr std::array<std::string_view, 4> kKinds = {"verdict", wire::kRegionDrainKind, "edge", "leader"};
   return std::find(kKinds.begin(), kKinds.end(), entry.kind) != kKinds.end();
 }
 
 // Those that an operator drains, and those whose edges all drain.
-std::vector<std::string> draining_regions(const State& state) {
+std::vector<std::string> draining_regions(const ClusterState& state) {
   std::map<std::string, bool> regions;
   for (const auto& [name, edge] : state.members().edges()) {
     if (!edge.has_joined()) continue;
@@ -38,55 +38,59 @@ std::vector<std::string> draining_regions(const State& state) {
 
 }  // namespace
 
-Map current_map(const std::shared_ptr<const std::string>& logged, const Snapshot& now) {
+SteeringMap current_steering_map(const std::shared_ptr<const std::string>& logged,
+                                 const SteeringSnapshot& now) {
   if (logged != nullptr) {
     // The document may be a newer one than that of the map.
-    if (const Result<Map> read = meridian::steering::parse_map(*logged))
-      return steering::without_dead(*read, now);
+    if (const Result<SteeringMap> read = meridian::steering::parse_map(*logged))
+      return steering::remove_dead_regions(*read, now);
   }
-  return steering::next(Map(), now);
+  return steering::next_steering_map(SteeringMap(), now);
 }
 
-MapController::MapController(EventLoop& loop, ClusterLog& log, const Leadership& leadership,
-                             const LoadKeeper& load, BlockingThread* thread)
+SteeringMapController::SteeringMapController(EventLoop& loop, ClusterLog& log,
+                                             const LeaderElection& leadership,
+                                             const ClientLoadAggregator& load, BlockingThread* thread)
     : loop_(loop), log_(log), leadership_(leadership), load_(load), thread_(thread), timer_(loop, [this] {
-        look();
+        recompute_if_needed();
       }) {
-  log_.add(*this);
+  log_.add_observer(*this);
 }
 
-MapController::~MapController() { log_.remove(*this); }
+SteeringMapController::~SteeringMapController() { log_.remove_observer(*this); }
 
-void MapController::use(Fleet fleet) {
+void SteeringMapController::set_fleet_inputs(FleetInputs fleet) {
   fleet_ = std::move(fleet);
   timer_.cancel();
-  change();
+  schedule_recompute();
 }
 
-Snapshot MapController::snapshot() const {
-  const State& state = *log_.state();
-  Snapshot now = *fleet_.regions;
+SteeringSnapshot SteeringMapController::snapshot() const {
+  const ClusterState& state = *log_.state();
+  SteeringSnapshot now = *fleet_.regions;
   now.now_ms = loop_.wall_ms();
   if (fleet_.has_health) {
-    for (const auto& [region, kept] : state.verdicts().regions()) steering::add_verdict(kept.verdict, now);
+    for (const auto& [region, kept] : state.verdicts().regions())
+      steering::apply_health_verdict(kept.verdict, now);
   }
   steering::set_draining(draining_regions(state), now);
-  load_.load().apply(now);
+  load_.load().apply_to_snapshot(now);
   return now;
 }
 
-void MapController::on_entries(const std::shared_ptr<const State>&, std::span<const Entry> entries) {
-  if (std::any_of(entries.begin(), entries.end(), matters)) change();
+void SteeringMapController::on_entries(const std::shared_ptr<const ClusterState>&,
+                                       std::span<const LogEntry> entries) {
+  if (std::any_of(entries.begin(), entries.end(), affects_steering)) schedule_recompute();
 }
 
-void MapController::change() {
+void SteeringMapController::schedule_recompute() {
   has_changed_ = true;
-  if (!is_on()) return;
-  const std::int64_t rest_ms = looked_ms_ + kStepMs - loop_.now_ms();
+  if (!is_enabled()) return;
+  const std::int64_t rest_ms = computed_ms_ + kStepMs - loop_.now_ms();
   timer_.arm(std::clamp<std::int64_t>(rest_ms, 1, kStepMs));
 }
 
-void MapController::look() {
+void SteeringMapController::recompute_if_needed() {
   timer_.arm(kStepMs);
   if (!leadership_.may_write()) {
     // Whoever leads now goes on from the map in the log, and so will this node.
@@ -94,59 +98,61 @@ void MapController::look() {
     has_changed_ = true;
     return;
   }
-  has_changed_ = has_changed_ || std::exchange(seen_load_, load_.changes()) != load_.changes();
+  has_changed_ = has_changed_ || std::exchange(seen_load_, load_.update_count()) != load_.update_count();
   if (is_busy_ || (is_settled_ && !has_changed_)) return;
   is_busy_ = true;
   has_changed_ = false;
-  looked_ms_ = loop_.now_ms();
-  Logged logged = logged_;
+  computed_ms_ = loop_.now_ms();
+  CachedLogMap logged = logged_;
   if (const auto& text = log_.state()->steering().map().text(); text != logged.text) logged = {text, nullptr};
-  const auto work = [logged, before = map_, now = snapshot()] { return make(logged, before, now); };
-  if (thread_ == nullptr) return take(work());
-  thread_->ask(work, [this](Made made) { take(std::move(made)); });
+  const auto work = [logged, before = map_, now = snapshot()] { return compute_map(logged, before, now); };
+  if (thread_ == nullptr) return on_map_computed(work());
+  thread_->submit_job(work, [this](ComputeResult made) { on_map_computed(std::move(made)); });
 }
 
-MapController::Made MapController::make(Logged logged, const SharedMap& before, const Snapshot& now) {
+SteeringMapController::ComputeResult SteeringMapController::compute_map(CachedLogMap logged,
+                                                                        const SharedMap& before,
+                                                                        const SteeringSnapshot& now) {
   if (logged.map == nullptr && logged.text != nullptr) {
     // One that a later release wrote in another form counts as none.
-    if (Result<Map> read = meridian::steering::parse_map(*logged.text))
-      logged.map = std::make_shared<const Map>(*std::move(read));
+    if (Result<SteeringMap> read = meridian::steering::parse_map(*logged.text))
+      logged.map = std::make_shared<const SteeringMap>(*std::move(read));
   }
-  const Map none;
-  const Map& from = before != nullptr ? *before : logged.map != nullptr ? *logged.map : none;
-  Made made;
-  made.map = std::make_shared<const Map>(steering::next(from, now));
-  made.is_settled = steering::is_settled(from, *made.map, now);
-  if (logged.map == nullptr || !steering::serve_alike(*logged.map, *made.map))
-    made.entries = wire::LoggedMap::entries(to_text(*made.map));
+  const SteeringMap none;
+  const SteeringMap& from = before != nullptr ? *before : logged.map != nullptr ? *logged.map : none;
+  ComputeResult made;
+  made.map = std::make_shared<const SteeringMap>(steering::next_steering_map(from, now));
+  made.is_settled = steering::has_converged(from, *made.map, now);
+  if (logged.map == nullptr || !steering::have_same_routing(*logged.map, *made.map))
+    made.entries = wire::SteeringMapAssembler::make_entry_payloads(to_text(*made.map));
   made.logged = std::move(logged);
   return made;
 }
 
-void MapController::take(Made made) {
+void SteeringMapController::on_map_computed(ComputeResult made) {
   is_busy_ = false;
   logged_ = std::move(made.logged);
-  if (!leadership_.may_write() || !is_on()) return;
+  if (!leadership_.may_write() || !is_enabled()) return;
   map_ = std::move(made.map);
   is_settled_ = made.is_settled;
-  if (!made.entries.empty()) append(std::move(made.entries));
+  if (!made.entries.empty()) append_map_entries(std::move(made.entries));
 }
 
-void MapController::append(std::vector<std::string> entries) {
+void SteeringMapController::append_map_entries(std::vector<std::string> entries) {
   is_busy_ = true;
-  on_their_way_ = entries.size();
+  entries_in_flight_ = entries.size();
   for (std::string& payload : entries) {
-    Command command;
-    command.kind = wire::LoggedMap::kKind;
+    LogCommand command;
+    command.kind = wire::SteeringMapAssembler::kKind;
     command.payload = std::move(payload);
     command.author = log_.node();
     command.epoch = leadership_.epoch();
-    log_.append(std::move(command), [this](const Result<Receipt>& receipt) {
+    log_.append(std::move(command), [this](const Result<AppendReceipt>& receipt) {
       // The next look finds that the log lacks the map, and writes it again.
       if (!receipt) has_changed_ = true;
-      if (--on_their_way_ > 0) return;
+      if (--entries_in_flight_ > 0) return;
       is_busy_ = false;
-      if (receipt) ++written_;
+      if (receipt) ++maps_written_;
     });
   }
 }

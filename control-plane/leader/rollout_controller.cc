@@ -8,14 +8,14 @@
 namespace meridian::control {
 namespace {
 
-void write_edges(std::span<const ObservedEdge> edges, const wire::FleetConfig& fleet, const RolloutCore& core,
-                 std::int64_t now_ms, wire::JsonWriter& to) {
+void write_edges(std::span<const ObservedEdge> edges, const wire::FleetConfig& fleet,
+                 const RolloutEvaluator& core, std::int64_t now_ms, wire::JsonWriter& to) {
   to.key("edges").begin_array();
   for (const ObservedEdge& edge : edges) {
-    const wire::FleetDocument* const wanted = fleet.wanted(edge.region, edge.labels);
+    const wire::FleetConfigVersion* const wanted = fleet.version_for_edge(edge.region, edge.labels);
     to.begin_object().key("name").string(edge.name).key("region").string(edge.region);
     to.key("wanted").number(wanted == nullptr ? 0 : wanted->version);
-    to.key("silent").flag(core.is_silent(now_ms, edge));
+    to.key("silent").boolean(core.has_stopped_reporting(now_ms, edge));
     if (edge.report) to.key("version").number(edge.report->config_version);
     if (edge.report && edge.report->refused) {
       to.key("refused").begin_object().key("version").number(edge.report->refused->version);
@@ -54,7 +54,7 @@ std::string_view state_of(const ConfigHistory& config) {
 
 }  // namespace
 
-RolloutController::RolloutController(EventLoop& loop, ClusterLog& log, const Leadership& leadership,
+RolloutController::RolloutController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
                                      std::int64_t silent_ms, Edges edges)
     : loop_(loop),
       log_(log),
@@ -69,13 +69,13 @@ void RolloutController::tick() {
   timer_.arm(kTickMs);
   const std::vector<ObservedEdge> edges = edges_();
   const std::int64_t now_ms = loop_.clock().mono_ms();
-  core_.observe(now_ms, edges);
-  const RolloutDecision decision = core_.decide(now_ms, log_.state()->config().fleet(), edges);
-  const bool may_act = leadership_.leads() && log_.is_current() && !appending_;
-  if (may_act && decision.kind != RolloutDecision::Kind::kNone) act(decision);
+  core_.record_reports(now_ms, edges);
+  const RolloutDecision decision = core_.decide_next_step(now_ms, log_.state()->config().fleet(), edges);
+  const bool may_act = leadership_.is_leader() && log_.is_current() && !appending_;
+  if (may_act && decision.kind != RolloutDecision::Kind::kNone) apply_decision(decision);
 }
 
-void RolloutController::act(const RolloutDecision& decision) {
+void RolloutController::apply_decision(const RolloutDecision& decision) {
   using Kind = RolloutDecision::Kind;
   const ConfigHistory& config = log_.state()->config();
   const wire::FleetConfig& fleet = config.fleet();
@@ -87,12 +87,13 @@ void RolloutController::act(const RolloutDecision& decision) {
                  static_cast<unsigned long long>(version), decision.why.c_str());
     ++counts_.rollbacks;
     appending_ = true;
-    Command like;
+    LogCommand like;
     like.author = log_.node();
     like.epoch = leadership_.epoch();
-    append_config(log_, like,
-                  rollback_entry(config, *to, "version " + std::to_string(version) + ": " + decision.why),
-                  [this](const Result<Receipt>&) { appending_ = false; });
+    append_config(
+        log_, like,
+        make_rollback_entry(config, *to, "version " + std::to_string(version) + ": " + decision.why),
+        [this](const Result<AppendReceipt>&) { appending_ = false; });
     return;
   }
   wire::RolloutEntry entry;
@@ -104,21 +105,21 @@ void RolloutController::act(const RolloutDecision& decision) {
   entry.baseline_ppm = decision.baseline_ppm;
   entry.why = decision.why;
   (decision.kind == Kind::kHalt ? counts_.halts : counts_.stages) += 1;
-  append(std::move(entry));
+  append_rollout_entry(std::move(entry));
 }
 
-void RolloutController::append(wire::RolloutEntry entry) {
-  Command command;
+void RolloutController::append_rollout_entry(wire::RolloutEntry entry) {
+  LogCommand command;
   command.kind = "rollout";
   command.payload = serialize(entry);
   command.author = log_.node();
   command.epoch = leadership_.epoch();
   appending_ = true;
   // After a failed append, the next tick decides again.
-  log_.append(std::move(command), [this](const Result<Receipt>&) { appending_ = false; });
+  log_.append(std::move(command), [this](const Result<AppendReceipt>&) { appending_ = false; });
 }
 
-std::string RolloutController::status() const {
+std::string RolloutController::status_json() const {
   const ConfigHistory& config = log_.state()->config();
   const wire::FleetConfig& fleet = config.fleet();
   const std::int64_t now_ms = loop_.clock().mono_ms();
@@ -134,11 +135,11 @@ std::string RolloutController::status() const {
   if (const wire::Rollout* const rollout = fleet.rollout()) {
     if (rollout->is_halted) writer.key("why").string(rollout->why);
     writer.key("stage").number(rollout->stage).key("stages").begin_array();
-    for (const wire::Stage& stage : rollout->plan.stages) {
-      writer.begin_object().key("stage").string(stage_text(stage)).key("wait_ms").integer(stage.wait_ms);
+    for (const wire::RolloutStage& stage : rollout->plan.stages) {
+      writer.begin_object().key("stage").string(describe_stage(stage)).key("wait_ms").integer(stage.wait_ms);
       writer.end_object();
     }
-    writer.end_array().key("waited_ms").integer(core_.waited_ms(now_ms));
+    writer.end_array().key("waited_ms").integer(core_.healthy_duration_ms(now_ms));
     write_progress(core_.progress(now_ms, *rollout, edges), writer);
   }
   write_edges(edges, fleet, core_, now_ms, writer);

@@ -25,29 +25,29 @@ class RolloutController {
     std::uint64_t rollbacks = 0;
   };
 
-  RolloutController(EventLoop& loop, ClusterLog& log, const Leadership& leadership, std::int64_t silent_ms,
-                    Edges edges);
+  RolloutController(EventLoop& loop, ClusterLog& log, const LeaderElection& leadership,
+                    std::int64_t silent_ms, Edges edges);
 
   // The edges of the fleet with their latest reports.
   std::vector<ObservedEdge> edges() const { return edges_(); }
   // The share of errors with which a version that begins now is compared.
-  std::optional<std::uint64_t> baseline_ppm(std::uint64_t least_requests) const {
-    return core_.baseline_ppm(edges_(), least_requests);
+  std::optional<std::uint64_t> baseline_ppm(std::uint64_t min_requests) const {
+    return core_.baseline_error_ppm(edges_(), min_requests);
   }
   // The progress of the newest version, as JSON.
-  std::string status() const;
+  std::string status_json() const;
   const Counts& counts() const { return counts_; }
 
  private:
   void tick();
-  void act(const RolloutDecision& decision);
-  void append(wire::RolloutEntry entry);
+  void apply_decision(const RolloutDecision& decision);
+  void append_rollout_entry(wire::RolloutEntry entry);
 
   EventLoop& loop_;
   ClusterLog& log_;
-  const Leadership& leadership_;
+  const LeaderElection& leadership_;
   const Edges edges_;
-  RolloutCore core_;
+  RolloutEvaluator core_;
   bool appending_ = false;
   Counts counts_;
   Timer timer_;

@@ -16,22 +16,22 @@ namespace meridian::control {
 // The fleet's ACME account and the certificates of its hosts, with all keys sealed. Part of State: a pure
 // fold of entries that nodes write only while the fleet's document has `acme`. None of them is on the stream
 // of purges. A value whose copies share the large part.
-class CertificateLog {
+class CertificateState {
  public:
   static constexpr std::string_view kAccountKind = "acme-account";       // by the leader, once
   static constexpr std::string_view kWantedKind = "certificate-wanted";  // by any node, for an edge
   static constexpr std::string_view kRecordKind = "certificate";         // by the leader
   static constexpr std::string_view kRemovedKind = "certificate-removed";
-  static constexpr std::size_t kMostWished = 500;  // hosts of one entry
+  static constexpr std::size_t kMaxRequestedHosts = 500;  // hosts of one entry
 
   // The hosts for which an edge wants certificates: the body of its request, and the payload of the entry.
-  struct Wish {
+  struct CertificateRequest {
     std::vector<std::string> hosts;
     bool is_on_demand = false;
     bool prefers_tls = false;
   };
-  [[nodiscard]] static Result<Wish> parse_wish(const wire::Json& json);
-  static std::string wanted_payload(const Wish& wish);
+  [[nodiscard]] static Result<CertificateRequest> parse_request(const wire::Json& json);
+  static std::string request_payload(const CertificateRequest& request);
   static std::string account_payload(std::string_view thumbprint, std::string_view sealed_key);
   static std::string removed_payload(std::string_view name);
 
@@ -40,33 +40,33 @@ class CertificateLog {
   const std::string& account_key() const { return account_key_; }
 
   // Each change of a record gets the next revision, so that a reader can ask for the changes.
-  struct Kept {
+  struct VersionedRecord {
     std::uint64_t revision = 0;
     wire::ManagedCertificate record;
   };
-  using ByName = SharedMap<std::string, std::shared_ptr<const Kept>>;
-  const ByName& all() const { return by_name_; }
+  using ByName = CowMap<std::string, std::shared_ptr<const VersionedRecord>>;
+  const ByName& records_by_name() const { return by_name_; }
   // The record with the least revision above this one; nullptr: there is none.
-  const Kept* after(std::uint64_t revision) const;
+  const VersionedRecord* next_after_revision(std::uint64_t revision) const;
 
   // False: the payload is malformed, or changes nothing.
-  [[nodiscard]] bool apply(const Entry& entry);
+  [[nodiscard]] bool apply(const LogEntry& entry);
   // As the member "certificates", unless nothing was ever applied.
   void write(wire::JsonWriter& to) const;
   // Reads the output of write().
-  void read(wire::JsonFields& state);
+  void read(wire::JsonObjectReader& state);
 
  private:
-  bool take_account(const wire::Json& json);
-  bool take_wish(const wire::Json& json, std::int64_t time_ms);
-  void keep(wire::ManagedCertificate record, std::uint64_t revision);
-  void drop(const std::string& name);
+  bool apply_account(const wire::Json& json);
+  bool apply_request(const wire::Json& json, std::int64_t time_ms);
+  void store_record(wire::ManagedCertificate record, std::uint64_t revision);
+  void erase_record(const std::string& name);
 
   std::string thumbprint_;
   std::string account_key_;
   std::uint64_t revision_ = 0;
   ByName by_name_;
-  SharedMap<std::uint64_t, std::shared_ptr<const Kept>> by_revision_;
+  CowMap<std::uint64_t, std::shared_ptr<const VersionedRecord>> by_revision_;
 };
 
 }  // namespace meridian::control

@@ -17,7 +17,7 @@ using Texts = std::map<std::string, std::shared_ptr<const std::string>, std::les
 
 wire::JsonLimits payload_limits() {
   wire::JsonLimits limits;
-  limits.bytes = kMostEntryBytes;
+  limits.bytes = kMaxEntryBytes;
   return limits;
 }
 
@@ -25,7 +25,7 @@ wire::JsonLimits payload_limits() {
 
 std::string_view name_of(ConfigOutcome outcome) { return kOutcomes[static_cast<std::size_t>(outcome)]; }
 
-std::uint64_t digest_of(const wire::RolloutPlan& plan) {
+std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan) {
   std::string text;
   wire::JsonWriter writer(text);
   write(plan, writer);
@@ -47,29 +47,30 @@ void ConfigHistory::set_outcome(std::uint64_t number, ConfigOutcome outcome) {
   }
 }
 
-void ConfigHistory::leave(const wire::FleetDocument& document) {
+void ConfigHistory::mark_rolled_back(const wire::FleetConfigVersion& document) {
   set_outcome(document.version, ConfigOutcome::kRolledBack);
   for (auto& version : versions_) {
     if (version->digest != document.digest) continue;
     auto changed = std::make_shared<ConfigVersion>(*version);
-    changed->is_left = true;
+    changed->was_rolled_back = true;
     version = std::move(changed);
   }
 }
 
-bool ConfigHistory::apply(const Entry& entry) {
+bool ConfigHistory::apply(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload, payload_limits());
   if (!json) return false;
   const std::uint64_t rolling = fleet_.rollout() == nullptr ? 0 : fleet_.rollout()->document.version;
-  const wire::FleetDocument before = fleet_.stable() == nullptr ? wire::FleetDocument() : *fleet_.stable();
+  const wire::FleetConfigVersion before =
+      fleet_.stable() == nullptr ? wire::FleetConfigVersion() : *fleet_.stable();
   if (!fleet_.apply(entry.kind, *json)) return false;
   if (entry.kind == "rollout" && fleet_.rollout() == nullptr) set_outcome(rolling, ConfigOutcome::kFinished);
   if (entry.kind != "config") return true;
   const Result<wire::ConfigEntry> read = wire::parse_config_entry(*json);
-  const bool is_way_back = read->restores != 0;
-  if (is_way_back && rolling != 0) set_outcome(rolling, ConfigOutcome::kRolledBack);
-  const wire::FleetDocument& document = is_way_back ? *fleet_.stable() : fleet_.rollout()->document;
-  if (is_way_back && document.digest != before.digest) leave(before);
+  const bool is_rollback = read->restores != 0;
+  if (is_rollback && rolling != 0) set_outcome(rolling, ConfigOutcome::kRolledBack);
+  const wire::FleetConfigVersion& document = is_rollback ? *fleet_.stable() : fleet_.rollout()->document;
+  if (is_rollback && document.digest != before.digest) mark_rolled_back(before);
   ConfigVersion version;
   version.number = document.version;
   version.digest = document.digest;
@@ -79,22 +80,22 @@ bool ConfigHistory::apply(const Entry& entry) {
   version.author = entry.author;
   version.message = read->message;
   version.restores = read->restores;
-  version.plan = digest_of(read->plan);
-  version.outcome = is_way_back ? ConfigOutcome::kFinished : ConfigOutcome::kRollingOut;
+  version.plan = rollout_plan_digest(read->plan);
+  version.outcome = is_rollback ? ConfigOutcome::kFinished : ConfigOutcome::kRollingOut;
   versions_.push_back(std::make_shared<const ConfigVersion>(std::move(version)));
-  forget();
+  evict_old_versions();
   return true;
 }
 
-void ConfigHistory::forget() {
+void ConfigHistory::evict_old_versions() {
   const auto is_in_use = [&](const ConfigVersion& version) {
-    const auto is_it = [&](const wire::FleetDocument& document) {
+    const auto is_it = [&](const wire::FleetConfigVersion& document) {
       return document.version == version.number;
     };
     return (fleet_.stable() != nullptr && is_it(*fleet_.stable())) ||
            (fleet_.rollout() != nullptr && is_it(fleet_.rollout()->document));
   };
-  if (versions_.size() > kMostVersions) {
+  if (versions_.size() > kMaxVersions) {
     const auto oldest =
         std::find_if(versions_.begin(), versions_.end(), [&](const auto& v) { return !is_in_use(*v); });
     versions_.erase(oldest);
@@ -106,7 +107,7 @@ void ConfigHistory::forget() {
     if ((*version)->text == nullptr) continue;
     const bool is_new = held.insert((*version)->digest).second;
     if (is_new) bytes += (*version)->text->size();
-    if (bytes <= kMostTextBytes || is_in_use(**version)) continue;
+    if (bytes <= kMaxTextBytes || is_in_use(**version)) continue;
     auto changed = std::make_shared<ConfigVersion>(**version);
     changed->text = nullptr;
     *version = std::move(changed);
@@ -121,12 +122,12 @@ void ConfigHistory::write(wire::JsonWriter& to) const {
   for (const auto& version : versions_) {
     if (version->text != nullptr) texts.emplace(version->digest, version->text);
     to.begin_object().key("number").number(version->number).key("digest").string(version->digest);
-    to.key("has_text").flag(version->text != nullptr).key("seq").number(version->seq);
+    to.key("has_text").boolean(version->text != nullptr).key("seq").number(version->seq);
     to.key("time_ms").integer(version->time_ms).key("author").string(version->author);
     to.key("message").string(version->message).key("restores").number(version->restores);
     to.key("plan").number(version->plan);
     to.key("outcome").string(name_of(version->outcome));
-    if (version->is_left) to.key("left").flag(true);
+    if (version->was_rolled_back) to.key("left").boolean(true);
     to.end_object();
   }
   to.end_array().key("texts").begin_array();
@@ -135,7 +136,7 @@ void ConfigHistory::write(wire::JsonWriter& to) const {
 }
 
 Result<ConfigHistory> ConfigHistory::parse(const wire::Json& json) {
-  wire::JsonFields fields(json, "config");
+  wire::JsonObjectReader fields(json, "config");
   ConfigHistory history;
   if (const wire::Json* const fleet = fields.object("fleet")) {
     Result<wire::FleetConfig> parsed = wire::FleetConfig::parse(*fleet);
@@ -143,34 +144,34 @@ Result<ConfigHistory> ConfigHistory::parse(const wire::Json& json) {
     history.fleet_ = *std::move(parsed);
   }
   Texts texts;
-  if (const wire::Json* const all = fields.array("texts", kMostVersions)) {
+  if (const wire::Json* const all = fields.array("texts", kMaxVersions)) {
     for (const wire::Json& row : all->items()) {
       if (row.items().size() == 2)
         texts.emplace(row.items()[0].text(), std::make_shared<const std::string>(row.items()[1].text()));
     }
   }
-  const wire::Json* const versions = fields.array("versions", kMostVersions);
+  const wire::Json* const versions = fields.array("versions", kMaxVersions);
   for (std::size_t i = 0; versions != nullptr && i < versions->items().size(); ++i) {
-    wire::JsonFields inner(versions->items()[i], "config.versions[" + std::to_string(i) + "]");
+    wire::JsonObjectReader inner(versions->items()[i], "config.versions[" + std::to_string(i) + "]");
     ConfigVersion version;
     version.number = inner.number("number");
-    version.digest = inner.text("digest", 1, kMostNameBytes);
-    if (inner.flag("has_text")) {
+    version.digest = inner.text("digest", 1, kMaxNameBytes);
+    if (inner.boolean("has_text")) {
       const auto found = texts.find(version.digest);
-      if (found == texts.end()) inner.wrong("digest", "has no text");
+      if (found == texts.end()) inner.report_invalid("digest", "has no text");
       if (found != texts.end()) version.text = found->second;
     }
     version.seq = inner.number("seq");
     version.time_ms = static_cast<std::int64_t>(inner.number("time_ms", INT64_MAX));
-    version.author = inner.text("author", 0, kMostNameBytes);
-    version.message = inner.text("message", 0, wire::kMostMessageBytes);
+    version.author = inner.text("author", 0, kMaxNameBytes);
+    version.message = inner.text("message", 0, wire::kMaxMessageBytes);
     version.restores = inner.number("restores");
     version.plan = inner.number_or("plan", 0);
-    version.is_left = inner.flag_or("left", false);
+    version.was_rolled_back = inner.boolean_or("left", false);
     const std::string outcome = inner.text("outcome", 1, 32);
     const auto* const known = std::find(kOutcomes.begin(), kOutcomes.end(), outcome);
     if (known == kOutcomes.end())
-      inner.wrong("outcome", "is not known");
+      inner.report_invalid("outcome", "is not known");
     else
       version.outcome = static_cast<ConfigOutcome>(known - kOutcomes.begin());
     if (const auto finished = inner.finish(); !finished) return Failure(finished.error());

@@ -15,7 +15,7 @@ enum class ConfigOutcome : std::uint8_t { kRollingOut, kFinished, kRolledBack };
 std::string_view name_of(ConfigOutcome outcome);
 
 // Tells plans apart, so that a retry of the same request is recognised.
-std::uint64_t digest_of(const wire::RolloutPlan& plan);
+std::uint64_t rollout_plan_digest(const wire::RolloutPlan& plan);
 
 // A version as the log has it.
 struct ConfigVersion {
@@ -31,15 +31,15 @@ struct ConfigVersion {
   std::uint64_t plan = 0;      // digest_of() its plan
   ConfigOutcome outcome = ConfigOutcome::kRollingOut;
   // A rollback has replaced its document, perhaps in another version. Restored only by its number.
-  bool is_left = false;
+  bool was_rolled_back = false;
 };
 
 // The versions of the fleet's configuration, and which of them edges should run. Part of State: a pure fold
 // of the log, with constants for limits. Copies share the texts.
 class ConfigHistory {
  public:
-  static constexpr std::size_t kMostVersions = 200;
-  static constexpr std::size_t kMostTextBytes = 8 * 1024 * 1024;
+  static constexpr std::size_t kMaxVersions = 200;
+  static constexpr std::size_t kMaxTextBytes = 8 * 1024 * 1024;
 
   const wire::FleetConfig& fleet() const { return fleet_; }
   // Oldest first.
@@ -49,7 +49,7 @@ class ConfigHistory {
   const ConfigVersion* newest() const { return versions_.empty() ? nullptr : versions_.back().get(); }
 
   // Applies an entry of one of FleetConfig's kinds. False: the entry does not fit the current state.
-  [[nodiscard]] bool apply(const Entry& entry);
+  [[nodiscard]] bool apply(const LogEntry& entry);
 
   void write(wire::JsonWriter& to) const;
   [[nodiscard]] static Result<ConfigHistory> parse(const wire::Json& json);
@@ -57,8 +57,8 @@ class ConfigHistory {
  private:
   void set_outcome(std::uint64_t number, ConfigOutcome outcome);
   // Marks all versions with this document as replaced by a rollback.
-  void leave(const wire::FleetDocument& document);
-  void forget();
+  void mark_rolled_back(const wire::FleetConfigVersion& document);
+  void evict_old_versions();
 
   wire::FleetConfig fleet_;
   std::vector<std::shared_ptr<const ConfigVersion>> versions_;

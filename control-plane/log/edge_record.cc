@@ -9,7 +9,7 @@
 namespace meridian::control {
 namespace {
 
-constexpr std::size_t kMostSerialBytes = 64;
+constexpr std::size_t kMaxSerialBytes = 64;
 
 bool is_visible(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c > 0x20 && c < 0x7F; });
@@ -19,14 +19,14 @@ bool is_visible(std::string_view text) {
 bool is_client_address(std::string_view text) {
   const std::size_t scheme = text.starts_with("http://") ? 7 : text.starts_with("https://") ? 8 : 0;
   const std::string_view rest = text.substr(scheme);
-  return scheme != 0 && !rest.empty() && text.size() <= kMostAddressBytes && is_visible(rest) &&
+  return scheme != 0 && !rest.empty() && text.size() <= kMaxAddressBytes && is_visible(rest) &&
          rest.find_first_of("/?#@\\%") == std::string_view::npos;
 }
 
 // "host:port".
 bool is_peer_address(std::string_view text) {
   const std::size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos || colon == 0 || text.size() > kMostAddressBytes) return false;
+  if (colon == std::string_view::npos || colon == 0 || text.size() > kMaxAddressBytes) return false;
   const std::string_view port = text.substr(colon + 1);
   const bool is_port = !port.empty() && port.size() <= 5 &&
                        std::all_of(port.begin(), port.end(), [](char c) { return c >= '0' && c <= '9'; });
@@ -34,9 +34,9 @@ bool is_peer_address(std::string_view text) {
 }
 
 std::string problem_with_labels(const EdgeRecord& edge) {
-  if (edge.labels.size() > kMostEdgeLabels) return "an edge has at most 32 labels";
+  if (edge.labels.size() > kMaxEdgeLabels) return "an edge has at most 32 labels";
   for (const auto& [name, value] : edge.labels) {
-    const bool fits = wire::is_edge_name(name) && value.size() <= kMostLabelBytes && is_visible(value) &&
+    const bool fits = wire::is_edge_name(name) && value.size() <= kMaxLabelBytes && is_visible(value) &&
                       value.find_first_of(",=") == std::string::npos;
     if (!fits) {
       return "the name of a label must be lower-case letters, digits, '-', '_' and '.', and its value at "
@@ -47,11 +47,12 @@ std::string problem_with_labels(const EdgeRecord& edge) {
   return {};
 }
 
-std::vector<std::string> read_texts(wire::JsonFields& fields, std::string_view name, std::size_t most) {
+std::vector<std::string> read_texts(wire::JsonObjectReader& fields, std::string_view name, std::size_t most) {
   std::vector<std::string> texts;
   const wire::Json* const list = fields.array(name, most);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    if (!list->items()[i].is(wire::Json::Kind::kString)) fields.wrong(name, "must have strings only");
+    if (!list->items()[i].is(wire::Json::Kind::kString))
+      fields.report_invalid(name, "must have strings only");
     texts.push_back(list->items()[i].text());
   }
   return texts;
@@ -59,21 +60,21 @@ std::vector<std::string> read_texts(wire::JsonFields& fields, std::string_view n
 
 }  // namespace
 
-bool EdgeRecord::may_show(std::string_view serial) const {
+bool EdgeRecord::has_certificate_serial(std::string_view serial) const {
   return std::find(serials.begin(), serials.end(), serial) != serials.end();
 }
 
-std::string problem_with(const EdgeRecord& edge) {
+std::string validate_edge_record(const EdgeRecord& edge) {
   constexpr std::string_view kName = " must be 1 to 63 lower-case letters, digits, '-', '_' and '.'";
   if (!wire::is_edge_name(edge.name)) return "name" + std::string(kName);
   if (edge.name == kSelf) return "name must not be self, which stands for the caller";
   if (!wire::is_edge_name(edge.region)) return "region" + std::string(kName);
-  if (edge.addresses.size() > kMostEdgeAddresses) return "an edge has at most 8 addresses";
+  if (edge.addresses.size() > kMaxEdgeAddresses) return "an edge has at most 8 addresses";
   for (const std::string& address : edge.addresses) {
     if (!is_client_address(address)) return "addresses must be http://host:port or https://host:port";
   }
   if (!edge.peer.empty() && !is_peer_address(edge.peer)) return "peer must be host:port";
-  if (edge.weight < 1 || edge.weight > kMostEdgeWeight) return "weight must be 1 to 1000";
+  if (edge.weight < 1 || edge.weight > kMaxEdgeWeight) return "weight must be 1 to 1000";
   return problem_with_labels(edge);
 }
 
@@ -82,37 +83,38 @@ void write_members(const EdgeRecord& edge, wire::JsonWriter& to) {
   for (const std::string& address : edge.addresses) to.string(address);
   to.end_array().key("peer").string(edge.peer).key("labels").begin_object();
   for (const auto& [name, value] : edge.labels) to.key(name).string(value);
-  to.end_object().key("weight").number(edge.weight).key("draining").flag(edge.draining);
+  to.end_object().key("weight").number(edge.weight).key("draining").boolean(edge.draining);
   to.key("serials").begin_array();
   for (const std::string& serial : edge.serials) to.string(serial);
   to.end_array().key("key").string(edge.key).key("until_ms").integer(edge.until_ms);
 }
 
 Result<EdgeRecord> parse_edge_record(const wire::Json& json, const std::vector<std::string_view>& besides) {
-  wire::JsonFields fields(json, "");
+  wire::JsonObjectReader fields(json, "");
   EdgeRecord edge;
-  edge.name = fields.text("name", 1, wire::kMostEdgeNameBytes);
-  edge.region = fields.text("region", 1, wire::kMostRegionBytes);
-  edge.addresses = read_texts(fields, "addresses", kMostEdgeAddresses);
-  edge.peer = fields.text("peer", 0, kMostAddressBytes);
+  edge.name = fields.text("name", 1, wire::kMaxEdgeNameBytes);
+  edge.region = fields.text("region", 1, wire::kMaxRegionBytes);
+  edge.addresses = read_texts(fields, "addresses", kMaxEdgeAddresses);
+  edge.peer = fields.text("peer", 0, kMaxAddressBytes);
   if (const wire::Json* const labels = fields.object("labels")) {
     for (std::size_t i = 0; i < labels->names().size(); ++i) {
-      if (!labels->items()[i].is(wire::Json::Kind::kString)) fields.wrong("labels", "must be strings");
+      if (!labels->items()[i].is(wire::Json::Kind::kString))
+        fields.report_invalid("labels", "must be strings");
       edge.labels.emplace(labels->names()[i], labels->items()[i].text());
     }
   }
-  edge.weight = fields.number("weight", kMostEdgeWeight);
-  edge.draining = fields.flag("draining");
-  edge.serials = read_texts(fields, "serials", kMostSerials);
+  edge.weight = fields.number("weight", kMaxEdgeWeight);
+  edge.draining = fields.boolean("draining");
+  edge.serials = read_texts(fields, "serials", kMaxSerials);
   edge.key = fields.text("key", 0, 64);
   edge.until_ms = fields.time_ms("until_ms");
   for (const std::string& serial : edge.serials) {
-    if (serial.empty() || serial.size() > kMostSerialBytes || !is_hex(serial))
-      fields.wrong("serials", "must be hex digits");
+    if (serial.empty() || serial.size() > kMaxSerialBytes || !is_hex(serial))
+      fields.report_invalid("serials", "must be hex digits");
   }
-  if (!is_hex(edge.key)) fields.wrong("key", "must be hex digits");
-  if (const std::string problem = problem_with(edge); fields.ok() && !problem.empty())
-    fields.wrong("", "is wrong: " + problem);
+  if (!is_hex(edge.key)) fields.report_invalid("key", "must be hex digits");
+  if (const std::string problem = validate_edge_record(edge); fields.ok() && !problem.empty())
+    fields.report_invalid("", "is wrong: " + problem);
   for (const std::string_view name : besides) fields.skip(name);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return edge;

@@ -40,24 +40,24 @@ struct EdgeRecord {
   bool operator==(const EdgeRecord&) const = default;
 
   bool has_joined() const { return !serials.empty(); }
-  bool takes_keys() const { return has_joined() && !draining; }
-  bool may_show(std::string_view serial) const;
+  bool can_own_cache_keys() const { return has_joined() && !draining; }
+  bool has_certificate_serial(std::string_view serial) const;
 };
 
-inline constexpr std::size_t kMostEdges = 10'000;
-inline constexpr std::size_t kMostEdgeAddresses = 8;
-inline constexpr std::size_t kMostEdgeLabels = 32;
-inline constexpr std::size_t kMostLabelBytes = 63;
-inline constexpr std::size_t kMostAddressBytes = 255;
-inline constexpr std::uint64_t kMostEdgeWeight = 1000;
+inline constexpr std::size_t kMaxEdges = 10'000;
+inline constexpr std::size_t kMaxEdgeAddresses = 8;
+inline constexpr std::size_t kMaxEdgeLabels = 32;
+inline constexpr std::size_t kMaxLabelBytes = 63;
+inline constexpr std::size_t kMaxAddressBytes = 255;
+inline constexpr std::uint64_t kMaxEdgeWeight = 1000;
 // The certificate in use, and the one before, with which it was requested.
-inline constexpr std::size_t kMostSerials = 2;
+inline constexpr std::size_t kMaxSerials = 2;
 
 // Stands in paths for the edge that the certificate names, and so cannot be the name of an edge.
 inline constexpr std::string_view kSelf = "self";
 
 // The problem with an edge as an operator has declared it; "" if there is none.
-std::string problem_with(const EdgeRecord& edge);
+std::string validate_edge_record(const EdgeRecord& edge);
 
 // Writes the members of a record, without its token and version, to an open object.
 void write_members(const EdgeRecord& edge, wire::JsonWriter& to);

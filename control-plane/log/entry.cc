@@ -7,7 +7,7 @@
 
 namespace meridian::control {
 
-std::string serialize(const Entry& entry) {
+std::string serialize(const LogEntry& entry) {
   std::string line;
   line.reserve(entry.payload.size() + 256);
   wire::JsonWriter writer(line);
@@ -20,32 +20,32 @@ std::string serialize(const Entry& entry) {
   return line;
 }
 
-Result<Entry> parse_entry(std::string_view line) {
+Result<LogEntry> parse_entry(std::string_view line) {
   wire::JsonLimits limits;
-  limits.bytes = kMostEntryBytes;
+  limits.bytes = kMaxEntryBytes;
   const Result<wire::Json> json = wire::Json::parse(line, limits);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
-  Entry entry;
+  wire::JsonObjectReader fields(*json, "");
+  LogEntry entry;
   entry.seq = fields.number("seq");
   entry.prev = fields.number("prev");
   entry.epoch = fields.number("epoch");
   entry.time_ms = static_cast<std::int64_t>(
       fields.number("time_ms", static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())));
-  entry.node = fields.text("node", 1, kMostNameBytes);
-  entry.author = fields.text("author", 1, kMostNameBytes);
-  entry.from = fields.text_or("from", "", kMostNameBytes);
-  entry.key = fields.text_or("key", "", kMostKeyBytes);
-  entry.kind = fields.text("kind", 1, wire::kMostKindBytes);
+  entry.node = fields.text("node", 1, kMaxNameBytes);
+  entry.author = fields.text("author", 1, kMaxNameBytes);
+  entry.from = fields.text_or("from", "", kMaxNameBytes);
+  entry.key = fields.text_or("key", "", kMaxKeyBytes);
+  entry.kind = fields.text("kind", 1, wire::kMaxKindBytes);
   const wire::Json* const payload = fields.object("payload");
   if (payload != nullptr) entry.payload = payload->to_text();
-  if (fields.ok() && entry.prev >= entry.seq) fields.wrong("prev", "must be smaller than seq");
+  if (fields.ok() && entry.prev >= entry.seq) fields.report_invalid("prev", "must be smaller than seq");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return entry;
 }
 
-bool is_readable(const Entry& entry) {
-  const Result<Entry> again = parse_entry(serialize(entry));
+bool survives_round_trip(const LogEntry& entry) {
+  const Result<LogEntry> again = parse_entry(serialize(entry));
   return again && *again == entry;
 }
 

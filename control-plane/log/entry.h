@@ -10,7 +10,7 @@
 namespace meridian::control {
 
 // One change of the cluster in the log, with who made it and when: the log is the audit trail.
-struct Entry {
+struct LogEntry {
   std::uint64_t seq = 0;     // 1 is the first
   std::uint64_t prev = 0;    // of the entry before; 0 for the first
   std::uint64_t epoch = 0;   // of the leader's lease that was in force
@@ -21,18 +21,18 @@ struct Entry {
   std::string key;           // idempotency key; may be empty
   std::string kind;
   std::string payload;  // JSON, an object
-  bool operator==(const Entry&) const = default;
+  bool operator==(const LogEntry&) const = default;
 };
 
-inline constexpr std::size_t kMostEntryBytes = 128 * 1024;
-inline constexpr std::size_t kMostNameBytes = 128;  // of a node, an author, an address
-inline constexpr std::size_t kMostKeyBytes = 255;
+inline constexpr std::size_t kMaxEntryBytes = 128 * 1024;
+inline constexpr std::size_t kMaxNameBytes = 128;  // of a node, an author, an address
+inline constexpr std::size_t kMaxKeyBytes = 255;
 
 // One line of JSON without its end.
-std::string serialize(const Entry& entry);
-[[nodiscard]] Result<Entry> parse_entry(std::string_view line);
+std::string serialize(const LogEntry& entry);
+[[nodiscard]] Result<LogEntry> parse_entry(std::string_view line);
 // Whether parse_entry() reads the line of an entry as this very entry. Any other entry in the log would stop
 // every node that reads it.
-bool is_readable(const Entry& entry);
+bool survives_round_trip(const LogEntry& entry);
 
 }  // namespace meridian::control

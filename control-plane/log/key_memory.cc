@@ -4,34 +4,34 @@
 
 namespace meridian::control {
 
-std::size_t KeyMemory::size() const {
+std::size_t IdempotencyKeyCache::size() const {
   return (young_ ? young_->size() : 0) + (middle_ ? middle_->size() : 0) + old_.size() * kOld;
 }
 
-std::optional<KeyUse> KeyMemory::find(std::string_view key) const {
+std::optional<IdempotencyRecord> IdempotencyKeyCache::find(std::string_view key) const {
   const std::string name(key);
-  const auto look = [&name](const Map* map) -> const KeyUse* {
+  const auto look = [&name](const Map* map) -> const IdempotencyRecord* {
     if (map == nullptr) return nullptr;
     const auto found = map->find(name);
     return found == map->end() ? nullptr : &found->second;
   };
-  const KeyUse* found = look(young_.get());
+  const IdempotencyRecord* found = look(young_.get());
   if (found == nullptr) found = look(middle_.get());
   for (auto map = old_.rbegin(); found == nullptr && map != old_.rend(); ++map) found = look(map->get());
   return found == nullptr ? std::nullopt : std::optional(*found);
 }
 
-void KeyMemory::add(const std::string& key, KeyUse use) {
+void IdempotencyKeyCache::add(const std::string& key, IdempotencyRecord use) {
   if (find(key)) return;
   if (young_ == nullptr || !owns_young_) {
     young_ = young_ == nullptr ? std::make_shared<Map>() : std::make_shared<Map>(*young_);
     owns_young_ = true;
   }
   young_->emplace(key, use);
-  if (young_->size() == kYoung) pour();
+  if (young_->size() == kYoung) promote_young_keys();
 }
 
-void KeyMemory::pour() {
+void IdempotencyKeyCache::promote_young_keys() {
   auto middle = middle_ == nullptr ? std::make_shared<Map>() : std::make_shared<Map>(*middle_);
   middle->insert(young_->begin(), young_->end());
   young_.reset();
@@ -39,11 +39,11 @@ void KeyMemory::pour() {
   if (middle_->size() < kOld) return;
   old_.push_back(std::move(middle_));
   middle_.reset();
-  if (old_.size() > kMostOld) old_.erase(old_.begin());
+  if (old_.size() > kMaxOld) old_.erase(old_.begin());
 }
 
-std::vector<std::pair<std::string, KeyUse>> KeyMemory::all() const {
-  std::vector<std::pair<std::string, KeyUse>> keys;
+std::vector<std::pair<std::string, IdempotencyRecord>> IdempotencyKeyCache::all() const {
+  std::vector<std::pair<std::string, IdempotencyRecord>> keys;
   keys.reserve(size());
   for (const auto& map : old_) keys.insert(keys.end(), map->begin(), map->end());
   if (middle_) keys.insert(keys.end(), middle_->begin(), middle_->end());

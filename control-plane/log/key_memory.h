@@ -12,39 +12,42 @@
 namespace meridian::control {
 
 // The command that an idempotency key was used for.
-struct KeyUse {
+struct IdempotencyRecord {
   std::uint64_t seq = 0;
   std::uint64_t digest = 0;  // of the command's kind and payload, so that another command is told apart
-  bool operator==(const KeyUse&) const = default;
+  bool operator==(const IdempotencyRecord&) const = default;
 };
 
 // The most recent idempotency keys. They lie in maps that copies share: a young map, which a copy clones
 // before it adds to it; a middle map, which takes each full young one; and old maps, of which the oldest is
 // dropped whole. So two memories that were given the same keys in the same order remember the same keys. Copy
 // only an object that no longer changes; see SharedList.
-class KeyMemory {
+class IdempotencyKeyCache {
  public:
   static constexpr std::size_t kYoung = 512;
   static constexpr std::size_t kOld = 32 * kYoung;
   // At least the newest 98,000 are remembered.
-  static constexpr std::size_t kMostOld = 6;
+  static constexpr std::size_t kMaxOld = 6;
 
-  KeyMemory() = default;
-  KeyMemory(const KeyMemory& other) : young_(other.young_), middle_(other.middle_), old_(other.old_) {}
-  KeyMemory& operator=(const KeyMemory& other) { return *this = KeyMemory(other); }
-  KeyMemory(KeyMemory&&) noexcept = default;
-  KeyMemory& operator=(KeyMemory&&) noexcept = default;
+  IdempotencyKeyCache() = default;
+  IdempotencyKeyCache(const IdempotencyKeyCache& other)
+      : young_(other.young_), middle_(other.middle_), old_(other.old_) {}
+  IdempotencyKeyCache& operator=(const IdempotencyKeyCache& other) {
+    return *this = IdempotencyKeyCache(other);
+  }
+  IdempotencyKeyCache(IdempotencyKeyCache&&) noexcept = default;
+  IdempotencyKeyCache& operator=(IdempotencyKeyCache&&) noexcept = default;
 
   std::size_t size() const;
-  std::optional<KeyUse> find(std::string_view key) const;
+  std::optional<IdempotencyRecord> find(std::string_view key) const;
   // Adds a key, unless it is remembered already.
-  void add(const std::string& key, KeyUse use);
+  void add(const std::string& key, IdempotencyRecord use);
   // All, oldest first.
-  std::vector<std::pair<std::string, KeyUse>> all() const;
+  std::vector<std::pair<std::string, IdempotencyRecord>> all() const;
 
  private:
-  using Map = std::unordered_map<std::string, KeyUse>;
-  void pour();
+  using Map = std::unordered_map<std::string, IdempotencyRecord>;
+  void promote_young_keys();
 
   std::shared_ptr<Map> young_;
   std::shared_ptr<const Map> middle_;

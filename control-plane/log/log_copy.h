@@ -15,7 +15,7 @@ class LogCopy {
   virtual ~LogCopy() = default;
   virtual std::uint64_t bytes() const = 0;
   // Returns at most `most` bytes from `at` on. Blocks.
-  [[nodiscard]] virtual Result<std::string> read(std::uint64_t at, std::size_t most) const = 0;
+  [[nodiscard]] virtual Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) const = 0;
 };
 
 // Makes copies of a log that is in use. On the store's loop.

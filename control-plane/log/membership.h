@@ -18,23 +18,23 @@ namespace meridian::control {
 
 // One certificate authority of the cluster. The authority's key is encrypted with the cluster key, which is
 // not in the log.
-struct Authority {
+struct CaRecord {
   std::uint64_t number = 0;
-  std::string certificate;  // PEM, signed by itself
-  std::string cross;        // PEM, the same signed by the one before; "" for the first
-  std::string sealed_key;   // base64
+  std::string certificate;               // PEM, signed by itself
+  std::string cross_signed_certificate;  // PEM, the same signed by the one before; "" for the first
+  std::string encrypted_key;             // base64
   // When the last certificate that this authority may have signed for an edge expires; 0 while it signs.
   std::int64_t until_ms = 0;
-  bool operator==(const Authority&) const = default;
+  bool operator==(const CaRecord&) const = default;
 };
 
 // A purge that an edge could not read, and that it therefore applied to more than the purge names.
-struct DeadLetter {
+struct DeadLetterPurge {
   std::uint64_t entry = 0;   // of the log, that says so
   std::int64_t time_ms = 0;  // of that entry
   std::uint64_t purge = 0;   // seq of the purge
   std::string edge, to, why;
-  bool operator==(const DeadLetter&) const = default;
+  bool operator==(const DeadLetterPurge&) const = default;
 };
 
 // The members of the cluster: its edges, the authorities that sign for them, and the purges that edges had to
@@ -55,9 +55,9 @@ struct DeadLetter {
 // edge, however many nodes are asked at once.
 class Membership {
  public:
-  static constexpr std::size_t kMostDeadLetters = 1000;
-  static constexpr std::size_t kMostAuthorities = 8;
-  static constexpr std::size_t kMostCertificateBytes = 4096;
+  static constexpr std::size_t kMaxDeadLetters = 1000;
+  static constexpr std::size_t kMaxAuthorities = 8;
+  static constexpr std::size_t kMaxCertificateBytes = 4096;
 
   using Edges = std::map<std::string, EdgeRecord, std::less<>>;
 
@@ -67,16 +67,16 @@ class Membership {
 
   // Oldest first. signs() is the number of the one that signs; 0: there is none yet. A last authority with a
   // larger number has been made, but not announced yet.
-  const std::vector<Authority>& authorities() const { return *authorities_; }
-  std::uint64_t signs() const { return signs_; }
-  const Authority* signing() const;
-  const Authority* unannounced() const;
+  const std::vector<CaRecord>& cas() const { return *cas_; }
+  std::uint64_t signing_ca_number() const { return signing_ca_number_; }
+  const CaRecord* signing_ca() const;
+  const CaRecord* unannounced_ca() const;
   // The certificates of all announced authorities, one after the other.
-  std::string trusted() const;
+  std::string trusted_ca_pem() const;
   // The version of the announced authorities, for `was`.
-  std::uint64_t authority_seq() const { return authority_seq_; }
+  std::uint64_t ca_list_version() const { return ca_list_version_; }
 
-  const SharedList<std::shared_ptr<const DeadLetter>>& dead_letters() const { return dead_letters_; }
+  const CowList<std::shared_ptr<const DeadLetterPurge>>& dead_letters() const { return dead_letters_; }
 
   // False: the payload is malformed, or does not fit the current state.
   bool apply(std::string_view kind, const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
@@ -87,36 +87,37 @@ class Membership {
   // For people: only the counts.
   void write_summary(wire::JsonWriter& to) const;
   // Reads the output of write(). Members that a base of an earlier version lacks are empty.
-  void read(wire::JsonFields& fields);
+  void read(wire::JsonObjectReader& fields);
 
  private:
-  bool apply_added(const wire::Json& payload, std::uint64_t seq);
+  bool apply_edge_added(const wire::Json& payload, std::uint64_t seq);
   bool apply_token(const wire::Json& payload, std::uint64_t seq);
   bool apply_edge(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
-  bool apply_authority_key(const wire::Json& payload);
-  bool apply_authority(const wire::Json& payload, std::uint64_t seq);
+  bool apply_ca_key(const wire::Json& payload);
+  bool apply_ca_announcement(const wire::Json& payload, std::uint64_t seq);
   bool apply_dead_letter(const wire::Json& payload, std::uint64_t seq, std::int64_t time_ms);
-  void put(EdgeRecord edge);
-  void keep(DeadLetter letter);
+  void store_edge(EdgeRecord edge);
+  void store_dead_letter(DeadLetterPurge letter);
 
-  SharedValue<Edges> edges_;
+  CowValue<Edges> edges_;
   // When an edge began to take keys of its region, or gave them up, as far as this node has read the entries:
   // only the last half hour matters. Not in the base, which older nodes read too.
-  SharedValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
-  std::shared_ptr<const std::vector<Authority>> authorities_;
-  std::uint64_t signs_ = 0;
-  std::uint64_t authority_seq_ = 0;
-  SharedList<std::shared_ptr<const DeadLetter>> dead_letters_;
+  CowValue<std::map<std::string, std::int64_t, std::less<>>> since_ms_;
+  std::shared_ptr<const std::vector<CaRecord>> cas_;
+  std::uint64_t signing_ca_number_ = 0;
+  std::uint64_t ca_list_version_ = 0;
+  CowList<std::shared_ptr<const DeadLetterPurge>> dead_letters_;
 };
 
 // The payloads of entries, as apply() reads them.
 std::string edge_added_payload(const EdgeRecord& edge);
 std::string edge_token_payload(const EdgeRecord& edge, const JoinToken& token);
-enum class EdgeStep : std::uint8_t { kChange, kJoin, kRevoke };
-std::string edge_payload(const EdgeRecord& edge, EdgeStep step = EdgeStep::kChange);
+enum class EdgeChangeKind : std::uint8_t { kChange, kJoin, kRevoke };
+std::string edge_payload(const EdgeRecord& edge, EdgeChangeKind step = EdgeChangeKind::kChange);
 std::string edge_removed_payload(const EdgeRecord& edge);
-std::string authority_key_payload(const Authority& authority);
-std::string authority_payload(std::uint64_t was, std::uint64_t signs, const std::vector<Authority>& trusted);
-std::string dead_letter_payload(const DeadLetter& letter);
+std::string ca_key_payload(const CaRecord& authority);
+std::string ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
+                                    const std::vector<CaRecord>& trusted);
+std::string dead_letter_payload(const DeadLetterPurge& letter);
 
 }  // namespace meridian::control

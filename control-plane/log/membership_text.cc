@@ -11,13 +11,14 @@ void write_token(const JoinToken& token, wire::JsonWriter& to) {
   to.end_object();
 }
 
-void write_certificates(const Authority& authority, wire::JsonWriter& to) {
+void write_certificates(const CaRecord& authority, wire::JsonWriter& to) {
   to.key("number").number(authority.number).key("certificate").string(authority.certificate);
-  to.key("cross").string(authority.cross);
+  to.key("cross").string(authority.cross_signed_certificate);
 }
 
 // The objects of an array that may be absent.
-const std::vector<wire::Json>& objects(wire::JsonFields& fields, std::string_view name, std::size_t most) {
+const std::vector<wire::Json>& objects(wire::JsonObjectReader& fields, std::string_view name,
+                                       std::size_t most) {
   static const std::vector<wire::Json> kNone;
   if (!fields.has(name)) return kNone;
   const wire::Json* const array = fields.array(name, most);
@@ -45,14 +46,14 @@ std::string edge_token_payload(const EdgeRecord& edge, const JoinToken& token) {
   return text;
 }
 
-std::string edge_payload(const EdgeRecord& edge, EdgeStep step) {
+std::string edge_payload(const EdgeRecord& edge, EdgeChangeKind step) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
   write_members(edge, writer);
   writer.key("was").number(edge.seq);
-  if (step == EdgeStep::kJoin) writer.key("join").flag(true);
-  if (step == EdgeStep::kRevoke) writer.key("revoked").flag(true);
+  if (step == EdgeChangeKind::kJoin) writer.key("join").boolean(true);
+  if (step == EdgeChangeKind::kRevoke) writer.key("revoked").boolean(true);
   writer.end_object();
   return text;
 }
@@ -61,24 +62,25 @@ std::string edge_removed_payload(const EdgeRecord& edge) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("name").string(edge.name).key("was").number(edge.seq);
-  writer.key("removed").flag(true).end_object();
+  writer.key("removed").boolean(true).end_object();
   return text;
 }
 
-std::string authority_key_payload(const Authority& authority) {
+std::string ca_key_payload(const CaRecord& authority) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
   write_certificates(authority, writer);
-  writer.key("sealed").string(authority.sealed_key).end_object();
+  writer.key("sealed").string(authority.encrypted_key).end_object();
   return text;
 }
 
-std::string authority_payload(std::uint64_t was, std::uint64_t signs, const std::vector<Authority>& trusted) {
+std::string ca_announcement_payload(std::uint64_t was, std::uint64_t signs,
+                                    const std::vector<CaRecord>& trusted) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("was").number(was).key("signs").number(signs).key("trusted").begin_array();
-  for (const Authority& each : trusted) {
+  for (const CaRecord& each : trusted) {
     writer.begin_object();
     write_certificates(each, writer);
     writer.end_object();
@@ -87,7 +89,7 @@ std::string authority_payload(std::uint64_t was, std::uint64_t signs, const std:
   return text;
 }
 
-std::string dead_letter_payload(const DeadLetter& letter) {
+std::string dead_letter_payload(const DeadLetterPurge& letter) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("edge").string(letter.edge).key("purge").number(letter.purge);
@@ -108,16 +110,16 @@ void Membership::write(wire::JsonWriter& to) const {
     to.end_object();
   }
   to.end_array().key("authorities").begin_array();
-  for (const Authority& each : *authorities_) {
+  for (const CaRecord& each : *cas_) {
     to.begin_object();
     write_certificates(each, to);
     if (each.until_ms != 0) to.key("until_ms").integer(each.until_ms);
-    to.key("sealed").string(each.sealed_key).end_object();
+    to.key("sealed").string(each.encrypted_key).end_object();
   }
-  to.end_array().key("signs").number(signs_).key("authority_seq").number(authority_seq_);
+  to.end_array().key("signs").number(signing_ca_number_).key("authority_seq").number(ca_list_version_);
   to.key("dead_letters").begin_array();
   for (std::size_t i = 0; i < dead_letters_.size(); ++i) {
-    const DeadLetter& letter = *dead_letters_[i];
+    const DeadLetterPurge& letter = *dead_letters_[i];
     to.begin_object().key("entry").number(letter.entry).key("time_ms").integer(letter.time_ms);
     to.key("letter").raw(dead_letter_payload(letter)).end_object();
   }
@@ -135,9 +137,15 @@ void Membership::write_for_edges(wire::JsonWriter& to) const {
       to.key("since_ms").integer(since->second);
     to.end_object();
   }
-  to.end_array().key("authority").begin_object().key("signs").number(signs_).key("trusted").begin_array();
-  for (const Authority& each : *authorities_) {
-    if (each.number > signs_) continue;
+  to.end_array()
+      .key("authority")
+      .begin_object()
+      .key("signs")
+      .number(signing_ca_number_)
+      .key("trusted")
+      .begin_array();
+  for (const CaRecord& each : *cas_) {
+    if (each.number > signing_ca_number_) continue;
     to.begin_object();
     write_certificates(each, to);
     to.end_object();
@@ -150,54 +158,54 @@ void Membership::write_summary(wire::JsonWriter& to) const {
   for (const auto& [name, edge] : *edges_) joined += edge.has_joined() ? 1 : 0;
   to.key("edges").begin_object().key("declared").number(edges_->size());
   to.key("joined").number(joined).end_object();
-  to.key("authority").begin_object().key("signs").number(signs_);
-  to.key("trusted").number(authorities_->size() - (unannounced() == nullptr ? 0 : 1)).end_object();
+  to.key("authority").begin_object().key("signs").number(signing_ca_number_);
+  to.key("trusted").number(cas_->size() - (unannounced_ca() == nullptr ? 0 : 1)).end_object();
   to.key("dead_letters").number(dead_letters_.size());
 }
 
-void Membership::read(wire::JsonFields& fields) {
+void Membership::read(wire::JsonObjectReader& fields) {
   Edges edges;
-  for (const wire::Json& item : objects(fields, "edges", kMostEdges)) {
+  for (const wire::Json& item : objects(fields, "edges", kMaxEdges)) {
     Result<EdgeRecord> edge = parse_edge_record(item, {"seq", "token"});
-    if (!edge) return fields.wrong("edges", edge.error().context);
+    if (!edge) return fields.report_invalid("edges", edge.error().context);
     const wire::Json* const seq = item.find("seq");
     edge->seq = seq == nullptr ? 0 : seq->number().value_or(0);
     if (const wire::Json* const token = item.find("token")) {
-      wire::JsonFields each(*token, "token");
+      wire::JsonObjectReader each(*token, "token");
       JoinToken read;
       read.digest = each.text("digest", 64, 64);
       read.expires_ms = each.time_ms("expires_ms");
       read.used_key = each.text_or("used_key", "", 64);
       if (const auto finished = each.finish(); !finished)
-        return fields.wrong("edges", finished.error().context);
+        return fields.report_invalid("edges", finished.error().context);
       edge->token = read;
     }
     std::string name = edge->name;
     edges.emplace(std::move(name), *std::move(edge));
   }
-  edges_ = SharedValue(std::move(edges));
-  auto authorities = std::make_shared<std::vector<Authority>>();
-  for (const wire::Json& item : objects(fields, "authorities", kMostAuthorities)) {
-    wire::JsonFields each(item, "authorities");
-    Authority& authority = authorities->emplace_back();
+  edges_ = CowValue(std::move(edges));
+  auto authorities = std::make_shared<std::vector<CaRecord>>();
+  for (const wire::Json& item : objects(fields, "authorities", kMaxAuthorities)) {
+    wire::JsonObjectReader each(item, "authorities");
+    CaRecord& authority = authorities->emplace_back();
     authority.number = each.number("number");
-    authority.certificate = each.text("certificate", 1, kMostCertificateBytes);
-    authority.cross = each.text("cross", 0, kMostCertificateBytes);
-    authority.sealed_key = each.text("sealed", 1, kMostCertificateBytes);
+    authority.certificate = each.text("certificate", 1, kMaxCertificateBytes);
+    authority.cross_signed_certificate = each.text("cross", 0, kMaxCertificateBytes);
+    authority.encrypted_key = each.text("sealed", 1, kMaxCertificateBytes);
     if (each.has("until_ms")) authority.until_ms = each.time_ms("until_ms");
     if (const auto finished = each.finish(); !finished)
-      return fields.wrong("authorities", finished.error().context);
+      return fields.report_invalid("authorities", finished.error().context);
   }
-  authorities_ = std::move(authorities);
-  signs_ = fields.number_or("signs", 0);
-  authority_seq_ = fields.number_or("authority_seq", 0);
-  for (const wire::Json& item : objects(fields, "dead_letters", kMostDeadLetters)) {
-    wire::JsonFields each(item, "dead_letters");
+  cas_ = std::move(authorities);
+  signing_ca_number_ = fields.number_or("signs", 0);
+  ca_list_version_ = fields.number_or("authority_seq", 0);
+  for (const wire::Json& item : objects(fields, "dead_letters", kMaxDeadLetters)) {
+    wire::JsonObjectReader each(item, "dead_letters");
     const std::uint64_t entry = each.number("entry");
     const auto time_ms = each.time_ms("time_ms");
     const wire::Json* const letter = each.object("letter");
     if (letter == nullptr || !each.finish() || !apply_dead_letter(*letter, entry, time_ms))
-      return fields.wrong("dead_letters", "cannot be read");
+      return fields.report_invalid("dead_letters", "cannot be read");
   }
 }
 

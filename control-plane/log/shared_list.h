@@ -9,15 +9,15 @@ namespace meridian::control {
 // in chunks. Copy only a list that no longer changes (a published state). The copy may then be changed, on
 // one thread.
 template <class T>
-class SharedList {
+class CowList {
  public:
   static constexpr std::size_t kChunk = 256;
 
-  SharedList() = default;
-  SharedList(const SharedList& other) : chunks_(other.chunks_), begin_(other.begin_), size_(other.size_) {}
-  SharedList& operator=(const SharedList& other) { return *this = SharedList(other); }
-  SharedList(SharedList&&) noexcept = default;
-  SharedList& operator=(SharedList&&) noexcept = default;
+  CowList() = default;
+  CowList(const CowList& other) : chunks_(other.chunks_), begin_(other.begin_), size_(other.size_) {}
+  CowList& operator=(const CowList& other) { return *this = CowList(other); }
+  CowList(CowList&&) noexcept = default;
+  CowList& operator=(CowList&&) noexcept = default;
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }

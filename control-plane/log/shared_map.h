@@ -13,21 +13,21 @@ namespace meridian::control {
 // A sorted map whose copies share its items in chunks, so that a change copies one chunk and not all items.
 // Copy only a map that no longer changes; see SharedList. A change ends the life of pointers to items.
 template <class Key, class Value>
-class SharedMap {
+class CowMap {
  public:
   using Item = std::pair<Key, Value>;
-  static constexpr std::size_t kMostInChunk = 128;
+  static constexpr std::size_t kMaxInChunk = 128;
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   bool contains(const Key& key) const { return find(key) != nullptr; }
   // These two return nullptr if there is no such item.
   const Item* find(const Key& key) const {
-    const Item* const item = first_not([&key](const Key& each) { return each < key; });
+    const Item* const item = first_not_before([&key](const Key& each) { return each < key; });
     return item != nullptr && item->first == key ? item : nullptr;
   }
-  const Item* after(const Key& key) const {
-    return first_not([&key](const Key& each) { return each <= key; });
+  const Item* first_after(const Key& key) const {
+    return first_not_before([&key](const Key& each) { return each <= key; });
   }
   template <class Visit>
   void for_each(Visit visit) const {
@@ -37,10 +37,11 @@ class SharedMap {
   }
 
   void put(const Key& key, Value value) {
-    change(key, [&](Chunk& chunk, typename Chunk::iterator at) { chunk.emplace(at, key, std::move(value)); });
+    rewrite_chunk(
+        key, [&](Chunk& chunk, typename Chunk::iterator at) { chunk.emplace(at, key, std::move(value)); });
   }
   void erase(const Key& key) {
-    if (contains(key)) change(key, [](Chunk&, typename Chunk::iterator) {});
+    if (contains(key)) rewrite_chunk(key, [](Chunk&, typename Chunk::iterator) {});
   }
 
  private:
@@ -48,7 +49,7 @@ class SharedMap {
   using Chunks = std::vector<std::shared_ptr<const Chunk>>;  // none is empty
 
   template <class IsBefore>
-  const Item* first_not(IsBefore is_before) const {
+  const Item* first_not_before(IsBefore is_before) const {
     const auto chunk = std::partition_point(chunks_->begin(), chunks_->end(),
                                             [&](const auto& each) { return is_before(each->back().first); });
     if (chunk == chunks_->end()) return nullptr;
@@ -58,8 +59,8 @@ class SharedMap {
 
   // Removes the key's item from a copy of its chunk, and lets `fill` put another one there.
   template <class Fill>
-  void change(const Key& key, Fill fill) {
-    Chunks& chunks = chunks_.own();
+  void rewrite_chunk(const Key& key, Fill fill) {
+    Chunks& chunks = chunks_.mutable_value();
     if (chunks.empty()) chunks.push_back(std::make_shared<const Chunk>());
     const auto place = std::partition_point(chunks.begin(), chunks.end() - 1,
                                             [&key](const auto& each) { return each->back().first < key; });
@@ -71,16 +72,16 @@ class SharedMap {
     size_ = size_ + chunk.size() - (*place)->size();
     if (chunk.empty()) {
       chunks.erase(place);
-    } else if (chunk.size() <= kMostInChunk) {
+    } else if (chunk.size() <= kMaxInChunk) {
       *place = std::make_shared<const Chunk>(std::move(chunk));
     } else {
-      const auto half = chunk.begin() + kMostInChunk / 2;
+      const auto half = chunk.begin() + kMaxInChunk / 2;
       *place = std::make_shared<const Chunk>(half, chunk.end());
       chunks.insert(place, std::make_shared<const Chunk>(chunk.begin(), half));
     }
   }
 
-  SharedValue<Chunks> chunks_;
+  CowValue<Chunks> chunks_;
   std::size_t size_ = 0;
 };
 

@@ -8,22 +8,22 @@ namespace meridian::control {
 // A large value that copies share until one of them changes it. The first change copies the value, and later
 // ones do not. Copy only a value that no longer changes; see SharedList.
 template <class T>
-class SharedValue {
+class CowValue {
  public:
-  SharedValue() : value_(std::make_shared<T>()) {}
-  explicit SharedValue(T value) : value_(std::make_shared<T>(std::move(value))), owns_(true) {}
-  SharedValue(const SharedValue& other) : value_(other.value_) {}
-  SharedValue& operator=(const SharedValue& other) {
-    if (this != &other) *this = SharedValue(other);
+  CowValue() : value_(std::make_shared<T>()) {}
+  explicit CowValue(T value) : value_(std::make_shared<T>(std::move(value))), owns_(true) {}
+  CowValue(const CowValue& other) : value_(other.value_) {}
+  CowValue& operator=(const CowValue& other) {
+    if (this != &other) *this = CowValue(other);
     return *this;
   }
-  SharedValue(SharedValue&&) noexcept = default;
-  SharedValue& operator=(SharedValue&&) noexcept = default;
+  CowValue(CowValue&&) noexcept = default;
+  CowValue& operator=(CowValue&&) noexcept = default;
 
   const T& operator*() const { return *value_; }
   const T* operator->() const { return value_.get(); }
   // The value, to change it.
-  T& own() {
+  T& mutable_value() {
     if (!std::exchange(owns_, true)) value_ = std::make_shared<T>(*value_);
     return *value_;
   }

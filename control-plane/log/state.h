@@ -22,54 +22,54 @@
 namespace meridian::control {
 
 // Why an entry does not fit the state.
-enum class NotApplied : std::uint8_t {
-  kDuplicate,    // the entry is in the state already; nothing changes, and nothing is wrong
-  kGap,          // entries before it are missing
-  kOldEpoch,     // the entry's writer was no longer the leader
-  kUnknownKind,  // a later version of the program wrote it
-  kBroken,       // the payload is malformed, or contradicts the state
+enum class ApplyError : std::uint8_t {
+  kDuplicate,       // the entry is in the state already; nothing changes, and nothing is wrong
+  kGap,             // entries before it are missing
+  kOldEpoch,        // the entry's writer was no longer the leader
+  kUnknownKind,     // a later version of the program wrote it
+  kInvalidPayload,  // the payload is malformed, or contradicts the state
 };
-std::string_view name_of(NotApplied reason);
+std::string_view name_of(ApplyError reason);
 
 // The state of the cluster after all entries up to `seq`. A pure fold: every node that has read the same
 // entries has the same state. A value whose copies share the large parts. One copy is made for each batch of
 // entries, and then published as shared_ptr<const State> for any thread to read.
 //
 // The state's limits are constants and not parameters: two nodes that forget differently would disagree.
-class State {
+class ClusterState {
  public:
   // How many purges are kept for edges that have not applied them, and their size. wire::PurgeRetention
   // decides which are discarded. An edge that has missed a purge up to purge_floor() has to revalidate
   // everything that it stored before.
-  static constexpr std::size_t kMostPurges = 50'000;
-  static constexpr std::size_t kMostPurgeBytes = 16 * 1024 * 1024;
+  static constexpr std::size_t kMaxPurges = 50'000;
+  static constexpr std::size_t kMaxPurgeBytes = 16 * 1024 * 1024;
 
   std::uint64_t seq() const { return seq_; }
   std::uint64_t epoch() const { return epoch_; }
   // The node that took the lease of this epoch. The lease may have ended since.
   const std::string& leader() const { return leader_; }
 
-  const std::map<std::string, Token, std::less<>>& tokens() const { return *tokens_; }
+  const std::map<std::string, ApiToken, std::less<>>& tokens() const { return *tokens_; }
   // Returns nullptr if there is no such token, or it was revoked.
-  const Token* token(std::string_view id) const;
-  bool has_admin() const { return admins() > 0; }
+  const ApiToken* token(std::string_view id) const;
+  bool has_admin() const { return admin_token_count() > 0; }
   // Whether this is the only admin token, which cannot be revoked.
   bool is_last_admin(std::string_view id) const;
   // Names are unique among tokens, because the log identifies the author of a change by name.
   bool has_token_named(std::string_view name) const;
   // Whether there is room for one more token, within kMostTokens and kMostTokenBytes.
-  bool has_room_for(const Token& token) const;
+  bool can_add_token(const ApiToken& token) const;
 
   // The last entry that is for edges, and the checksum over all such entries (wire::next_chain).
   std::uint64_t edge_seq() const { return edge_seq_; }
-  std::uint64_t chain() const { return chain_; }
-  const SharedList<wire::PurgeRetention::Item>& purges() const { return purges_; }
+  std::uint64_t chain_checksum() const { return chain_checksum_; }
+  const CowList<wire::PurgeRetention::Item>& purges() const { return purges_; }
   // When this log began, or went on after it had lost entries, in microseconds since the Unix epoch by the
   // writer's clock. Edges add the era to seqs, so that everything that they stored before it is older than
   // any later purge.
   std::uint64_t era() const { return era_; }
   // Every purge with a larger seq is in purges(), or is covered by a summary there.
-  std::uint64_t purge_floor() const { return retention_.floor(); }
+  std::uint64_t purge_floor() const { return retention_.discarded_through_seq(); }
   // Returns nullptr if the entry is not a purge, or is no longer kept.
   const wire::RetainedPurge* find_purge(std::uint64_t seq) const;
 
@@ -79,74 +79,74 @@ class State {
   const Membership& members() const { return members_; }
 
   // The verdicts in force: which regions are ill, dead, or lost to some places.
-  const Verdicts& verdicts() const { return verdicts_; }
+  const RegionVerdicts& verdicts() const { return verdicts_; }
   // The leader's map of whom each region serves, and the regions that drain.
-  const SteeringLog& steering() const { return steering_; }
+  const SteeringState& steering() const { return steering_; }
   // The ACME account, and the certificates of the hosts.
-  const CertificateLog& certificates() const { return certificates_; }
+  const CertificateState& certificates() const { return certificates_; }
 
-  const KeyMemory& keys() const { return keys_; }
+  const IdempotencyKeyCache& idempotency_keys() const { return idempotency_keys_; }
 
   // Applies the next entry. When a reason is returned, the state is unchanged. kDuplicate is no failure.
-  [[nodiscard]] std::optional<NotApplied> apply(const Entry& entry);
+  [[nodiscard]] std::optional<ApplyError> apply(const LogEntry& entry);
   // The payload of an entry of kind "era", which begins the era after `was`. The reason for it: an edge has
   // followed the era `seen`, perhaps a later one, up to entry `seq`, which this log does not have. Only the
   // first such entry after the same era counts.
-  static std::string era_after(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
+  static std::string new_era_payload(std::uint64_t was, std::uint64_t seen, std::uint64_t seq);
   // The digest by which a command of this kind and payload is recognised.
-  static std::uint64_t digest_of(std::string_view kind, std::string_view payload);
+  static std::uint64_t command_digest(std::string_view kind, std::string_view payload);
   // Whether edges receive entries of this kind.
-  static bool is_for_edges(std::string_view kind);
+  static bool is_sent_to_edges(std::string_view kind);
 
   // The whole state, for the store's base.
   std::string to_text() const;
-  [[nodiscard]] static Result<State> parse(std::string_view text);
+  [[nodiscard]] static Result<ClusterState> parse(std::string_view text);
   // For an answer of the API: without the digests of tokens, and with only the lengths of long lists. A
   // `caller` that is limited to sites sees no token but its own.
-  std::string summary(const Token& caller = {}) const;
+  std::string summary_json(const ApiToken& caller = {}) const;
   // For an edge:
   // {"purges":{"era":E,"floor":F,"kept":[{"seq":N,"time_ms":T,"purge":{...}},...]},"config":{...},
   // "edges":[...],"authority":{...},"verdicts":[...],"map":{...},"drains":[...]}; config as wire::FleetConfig
   // writes it, once there is one, verdicts once a region was lost, and the last two as SteeringLog writes
   // them. If some purges are summarized, "purges" also has "older", with a floor and a list of its own.
-  std::string for_edges() const;
+  std::string snapshot_for_edges() const;
 
-  State();
+  ClusterState();
 
  private:
-  using Tokens = std::map<std::string, Token, std::less<>>;
-  std::size_t admins() const;
+  using Tokens = std::map<std::string, ApiToken, std::less<>>;
+  std::size_t admin_token_count() const;
   // One function for each kind of entry. False: the payload is malformed or contradicts the state.
-  struct Kind;
-  static const Kind* kind_of(std::string_view name);
-  bool apply_purge(const Entry& entry);
-  bool apply_token(const Entry& entry);
-  bool apply_token_revoked(const Entry& entry);
-  bool apply_leader(const Entry& entry);
-  bool apply_era(const Entry& entry);
-  bool apply_config(const Entry& entry);
-  bool apply_member(const Entry& entry);
-  bool apply_verdict(const Entry& entry) { return verdicts_.apply(entry); }
-  bool apply_map(const Entry& entry) { return steering_.apply_map(entry); }
-  bool apply_drain(const Entry& entry) { return steering_.apply_drain(entry); }
-  bool apply_load(const Entry& entry) { return steering_.apply_load(entry); }
-  bool apply_certificate(const Entry& entry) { return certificates_.apply(entry); }
+  struct EntryKind;
+  static const EntryKind* find_entry_kind(std::string_view name);
+  bool apply_purge(const LogEntry& entry);
+  bool apply_token(const LogEntry& entry);
+  bool apply_token_revoked(const LogEntry& entry);
+  bool apply_leader(const LogEntry& entry);
+  bool apply_era(const LogEntry& entry);
+  bool apply_config(const LogEntry& entry);
+  bool apply_member(const LogEntry& entry);
+  bool apply_verdict(const LogEntry& entry) { return verdicts_.apply(entry); }
+  bool apply_map(const LogEntry& entry) { return steering_.apply_map(entry); }
+  bool apply_drain(const LogEntry& entry) { return steering_.apply_drain(entry); }
+  bool apply_load(const LogEntry& entry) { return steering_.apply_load(entry); }
+  bool apply_certificate(const LogEntry& entry) { return certificates_.apply(entry); }
 
   std::uint64_t seq_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t edge_seq_ = 0;
-  std::uint64_t chain_ = 0;
-  wire::PurgeRetention retention_{kMostPurges, kMostPurgeBytes};
+  std::uint64_t chain_checksum_ = 0;
+  wire::PurgeRetention retention_{kMaxPurges, kMaxPurgeBytes};
   std::size_t token_bytes_ = 0;
   std::string leader_;
   std::shared_ptr<const Tokens> tokens_;
-  SharedList<wire::PurgeRetention::Item> purges_;
+  CowList<wire::PurgeRetention::Item> purges_;
   std::shared_ptr<const ConfigHistory> config_;
   Membership members_;
-  Verdicts verdicts_;
-  SteeringLog steering_;
-  CertificateLog certificates_;
-  KeyMemory keys_;
+  RegionVerdicts verdicts_;
+  SteeringState steering_;
+  CertificateState certificates_;
+  IdempotencyKeyCache idempotency_keys_;
   std::uint64_t era_ = 0;
 };
 

@@ -16,7 +16,7 @@
 namespace meridian::control {
 
 // A drain with the entry that says so.
-struct KeptDrain {
+struct DrainRecord {
   wire::RegionDrain drain;
   std::uint64_t seq = 0;
   std::int64_t since_ms = 0;
@@ -27,27 +27,27 @@ struct KeptDrain {
 // from, and the regions that drain. Part of State: a pure fold of the entries of kind "map", "client-load"
 // and "region-drain", which are written only while the fleet's document has `steering`. Older ones are
 // forgotten. A value whose copies share the large parts.
-class SteeringLog {
+class SteeringState {
  public:
   // As many regions as the document may have.
-  static constexpr std::size_t kMostDrains = 1000;
+  static constexpr std::size_t kMaxDrains = 1000;
   static constexpr std::string_view kLoadKind = "client-load";
-  using Drains = std::map<std::string, KeptDrain, std::less<>>;
+  using Drains = std::map<std::string, DrainRecord, std::less<>>;
 
-  const wire::LoggedMap& map() const { return map_; }
+  const wire::SteeringMapAssembler& map() const { return map_; }
   // The last entry of the map in force; 0: there is none.
   std::uint64_t map_seq() const { return map_seq_; }
   std::int64_t map_since_ms() const { return map_since_ms_; }
   // JSON, as the leader has written it (control-plane/steering/client_load.h); nullptr: none yet.
-  const std::shared_ptr<const std::string>& load() const { return load_; }
+  const std::shared_ptr<const std::string>& client_load_json() const { return client_load_json_; }
   // By region.
   const Drains& drains() const { return *drains_; }
 
   // False: the payload is malformed, or does not follow the entries before.
-  [[nodiscard]] bool apply_map(const Entry& entry);
-  [[nodiscard]] bool apply_drain(const Entry& entry);
-  [[nodiscard]] bool apply_load(const Entry& entry) {
-    load_ = std::make_shared<const std::string>(entry.payload);
+  [[nodiscard]] bool apply_map(const LogEntry& entry);
+  [[nodiscard]] bool apply_drain(const LogEntry& entry);
+  [[nodiscard]] bool apply_load(const LogEntry& entry) {
+    client_load_json_ = std::make_shared<const std::string>(entry.payload);
     return true;
   }
 
@@ -55,14 +55,14 @@ class SteeringLog {
   // out, as older versions refuse it.
   void write(wire::JsonWriter& to, bool is_for_edges) const;
   // Reads the output of write().
-  void read(wire::JsonFields& fields);
+  void read(wire::JsonObjectReader& fields);
 
  private:
-  wire::LoggedMap map_;
+  wire::SteeringMapAssembler map_;
   std::uint64_t map_seq_ = 0;
   std::int64_t map_since_ms_ = 0;
-  std::shared_ptr<const std::string> load_;
-  SharedValue<Drains> drains_;
+  std::shared_ptr<const std::string> client_load_json_;
+  CowValue<Drains> drains_;
 };
 
 }  // namespace meridian::control

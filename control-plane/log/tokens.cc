@@ -21,14 +21,14 @@ constexpr std::size_t kSecretDigits = 48;
 
 std::string_view name_of(Role role) { return kRoles[static_cast<std::size_t>(role)]; }
 
-bool Token::covers(std::string_view site) const {
+bool ApiToken::allows_site(std::string_view site) const {
   return !is_site_scoped() || std::find(sites.begin(), sites.end(), site) != sites.end();
 }
 
-bool Token::covers_all(const std::vector<std::string>& purged_sites) const {
+bool ApiToken::allows_all_sites(const std::vector<std::string>& purged_sites) const {
   if (purged_sites.empty()) return !is_site_scoped();
   return std::all_of(purged_sites.begin(), purged_sites.end(),
-                     [this](const std::string& site) { return covers(site); });
+                     [this](const std::string& site) { return allows_site(site); });
 }
 
 Result<Role> parse_role(std::string_view text) {
@@ -38,8 +38,8 @@ Result<Role> parse_role(std::string_view text) {
   return static_cast<Role>(found - kRoles.begin());
 }
 
-bool is_token_name(std::string_view name) {
-  return !name.empty() && name.size() <= kMostNameBytes && wire::is_utf8(name) &&
+bool is_valid_token_name(std::string_view name) {
+  return !name.empty() && name.size() <= kMaxNameBytes && wire::is_utf8(name) &&
          std::none_of(name.begin(), name.end(), [](char c) {
            const auto byte = static_cast<unsigned char>(c);
            return byte < 0x20 || byte == 0x7F;
@@ -63,31 +63,31 @@ std::string_view token_id(std::string_view text) {
   return looks_right ? text.substr(kBegin.size(), kIdDigits) : std::string_view();
 }
 
-bool is_text_of(const Token& token, std::string_view text) {
+bool verify_token_text(const ApiToken& token, std::string_view text) {
   return equals_in_constant_time(sha256_hex(text), token.digest);
 }
 
-void write_members(const Token& token, wire::JsonWriter& to) {
+void write_members(const ApiToken& token, wire::JsonWriter& to) {
   to.key("id").string(token.id).key("name").string(token.name).key("role").string(name_of(token.role));
   to.key("sites").begin_array();
   for (const std::string& site : token.sites) to.string(site);
   to.end_array();
 }
 
-std::vector<std::string> parse_sites(wire::JsonFields& fields) {
+std::vector<std::string> parse_sites(wire::JsonObjectReader& fields) {
   std::vector<std::string> found;
-  const wire::Json* const sites = fields.array("sites", kMostTokenSites);
+  const wire::Json* const sites = fields.array("sites", kMaxTokenSites);
   for (std::size_t i = 0; sites != nullptr && i < sites->items().size(); ++i) {
     const wire::Json& site = sites->items()[i];
     const bool fits = site.is(wire::Json::Kind::kString) && !site.text().empty() &&
-                      site.text().size() <= wire::kMostSiteBytes;
-    if (!fits) fields.wrong("sites", "must be names of sites");
+                      site.text().size() <= wire::kMaxSiteBytes;
+    if (!fits) fields.report_invalid("sites", "must be names of sites");
     found.push_back(site.text());
   }
   return found;
 }
 
-std::string serialize(const Token& token) {
+std::string serialize(const ApiToken& token) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object();
@@ -96,20 +96,21 @@ std::string serialize(const Token& token) {
   return text;
 }
 
-Result<Token> parse_token(const wire::Json& json) {
-  wire::JsonFields fields(json, "token");
-  Token token;
+Result<ApiToken> parse_token(const wire::Json& json) {
+  wire::JsonObjectReader fields(json, "token");
+  ApiToken token;
   token.id = fields.text("id", kIdDigits, kIdDigits);
-  token.name = fields.text("name", 1, kMostNameBytes);
+  token.name = fields.text("name", 1, kMaxNameBytes);
   token.digest = fields.text("digest", 64, 64);
   const Result<Role> role = parse_role(fields.text("role", 1, 16));
   if (role) {
     token.role = *role;
   } else {
-    fields.wrong("role", role.error().context);
+    fields.report_invalid("role", role.error().context);
   }
-  if (!is_hex(token.id) || !is_hex(token.digest)) fields.wrong("id", "and digest must be hex digits");
-  if (!is_token_name(token.name)) fields.wrong("name", "must be printable");
+  if (!is_hex(token.id) || !is_hex(token.digest))
+    fields.report_invalid("id", "and digest must be hex digits");
+  if (!is_valid_token_name(token.name)) fields.report_invalid("name", "must be printable");
   token.sites = parse_sites(fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return token;

@@ -5,34 +5,34 @@
 
 namespace meridian::control {
 
-const KeptVerdict* Verdicts::find(std::string_view region) const {
+const VerdictRecord* RegionVerdicts::find(std::string_view region) const {
   const auto found = regions_->find(region);
   return found == regions_->end() ? nullptr : &found->second;
 }
 
-void Verdicts::keep(KeptVerdict verdict) {
-  auto& regions = regions_.own();
+void RegionVerdicts::store_verdict(VerdictRecord verdict) {
+  auto& regions = regions_.mutable_value();
   std::string region = verdict.verdict.region;
   regions.insert_or_assign(std::move(region), std::move(verdict));
-  if (regions.size() <= kMost) return;
+  if (regions.size() <= kMaxRegions) return;
   regions.erase(std::min_element(regions.begin(), regions.end(),
                                  [](const auto& a, const auto& b) { return a.second.seq < b.second.seq; }));
 }
 
-bool Verdicts::apply(const Entry& entry) {
+bool RegionVerdicts::apply(const LogEntry& entry) {
   const Result<wire::Json> json = wire::Json::parse(entry.payload);
   Result<wire::Verdict> verdict = json ? wire::parse_verdict(*json) : Failure(json.error());
   if (!verdict) return false;
-  static const KeptVerdict kNeverLost;
-  const KeptVerdict* const found = find(verdict->region);
-  const KeptVerdict& previous = found != nullptr ? *found : kNeverLost;
+  static const VerdictRecord kNeverLost;
+  const VerdictRecord* const found = find(verdict->region);
+  const VerdictRecord& previous = found != nullptr ? *found : kNeverLost;
   const std::int64_t since_ms =
       verdict->only_changes_faults(previous.verdict) ? previous.since_ms : entry.time_ms;
-  keep({*std::move(verdict), entry.seq, since_ms});
+  store_verdict({*std::move(verdict), entry.seq, since_ms});
   return true;
 }
 
-void Verdicts::write(wire::JsonWriter& to) const {
+void RegionVerdicts::write(wire::JsonWriter& to) const {
   to.begin_array();
   for (const auto& [region, kept] : *regions_) {
     to.begin_object();
@@ -42,17 +42,17 @@ void Verdicts::write(wire::JsonWriter& to) const {
   to.end_array();
 }
 
-void Verdicts::read(std::string_view name, wire::JsonFields& fields) {
-  const wire::Json* const list = fields.array(name, kMost);
+void RegionVerdicts::read(std::string_view name, wire::JsonObjectReader& fields) {
+  const wire::Json* const list = fields.array(name, kMaxRegions);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const wire::Json& item = list->items()[i];
     Result<wire::Verdict> verdict = wire::parse_verdict(item);
-    wire::JsonFields members(item, std::string(name));
+    wire::JsonObjectReader members(item, std::string(name));
     members.allow_unknown();
     const std::uint64_t seq = members.number("seq");
     const std::int64_t since_ms = members.time_ms("since_ms");
-    if (!verdict || !members.finish()) return fields.wrong(name, "has a malformed verdict");
-    keep({*std::move(verdict), seq, since_ms});
+    if (!verdict || !members.finish()) return fields.report_invalid(name, "has a malformed verdict");
+    store_verdict({*std::move(verdict), seq, since_ms});
   }
 }
 

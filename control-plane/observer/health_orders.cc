@@ -9,13 +9,13 @@ namespace meridian::control {
 namespace {
 
 // Enough to tell whether this node is cut off.
-constexpr std::size_t kMostOrigins = 16;
+constexpr std::size_t kMaxOrigins = 16;
 
 std::vector<std::string> some_origins(const config::FleetConfig& fleet) {
   std::set<std::string> urls;
   for (const config::SiteConfig& site : fleet.sites) {
     for (const config::OriginConfig& origin : site.origins) {
-      if (urls.size() < kMostOrigins) urls.insert(origin.url);
+      if (urls.size() < kMaxOrigins) urls.insert(origin.url);
     }
   }
   return {urls.begin(), urls.end()};
@@ -23,18 +23,21 @@ std::vector<std::string> some_origins(const config::FleetConfig& fleet) {
 
 }  // namespace
 
-std::optional<HealthOrders> health_orders(const config::FleetConfig& fleet) {
+std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet) {
   if (!fleet.health) return std::nullopt;
-  return HealthOrders{config::health_rules(*fleet.health), config::observed_addresses(fleet),
-                      some_origins(fleet), config::region_host_names(fleet), config::probed_sites(fleet)};
+  return HealthProbeSettings{config::health_rules(*fleet.health), config::probed_region_addresses(fleet),
+                             some_origins(fleet), config::region_host_names(fleet),
+                             config::probed_sites(fleet)};
 }
 
-void use(const std::optional<HealthOrders>& orders, const std::shared_ptr<const AddressRules>& reach,
-         probe::NodeObserver& observer) {
-  if (!orders) return observer.use(std::nullopt, {});
-  observer.use(probe::ObserverThread::Settings{orders->rules, reach, orders->region_addresses,
-                                               orders->region_host_names, orders->sites},
-               orders->origins);
+void configure_observer(const std::optional<HealthProbeSettings>& settings,
+                        const std::shared_ptr<const OutboundAddressRules>& address_rules,
+                        probe::NodeObserver& observer) {
+  if (!settings) return observer.configure(std::nullopt, {});
+  observer.configure(
+      probe::ObserverThread::Settings{settings->rules, address_rules, settings->region_addresses,
+                                      settings->region_host_names, settings->sites},
+      settings->origins);
 }
 
 }  // namespace meridian::control

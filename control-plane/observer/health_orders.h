@@ -13,18 +13,19 @@
 namespace meridian::control {
 
 // The settings in a fleet's document by which control nodes and name servers observe regions.
-struct HealthOrders {
-  health::Rules rules;
+struct HealthProbeSettings {
+  health::HealthCheckRules rules;
   std::map<std::string, std::vector<SocketAddress>> region_addresses;  // see config::observed_addresses()
   std::vector<std::string> origins;                                    // urls of some
   std::map<std::string, std::vector<std::string>> region_host_names = {};
   std::shared_ptr<const std::vector<health::ProbedSite>> sites = {};
 };
 // Returns nullopt if the document has no `health`.
-std::optional<HealthOrders> health_orders(const config::FleetConfig& fleet);
+std::optional<HealthProbeSettings> health_probe_settings(const config::FleetConfig& fleet);
 
 // `reach`: which addresses edges and origins may have.
-void use(const std::optional<HealthOrders>& orders, const std::shared_ptr<const AddressRules>& reach,
-         probe::NodeObserver& observer);
+void configure_observer(const std::optional<HealthProbeSettings>& settings,
+                        const std::shared_ptr<const OutboundAddressRules>& address_rules,
+                        probe::NodeObserver& observer);
 
 }  // namespace meridian::control

@@ -7,22 +7,22 @@ namespace meridian::control {
 const SocketAddress* ObserverRegistry::find_allowed(const SocketAddress& peer) const {
   // Cidr also matches the IPv4-mapped peers of a dual-stack listener.
   const auto found = std::find_if(allowed_.begin(), allowed_.end(), [&](const SocketAddress& each) {
-    return Cidr::around(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
+    return Cidr::containing(each, each.family() == AF_INET6 ? 128 : 32).contains(peer);
   });
   return found == allowed_.end() ? nullptr : &*found;
 }
 
-void ObserverRegistry::renew(const SocketAddress& address, std::int64_t now_ms) {
+void ObserverRegistry::renew_registration(const SocketAddress& address, std::int64_t now_ms) {
   std::erase_if(registrations_, [&](const Registration& each) { return each.address == address; });
   const auto has_same_ip = [&](const Registration& each) { return each.address.ip() == address.ip(); };
   const auto count = std::count_if(registrations_.begin(), registrations_.end(), has_same_ip);
-  if (static_cast<std::size_t>(count) >= kMostPerAddress)
+  if (static_cast<std::size_t>(count) >= kMaxPerAddress)
     registrations_.erase(std::find_if(registrations_.begin(), registrations_.end(), has_same_ip));
-  if (registrations_.size() < probe::ObserverGroup::kMostMembers) registrations_.push_back({address, now_ms});
+  if (registrations_.size() < probe::ObserverGroup::kMaxMembers) registrations_.push_back({address, now_ms});
 }
 
-probe::ObserverGroup ObserverRegistry::join(const SocketAddress& peer, std::uint16_t port,
-                                            std::int64_t now_ms) {
+probe::ObserverGroup ObserverRegistry::register_observer(const SocketAddress& peer, std::uint16_t port,
+                                                         std::int64_t now_ms) {
   std::erase_if(registrations_, [&](const Registration& each) {
     return now_ms - each.renewed_ms > kExpiryMs || find_allowed(each.address) == nullptr;
   });
@@ -37,7 +37,7 @@ probe::ObserverGroup ObserverRegistry::join(const SocketAddress& peer, std::uint
     group.refusal = "the control node has no `cluster_key`";
   } else {
     group.secret = secret_;
-    if (port != 0) renew(group.self, now_ms);
+    if (port != 0) renew_registration(group.self, now_ms);
     for (const Registration& each : registrations_) group.members.push_back(each.address);
   }
   return group;

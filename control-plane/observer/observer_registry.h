@@ -18,15 +18,15 @@ class ObserverRegistry {
   static constexpr std::int64_t kExpiryMs = 30'000;
   // By this time after the start, each running name server has registered.
   static constexpr std::int64_t kCompleteMs = 10'000;
-  static constexpr std::size_t kMostPerAddress = 4;
+  static constexpr std::size_t kMaxPerAddress = 4;
 
   // `secret` is empty if the node has no cluster key.
   ObserverRegistry(std::string secret, std::int64_t now_ms)
       : secret_(std::move(secret)), complete_ms_(now_ms + kCompleteMs) {}
 
-  void allow(std::vector<SocketAddress> name_servers) { allowed_ = std::move(name_servers); }
+  void set_allowed_addresses(std::vector<SocketAddress> name_servers) { allowed_ = std::move(name_servers); }
   // Registers the IP address of `peer` with `port`, unless that is 0. Returns the answer to the caller.
-  probe::ObserverGroup join(const SocketAddress& peer, std::uint16_t port, std::int64_t now_ms);
+  probe::ObserverGroup register_observer(const SocketAddress& peer, std::uint16_t port, std::int64_t now_ms);
 
  private:
   struct Registration {
@@ -34,7 +34,7 @@ class ObserverRegistry {
     std::int64_t renewed_ms = 0;
   };
   const SocketAddress* find_allowed(const SocketAddress& peer) const;
-  void renew(const SocketAddress& address, std::int64_t now_ms);
+  void renew_registration(const SocketAddress& address, std::int64_t now_ms);
 
   const std::string secret_;
   const std::int64_t complete_ms_;

@@ -4,8 +4,8 @@
 
 namespace meridian::control {
 
-void ErrorRates::observe(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
-  std::map<std::string, Known> next;
+void ErrorRates::record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges) {
+  std::map<std::string, EdgeHistory> next;
   for (const ObservedEdge& edge : edges) {
     const auto old = edges_.find(edge.name);
     if (!edge.report) {
@@ -14,7 +14,7 @@ void ErrorRates::observe(std::int64_t now_ms, std::span<const ObservedEdge> edge
     }
     const ObservedReport& report = *edge.report;
     const ErrorCounts counts{report.requests, report.errors};
-    Known known;
+    EdgeHistory known;
     if (old == edges_.end()) {
       // Counts from before the first report say nothing about now.
       known.version = report.config_version;
@@ -23,7 +23,7 @@ void ErrorRates::observe(std::int64_t now_ms, std::span<const ObservedEdge> edge
       const bool is_same_process = known.started_ms == report.started_ms &&
                                    counts.requests >= known.seen.requests &&
                                    counts.errors >= known.seen.errors;
-      known.total += is_same_process ? since(known.seen, counts) : counts;
+      known.total += is_same_process ? counts_between(known.seen, counts) : counts;
       known.crashes += known.started_ms != report.started_ms && report.after_crash ? 1 : 0;
     }
     known.started_ms = report.started_ms;
@@ -42,18 +42,19 @@ void ErrorRates::observe(std::int64_t now_ms, std::span<const ObservedEdge> edge
   edges_ = std::move(next);
 }
 
-ErrorCounts ErrorRates::lately(const std::string& edge) const {
+ErrorCounts ErrorRates::recent_counts(const std::string& edge) const {
   const auto found = edges_.find(edge);
   if (found == edges_.end() || found->second.marks.empty()) return {};
-  return since(found->second.marks.front().total, found->second.total);
+  return counts_between(found->second.marks.front().total, found->second.total);
 }
 
-ErrorCounts ErrorRates::of_version(const std::string& edge) const {
+ErrorCounts ErrorRates::current_version_counts(const std::string& edge) const {
   const auto found = edges_.find(edge);
-  return found == edges_.end() ? ErrorCounts() : since(found->second.at_version, found->second.total);
+  return found == edges_.end() ? ErrorCounts()
+                               : counts_between(found->second.at_version, found->second.total);
 }
 
-std::uint64_t ErrorRates::crashes_of_version(const std::string& edge) const {
+std::uint64_t ErrorRates::current_version_crashes(const std::string& edge) const {
   const auto found = edges_.find(edge);
   return found == edges_.end() ? 0 : found->second.crashes;
 }

@@ -22,7 +22,9 @@ struct ErrorCounts {
   }
   // At most a million, as the log refuses more. An edge may report more errors than requests: when earlier
   // requests have failed since, or when its report is wrong.
-  std::uint64_t ppm() const { return requests == 0 ? 0 : std::min(errors, requests) * 1'000'000 / requests; }
+  std::uint64_t error_rate_ppm() const {
+    return requests == 0 ? 0 : std::min(errors, requests) * 1'000'000 / requests;
+  }
 };
 
 // Keeps the requests and errors of each edge over the last minute and since it runs its current version, and
@@ -33,33 +35,33 @@ class ErrorRates {
   static constexpr std::int64_t kWindowMs = 60'000;
   static constexpr std::int64_t kStepMs = 5'000;
 
-  void observe(std::int64_t now_ms, std::span<const ObservedEdge> edges);
+  void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
 
   // Over the last minute, or since the first report.
-  ErrorCounts lately(const std::string& edge) const;
+  ErrorCounts recent_counts(const std::string& edge) const;
   // Since the edge first reported its current version.
-  ErrorCounts of_version(const std::string& edge) const;
-  std::uint64_t crashes_of_version(const std::string& edge) const;
+  ErrorCounts current_version_counts(const std::string& edge) const;
+  std::uint64_t current_version_crashes(const std::string& edge) const;
 
  private:
-  struct Mark {
+  struct Checkpoint {
     std::int64_t at_ms = 0;
     ErrorCounts total;
   };
-  struct Known {
+  struct EdgeHistory {
     std::int64_t started_ms = 0;  // of the process whose counts these are
     ErrorCounts seen;             // that process's last report
     ErrorCounts total;            // over all processes of the edge that have reported
     std::uint64_t version = 0;
     ErrorCounts at_version;  // the total when the edge first reported that version
     std::uint64_t crashes = 0;
-    std::deque<Mark> marks;
+    std::deque<Checkpoint> marks;
   };
-  static ErrorCounts since(const ErrorCounts& then, const ErrorCounts& now) {
+  static ErrorCounts counts_between(const ErrorCounts& then, const ErrorCounts& now) {
     return {now.requests - then.requests, now.errors - then.errors};
   }
 
-  std::map<std::string, Known> edges_;
+  std::map<std::string, EdgeHistory> edges_;
 };
 
 }  // namespace meridian::control

@@ -32,12 +32,12 @@ struct StageProgress {
   std::size_t silent = 0;                // of these: without a recent report
   std::size_t running = 0;               // of these: run the version
   std::vector<std::string> waiting_for;  // names, at most kMostNamed
-  static constexpr std::size_t kMostNamed = 20;
+  static constexpr std::size_t kMaxNamed = 20;
   std::string refused_by;  // an edge that has refused the version, and why; or ""
   std::string refusal;
-  std::uint64_t crashes = 0;    // of all edges with the version
-  std::string most_crashes_by;  // the edge with the most
-  std::uint64_t most_crashes = 0;
+  std::uint64_t crashes = 0;     // of all edges with the version
+  std::string max_crashes_edge;  // the edge with the most
+  std::uint64_t max_crashes = 0;
   ErrorCounts errors;                         // of all edges with the version
   std::optional<std::uint64_t> compared_ppm;  // the share of errors to compare with; nothing: unknown
 };
@@ -46,42 +46,44 @@ struct StageProgress {
 // the time, by a monotonic clock, so that a wall clock that jumps changes nothing. The counts and the begin
 // of a stage are kept by each node and are no part of the log: every node observes all the time, and a new
 // leader starts the waiting time of the stage again.
-class RolloutCore {
+class RolloutEvaluator {
  public:
   // After so many crashes of one edge with a version, the version is at fault.
-  static constexpr std::uint64_t kMostCrashes = 3;
+  static constexpr std::uint64_t kMaxCrashes = 3;
 
   // An edge without a report for `silent_ms` is silent. A node that has just started cannot know which edges
   // to wait for, until every edge has reported or `silent_ms` have passed.
-  explicit RolloutCore(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
-  bool is_silent(std::int64_t now_ms, const ObservedEdge& edge) const {
-    return !edge.report || now_ms - edge.heard_ms > silent_ms_;
+  explicit RolloutEvaluator(std::int64_t silent_ms) : silent_ms_(silent_ms) {}
+  bool has_stopped_reporting(std::int64_t now_ms, const ObservedEdge& edge) const {
+    return !edge.report || now_ms - edge.last_report_ms > silent_ms_;
   }
 
   // Call often, on every node, whether there is a roll-out or not.
-  void observe(std::int64_t now_ms, std::span<const ObservedEdge> edges);
+  void record_reports(std::int64_t now_ms, std::span<const ObservedEdge> edges);
   // The next step of the leader. Call after observe(), with the same edges.
-  RolloutDecision decide(std::int64_t now_ms, const wire::FleetConfig& fleet,
-                         std::span<const ObservedEdge> edges);
+  RolloutDecision decide_next_step(std::int64_t now_ms, const wire::FleetConfig& fleet,
+                                   std::span<const ObservedEdge> edges);
   // For people.
   StageProgress progress(std::int64_t now_ms, const wire::Rollout& rollout,
                          std::span<const ObservedEdge> edges) const;
   // The fleet's recent share of errors, with which a version that begins now is compared. Returns nullopt if
   // there were too few requests.
-  std::optional<std::uint64_t> baseline_ppm(std::span<const ObservedEdge> edges,
-                                            std::uint64_t least_requests) const;
+  std::optional<std::uint64_t> baseline_error_ppm(std::span<const ObservedEdge> edges,
+                                                  std::uint64_t min_requests) const;
   // For how long the whole stage has run the version without trouble; 0 when there is trouble.
-  std::int64_t waited_ms(std::int64_t now_ms) const { return good_since_ms_ ? now_ms - *good_since_ms_ : 0; }
+  std::int64_t healthy_duration_ms(std::int64_t now_ms) const {
+    return good_since_ms_ ? now_ms - *good_since_ms_ : 0;
+  }
 
  private:
   RolloutDecision next_stage(const wire::Rollout& rollout, std::span<const ObservedEdge> edges) const;
 
-  bool knows_who_is_silent(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
-  bool is_awaited(std::int64_t now_ms, const ObservedEdge& edge, std::uint64_t version) const;
+  bool is_warmed_up(std::int64_t now_ms, std::span<const ObservedEdge> edges) const;
+  bool must_wait_for_edge(std::int64_t now_ms, const ObservedEdge& edge, std::uint64_t version) const;
 
   const std::int64_t silent_ms_;
   ErrorRates rates_;
-  std::optional<std::int64_t> listens_since_ms_;
+  std::optional<std::int64_t> warmup_start_ms_;
   // The state of the stage that was checked last.
   std::uint64_t version_ = 0;
   std::uint64_t stage_ = 0;
@@ -92,6 +94,6 @@ class RolloutCore {
 };
 
 // Whether an edge belongs to this stage or an earlier one.
-bool is_let_in(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge);
+bool is_included_by_stage(const wire::RolloutPlan& plan, std::uint64_t stage, const ObservedEdge& edge);
 
 }  // namespace meridian::control

@@ -16,47 +16,47 @@ constexpr double kDayMs = 24 * 60 * kMinuteMs;
 constexpr double kSmoothMs = 5 * kMinuteMs;
 constexpr double kForgetMs = 7 * kDayMs;
 // Fewer say little: some clients are far from where a database has them.
-constexpr double kLeastWays = 30;
+constexpr double kMinRttSamples = 30;
 // What a measured way is rounded to, so that small changes do not count.
 constexpr double kStepMs = 5;
 
-constexpr std::size_t kMostTextBytes = 96 * 1024;
+constexpr std::size_t kMaxTextBytes = 96 * 1024;
 
 }  // namespace
 
-void ClientLoad::add(std::string_view region, std::span<const wire::AreaTraffic> counted) {
+void ClientLoad::add_traffic(std::string_view region, std::span<const wire::AreaTraffic> counted) {
   for (const wire::AreaTraffic& each : counted) {
-    const auto area = geo::area_named(each.area);
+    const auto area = geo::find_area(each.area);
     if (!area) continue;  // of another release
     loads_[*area].counted += static_cast<double>(each.requests);
     if (each.round_trips == 0) continue;
-    auto ways = ways_.find(region);
-    if (ways == ways_.end()) ways = ways_.emplace(region, std::vector<Way>(geo::areas().size())).first;
-    ways->second[*area].count += static_cast<double>(each.round_trips);
-    ways->second[*area].sum_ms += static_cast<double>(each.round_trips_us) / 1000;
+    auto rtts = rtts_.find(region);
+    if (rtts == rtts_.end()) rtts = rtts_.emplace(region, std::vector<RttSamples>(geo::areas().size())).first;
+    rtts->second[*area].count += static_cast<double>(each.round_trips);
+    rtts->second[*area].sum_ms += static_cast<double>(each.round_trips_us) / 1000;
   }
 }
 
-void ClientLoad::pass(std::int64_t now_ms) {
-  const auto passed_ms = static_cast<double>(now_ms - std::exchange(passed_ms_, now_ms));
+void ClientLoad::update_averages(std::int64_t now_ms) {
+  const auto passed_ms = static_cast<double>(now_ms - std::exchange(updated_ms_, now_ms));
   const bool has_counts =
-      std::any_of(loads_.begin(), loads_.end(), [](const Load& each) { return each.counted > 0; });
+      std::any_of(loads_.begin(), loads_.end(), [](const AreaLoad& each) { return each.counted > 0; });
   if (since_ms_ == 0 && has_counts) since_ms_ = now_ms;
   // The first call, or a clock that was set: nobody knows how long the counts took.
   const bool is_known = passed_ms > 0 && passed_ms < kDayMs;
   const double fresh = is_known ? 1 - std::exp(-passed_ms / kSmoothMs) : 0;
   const double kept = is_known ? std::exp(-passed_ms / kForgetMs) : 1;
-  for (Load& each : loads_) {
+  for (AreaLoad& each : loads_) {
     const double counted = std::exchange(each.counted, 0);
     if (is_known) each.smoothed += (counted * 1000 / passed_ms - each.smoothed) * fresh;
     each.held = std::max(each.held * kept, each.smoothed);
   }
-  for (auto& [region, ways] : ways_) {
-    for (Way& way : ways) way.count *= kept, way.sum_ms *= kept;
+  for (auto& [region, rtts] : rtts_) {
+    for (RttSamples& rtt : rtts) rtt.count *= kept, rtt.sum_ms *= kept;
   }
 }
 
-void ClientLoad::apply(Snapshot& to) const {
+void ClientLoad::apply_to_snapshot(SteeringSnapshot& to) const {
   if (empty()) return;
   const double estimated = std::clamp(1 - static_cast<double>(to.now_ms - since_ms_) / kDayMs, 0.0, 1.0);
   for (std::size_t area = 0; area < loads_.size(); ++area) {
@@ -68,32 +68,32 @@ void ClientLoad::apply(Snapshot& to) const {
       each.demand[area] =
           sum > 0 ? each.demand[area] / sum * load : load / static_cast<double>(to.classes.size());
   }
-  to.latencies = ways(to);
+  to.latencies = compute_latencies(to);
 }
 
 // Part of each way is that from the client to its own network, which no estimate has. So a way that is
 // estimated gets the same addition as one that was measured from the same area; else a region would look
 // worse as soon as it serves somebody.
-std::vector<Latency> ClientLoad::ways(const Snapshot& to) const {
-  const World world(to);
-  std::vector<Latency> all;
-  for (std::size_t i = 0; i < world.areas(); ++i) {
+std::vector<MeasuredLatency> ClientLoad::compute_latencies(const SteeringSnapshot& to) const {
+  const SteeringModel world(to);
+  std::vector<MeasuredLatency> all;
+  for (std::size_t i = 0; i < world.area_count(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
     std::vector<std::optional<double>> measured;
     std::optional<double> addition;
-    for (const World::RegionId region : world.by_cost(area)) {
-      const auto known = ways_.find(world.regions()[region]->name);
-      const bool is_known = known != ways_.end() && known->second[i].count >= kLeastWays;
+    for (const SteeringModel::RegionId region : world.regions_by_cost(area)) {
+      const auto known = rtts_.find(world.regions()[region]->name);
+      const bool is_known = known != rtts_.end() && known->second[i].count >= kMinRttSamples;
       measured.push_back(is_known ? std::optional(known->second[i].sum_ms / known->second[i].count)
                                   : std::nullopt);
       // Of the nearest region that was measured.
       if (is_known && !addition)
-        addition = std::max(0.0, *measured.back() - std::max(0.0, world.cost(region, area)));
+        addition = std::max(0.0, *measured.back() - std::max(0.0, world.cost_ms(region, area)));
     }
     if (!addition) continue;
     for (std::size_t j = 0; j < measured.size(); ++j) {
-      const World::RegionId region = world.by_cost(area)[j];
-      const double ms = measured[j].value_or(std::max(0.0, world.cost(region, area)) + *addition);
+      const SteeringModel::RegionId region = world.regions_by_cost(area)[j];
+      const double ms = measured[j].value_or(std::max(0.0, world.cost_ms(region, area)) + *addition);
       all.push_back({world.regions()[region]->name, area, std::round(ms / kStepMs) * kStepMs});
     }
   }
@@ -110,17 +110,21 @@ std::string ClientLoad::to_text() const {
     if (whole(loads_[i].held) > 0)
       loads.push_back({std::string(geo::areas()[i].name), whole(loads_[i].held), 0, 0});
   }
-  to.begin_object().key("since_ms").integer(since_ms_).key("areas").string(wire::areas_text(loads));
+  to.begin_object()
+      .key("since_ms")
+      .integer(since_ms_)
+      .key("areas")
+      .string(wire::serialize_area_traffic(loads));
   to.key("ways").begin_array();
-  for (const auto& [region, ways] : ways_) {
+  for (const auto& [region, rtts] : rtts_) {
     std::vector<wire::AreaTraffic> known;
-    for (std::size_t i = 0; i < ways.size(); ++i) {
-      if (ways[i].count < kLeastWays) continue;
-      known.push_back({std::string(geo::areas()[i].name), 0, static_cast<std::uint64_t>(ways[i].count),
-                       whole(ways[i].sum_ms)});
+    for (std::size_t i = 0; i < rtts.size(); ++i) {
+      if (rtts[i].count < kMinRttSamples) continue;
+      known.push_back({std::string(geo::areas()[i].name), 0, static_cast<std::uint64_t>(rtts[i].count),
+                       whole(rtts[i].sum_ms)});
     }
-    const std::string areas = wire::areas_text(known);
-    if (known.empty() || text.size() + areas.size() > kMostTextBytes) continue;
+    const std::string areas = wire::serialize_area_traffic(known);
+    if (known.empty() || text.size() + areas.size() > kMaxTextBytes) continue;
     to.begin_object().key("region").string(region).key("areas").string(areas).end_object();
   }
   to.end_array().end_object();
@@ -130,28 +134,28 @@ std::string ClientLoad::to_text() const {
 Result<ClientLoad> ClientLoad::parse(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "load");
+  wire::JsonObjectReader fields(*json, "load");
   fields.allow_unknown();
   ClientLoad load;
   load.since_ms_ = fields.time_ms("since_ms");
-  const auto areas = wire::parse_areas(fields.text("areas", 0, kMostTextBytes));
-  if (!areas) fields.wrong("areas", "is malformed");
-  const wire::Json* const ways = fields.array("ways", meridian::steering::kMostRegions);
+  const auto areas = wire::parse_area_traffic(fields.text("areas", 0, kMaxTextBytes));
+  if (!areas) fields.report_invalid("areas", "is malformed");
+  const wire::Json* const rtts = fields.array("ways", meridian::steering::kMaxRegions);
   if (auto read = fields.finish(); !read) return Failure(read.error());
   for (const wire::AreaTraffic& each : *areas) {
-    if (const auto area = geo::area_named(each.area))
+    if (const auto area = geo::find_area(each.area))
       load.loads_[*area].held = static_cast<double>(each.requests) / 1000;
   }
-  for (const wire::Json& way : ways->items()) {
-    wire::JsonFields members(way, "load.ways");
+  for (const wire::Json& rtt : rtts->items()) {
+    wire::JsonObjectReader members(rtt, "load.ways");
     members.allow_unknown();
     const std::string region = members.text("region", 1, 255);
-    const auto known = wire::parse_areas(members.text("areas", 1, kMostTextBytes));
-    if (!known) members.wrong("areas", "is malformed");
+    const auto known = wire::parse_area_traffic(members.text("areas", 1, kMaxTextBytes));
+    if (!known) members.report_invalid("areas", "is malformed");
     if (auto read = members.finish(); !read) return Failure(read.error());
-    load.add(region, *known);
+    load.add_traffic(region, *known);
   }
-  for (Load& each : load.loads_) each.counted = 0;
+  for (AreaLoad& each : load.loads_) each.counted = 0;
   return load;
 }
 

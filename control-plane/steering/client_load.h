@@ -22,34 +22,34 @@ namespace meridian::control::steering {
 class ClientLoad {
  public:
   // Adds what the edges of a region have counted since they were last asked.
-  void add(std::string_view region, std::span<const wire::AreaTraffic> counted);
+  void add_traffic(std::string_view region, std::span<const wire::AreaTraffic> counted);
   // Takes the counts of the time since the last call into account.
-  void pass(std::int64_t now_ms);
+  void update_averages(std::int64_t now_ms);
 
   bool empty() const { return since_ms_ == 0; }
   // Sets the demand of each area, and the measured latencies.
-  void apply(Snapshot& to) const;
+  void apply_to_snapshot(SteeringSnapshot& to) const;
 
   // As JSON, for a node that continues from this state.
   std::string to_text() const;
   [[nodiscard]] static Result<ClientLoad> parse(std::string_view text);
 
  private:
-  struct Load {
+  struct AreaLoad {
     double counted = 0;   // requests since the last pass
     double smoothed = 0;  // requests/s
     double held = 0;      // the same, as steering takes it
   };
-  struct Way {
+  struct RttSamples {
     double count = 0;
     double sum_ms = 0;
   };
-  std::vector<Latency> ways(const Snapshot& to) const;
+  std::vector<MeasuredLatency> compute_latencies(const SteeringSnapshot& to) const;
 
-  std::vector<Load> loads_ = std::vector<Load>(geo::areas().size());
-  std::map<std::string, std::vector<Way>, std::less<>> ways_;  // by region, and by area
+  std::vector<AreaLoad> loads_ = std::vector<AreaLoad>(geo::areas().size());
+  std::map<std::string, std::vector<RttSamples>, std::less<>> rtts_;  // by region, and by area
   std::int64_t since_ms_ = 0;  // when the first request was counted; 0: none was
-  std::int64_t passed_ms_ = 0;
+  std::int64_t updated_ms_ = 0;
 };
 
 }  // namespace meridian::control::steering

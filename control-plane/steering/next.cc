@@ -11,18 +11,19 @@ namespace {
 
 // A region that was away gets its first clients after one TTL; after each relapse, in twice the time.
 std::int64_t wait_ms(const Region& region, std::int64_t ttl_ms) {
-  constexpr std::uint64_t kMostDoublings = 4;
-  return ttl_ms << std::min(region.relapses, kMostDoublings);
+  constexpr std::uint64_t kMaxDoublings = 4;
+  return ttl_ms << std::min(region.relapses, kMaxDoublings);
 }
 // Percent of its clients that it gets back with each TTL.
 constexpr std::int64_t kRampStep = 10;
 
 // What there is to remember of each region.
-std::vector<Map::Region> remembered(const Map& before, const World& world, const Snapshot& now) {
-  std::vector<Map::Region> regions;
+std::vector<SteeringMap::Region> carry_over_regions(const SteeringMap& before, const SteeringModel& world,
+                                                    const SteeringSnapshot& now) {
+  std::vector<SteeringMap::Region> regions;
   for (const Region* region : world.regions()) {
-    const auto known = before.region_named(region->name);
-    Map::Region next = known ? before.regions()[*known] : Map::Region{region->name};
+    const auto known = before.find_region_index(region->name);
+    SteeringMap::Region next = known ? before.regions()[*known] : SteeringMap::Region{region->name};
     const bool is_out = region->health != RegionState::kUp;
     const std::int64_t back_ms = now.now_ms + wait_ms(*region, now.ttl_ms);
     // A clock that was set back is not to keep it out for ever.
@@ -33,9 +34,9 @@ std::vector<Map::Region> remembered(const Map& before, const World& world, const
   return regions;
 }
 
-std::vector<unsigned> ramps(const std::vector<Map::Region>& regions, const Snapshot& now) {
+std::vector<unsigned> ramps(const std::vector<SteeringMap::Region>& regions, const SteeringSnapshot& now) {
   std::vector<unsigned> percents;
-  for (const Map::Region& region : regions) {
+  for (const SteeringMap::Region& region : regions) {
     const std::int64_t since_ms = now.now_ms - region.back_ms;
     const std::int64_t percent = region.back_ms == 0 ? 100
                                  : since_ms < 0      ? 0
@@ -46,20 +47,20 @@ std::vector<unsigned> ramps(const std::vector<Map::Region>& regions, const Snaps
 }
 
 // Whether a region that was away does not get all of its clients yet.
-bool has_ramp(const Map& map, const Snapshot& now) {
-  return std::any_of(map.regions().begin(), map.regions().end(), [&](const Map::Region& region) {
+bool has_ramp(const SteeringMap& map, const SteeringSnapshot& now) {
+  return std::any_of(map.regions().begin(), map.regions().end(), [&](const SteeringMap::Region& region) {
     return region.back_ms + 100 / kRampStep * now.ttl_ms > now.now_ms;
   });
 }
 
 // Whether clients that could stay may move again. Also when the clock was set back.
-bool is_time_to_step(const Map& before, const Snapshot& now) {
-  return now.now_ms < before.stepped_ms() || now.now_ms - before.stepped_ms() >= now.ttl_ms;
+bool is_time_to_step(const SteeringMap& before, const SteeringSnapshot& now) {
+  return now.now_ms < before.last_rebalance_ms() || now.now_ms - before.last_rebalance_ms() >= now.ttl_ms;
 }
 
-std::vector<Fence> fences(const World& world) {
-  std::vector<Fence> all;
-  for (const World::Class& each : world.classes()) all.push_back(each.fence);
+std::vector<RegionConstraint> region_constraints(const SteeringModel& world) {
+  std::vector<RegionConstraint> all;
+  for (const SteeringModel::SiteClassInfo& each : world.classes()) all.push_back(each.fence);
   return all;
 }
 
@@ -67,82 +68,87 @@ std::string rounded(double requests) { return std::to_string(std::llround(reques
 
 }  // namespace
 
-Map next(const Map& before, const Snapshot& now) {
+SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now) {
   if (now.regions.empty()) return {};
-  const World world(now);
-  std::vector<Map::Region> regions = remembered(before, world, now);
-  Plan plan(world, before, ramps(regions, now));
-  plan.settle();
-  std::int64_t stepped_ms = before.stepped_ms();
-  if (is_time_to_step(before, now) && plan.step()) stepped_ms = now.now_ms;
-  return Map(std::move(regions), fences(world), plan.shares(), stepped_ms);
+  const SteeringModel world(now);
+  std::vector<SteeringMap::Region> regions = carry_over_regions(before, world, now);
+  TrafficAssignment plan(world, before, ramps(regions, now));
+  plan.assign_unassigned_clients();
+  std::int64_t stepped_ms = before.last_rebalance_ms();
+  if (is_time_to_step(before, now) && plan.shift_traffic_once()) stepped_ms = now.now_ms;
+  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(), stepped_ms);
 }
 
-Map settled(Map map, Snapshot& now) {
-  constexpr int kMostSteps = 1000;
-  for (int i = 0; i < kMostSteps; ++i) {
-    Snapshot later = now;
+SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now) {
+  constexpr int kMaxSteps = 1000;
+  for (int i = 0; i < kMaxSteps; ++i) {
+    SteeringSnapshot later = now;
     later.now_ms += now.ttl_ms;
-    Map after = next(map, later);
-    if (after.answers_like(map) && !has_ramp(after, later)) break;
+    SteeringMap after = next_steering_map(map, later);
+    if (after.has_same_routing(map) && !has_ramp(after, later)) break;
     map = std::move(after);
     now.now_ms = later.now_ms;
   }
   return map;
 }
 
-bool is_settled(const Map& before, const Map& after, const Snapshot& now) {
+bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now) {
   const bool is_any_out = std::any_of(after.regions().begin(), after.regions().end(),
-                                      [](const Map::Region& region) { return region.is_out; });
+                                      [](const SteeringMap::Region& region) { return region.is_out; });
   return after == before && is_time_to_step(before, now) && !is_any_out && !has_ramp(after, now);
 }
 
-bool serve_alike(const Map& a, const Map& b) {
-  return a.answers_like(b) && std::equal(a.regions().begin(), a.regions().end(), b.regions().begin(),
-                                         [](const Map::Region& region, const Map::Region& other) {
-                                           return region.is_out == other.is_out;
-                                         });
+bool have_same_routing(const SteeringMap& a, const SteeringMap& b) {
+  return a.has_same_routing(b) &&
+         std::equal(a.regions().begin(), a.regions().end(), b.regions().begin(),
+                    [](const SteeringMap::Region& region, const SteeringMap::Region& other) {
+                      return region.is_out == other.is_out;
+                    });
 }
 
-Map without_dead(const Map& before, const Snapshot& now) {
+SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now) {
   if (now.regions.empty()) return {};
-  const World world(now);
-  std::vector<Map::Region> regions;
+  const SteeringModel world(now);
+  std::vector<SteeringMap::Region> regions;
   for (const Region* region : world.regions()) {
-    const auto known = before.region_named(region->name);
-    Map::Region& made = regions.emplace_back(known ? before.regions()[*known] : Map::Region{region->name});
+    const auto known = before.find_region_index(region->name);
+    SteeringMap::Region& made =
+        regions.emplace_back(known ? before.regions()[*known] : SteeringMap::Region{region->name});
     made.is_out = made.is_out || region->health == RegionState::kDead;
   }
-  Plan plan(world, before, ramps(regions, now));
-  plan.settle();
-  return Map(std::move(regions), fences(world), plan.shares(), before.stepped_ms());
+  TrafficAssignment plan(world, before, ramps(regions, now));
+  plan.assign_unassigned_clients();
+  return SteeringMap(std::move(regions), region_constraints(world), plan.shares(),
+                     before.last_rebalance_ms());
 }
 
-const Region* region_by_hand(const Snapshot& now, const Fence& fence, std::string_view name) {
+const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
+                                 std::string_view name) {
   const auto found = std::find_if(now.regions.begin(), now.regions.end(),
                                   [&](const Region& region) { return region.name == name; });
   const bool serves = found != now.regions.end() && found->health == RegionState::kUp && !found->draining &&
-                      fence.allows(found->name, found->country);
+                      constraint.allows(found->name, found->country);
   return serves ? &*found : nullptr;
 }
 
-Result<void> check_drain(const Map& map, const Snapshot& now, std::string_view region) {
-  const World world(now);
-  const auto id = world.region_named(region);
+Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
+                                  std::string_view region) {
+  const SteeringModel world(now);
+  const auto id = world.find_region(region);
   if (!id) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "there is no region '" + std::string(region) + "'");
   }
-  Plan plan(world, map, ramps(remembered(map, world, now), now));
-  const double served = plan.load(*id);
-  for (const World::Class& each : world.classes()) {
+  TrafficAssignment plan(world, map, ramps(carry_over_regions(map, world, now), now));
+  const double served = plan.region_load(*id);
+  for (const SteeringModel::SiteClassInfo& each : world.classes()) {
     const auto others = std::count(each.allows.begin(), each.allows.end(), true) - (each.allows[*id] ? 1 : 0);
     if (others == 0) {
       return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                   "no other region may serve the sites that " + std::string(region) + " serves");
     }
   }
-  const double rest = plan.drain(*id);
+  const double rest = plan.drain_region(*id);
   constexpr double kNoticed = 0.5;
   if (rest < kNoticed) return {};
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,

@@ -21,28 +21,30 @@ namespace meridian::control::steering {
 // - If no region is well, all are used.
 //
 // Does nothing new when it is called again with its own result.
-Map next(const Map& before, const Snapshot& now);
-inline constexpr unsigned kStep = 25;
+SteeringMap next_steering_map(const SteeringMap& before, const SteeringSnapshot& now);
+inline constexpr unsigned kMaxPartsPerStep = 25;
 
 // The final map after all clients have moved, if nothing else changes. Advances the snapshot's time.
-Map settled(Map map, Snapshot& now);
+SteeringMap converged_map(SteeringMap map, SteeringSnapshot& now);
 
 // Whether time alone changes nothing any more, if next() has just made `after` of `before`: all clients have
 // moved, and no region is out or still on its way back.
-bool is_settled(const Map& before, const Map& after, const Snapshot& now);
+bool has_converged(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now);
 
 // Whether both send every client to the same region, also those whose region was named by hand and is out.
-bool serve_alike(const Map& a, const Map& b);
+bool have_same_routing(const SteeringMap& a, const SteeringMap& b);
 
 // Only removes dead regions: for a node that uses the leader's map, which may lack the last verdicts, or
 // regions and classes of a new document.
-Map without_dead(const Map& before, const Snapshot& now);
+SteeringMap remove_dead_regions(const SteeringMap& before, const SteeringSnapshot& now);
 
 // The region that somebody has named by hand for some clients (geo::Place::region). Returns nullptr if there
 // is none, it may not serve the sites of this fence, or it is out or drains; then the map decides.
-const Region* region_by_hand(const Snapshot& now, const Fence& fence, std::string_view name);
+const Region* find_pinned_region(const SteeringSnapshot& now, const RegionConstraint& constraint,
+                                 std::string_view name);
 
 // An error with figures if the other regions lack the room for the clients of this one.
-[[nodiscard]] Result<void> check_drain(const Map& map, const Snapshot& now, std::string_view region);
+[[nodiscard]] Result<void> check_drain_capacity(const SteeringMap& map, const SteeringSnapshot& now,
+                                                std::string_view region);
 
 }  // namespace meridian::control::steering

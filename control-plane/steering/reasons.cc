@@ -8,23 +8,25 @@
 namespace meridian::control::steering {
 namespace {
 
-std::vector<double> loads(const Map& map, const World& world) {
+std::vector<double> loads(const SteeringMap& map, const SteeringModel& world) {
   std::vector<double> sums(world.regions().size());
   for (std::size_t of = 0; of < world.classes().size(); ++of) {
-    for (std::size_t area = 0; area < world.areas(); ++area) {
-      for (const Share& share : map.shares(static_cast<Map::ClassId>(of), static_cast<geo::AreaId>(area)))
+    for (std::size_t area = 0; area < world.area_count(); ++area) {
+      for (const SteeringShare& share :
+           map.shares(static_cast<SteeringMap::ClassId>(of), static_cast<geo::AreaId>(area)))
         sums[share.region] += world.classes()[of].demand[area] * share.parts;
     }
   }
   return sums;
 }
 
-std::string why_not(const Region& region, const Map::Region& known, double load, std::int64_t now_ms) {
+std::string why_not(const Region& region, const SteeringMap::Region& known, double load,
+                    std::int64_t now_ms) {
   if (region.health == RegionState::kDead) return "is dead";
   if (region.health == RegionState::kIll) return "is ill";
   if (region.draining) return "is draining";
   if (known.back_ms > now_ms) return "has recovered, and gets its clients back soon";
-  if (region.weight < Map::kParts)
+  if (region.weight < SteeringMap::kParts)
     return "serves only " + std::to_string(region.weight) + " % of the clients near it, by its weight";
   constexpr double kFull = 0.9;
   if (region.capacity > 0 && load >= region.capacity * kFull) {
@@ -36,16 +38,17 @@ std::string why_not(const Region& region, const Map::Region& known, double load,
 
 }  // namespace
 
-std::vector<PassedOver> passed_over(const Map& map, const Snapshot& now, Map::ClassId of, geo::AreaId area,
-                                    std::string_view region) {
-  const World world(now);
+std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const SteeringSnapshot& now,
+                                                   SteeringMap::ClassId of, geo::AreaId area,
+                                                   std::string_view region) {
+  const SteeringModel world(now);
   const std::vector<double> load = loads(map, world);
-  std::vector<PassedOver> passed;
-  for (const World::RegionId each : world.by_cost(area)) {
+  std::vector<SkippedRegion> passed;
+  for (const SteeringModel::RegionId each : world.regions_by_cost(area)) {
     const Region& nearer = *world.regions()[each];
     if (nearer.name == region) break;
     const std::string why = !world.classes()[of].allows[each] ? "may not serve the site, by its `serve_from`"
-                            : !world.reaches(each, area)
+                            : !world.is_reachable_from(each, area)
                                 ? "cannot be reached from there"
                                 : why_not(nearer, map.regions()[each], load[each], now.now_ms);
     passed.push_back({nearer.name, why});
@@ -53,19 +56,20 @@ std::vector<PassedOver> passed_over(const Map& map, const Snapshot& now, Map::Cl
   return passed;
 }
 
-std::vector<Move> moves(const Map& before, Map::ClassId of_before, const Map& after, Map::ClassId of_after) {
-  std::vector<Move> all;
+std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
+                                          const SteeringMap& after, SteeringMap::ClassId of_after) {
+  std::vector<ClientMove> all;
   for (std::size_t i = 0; i < geo::areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    std::span<const Share> old = before.shares(of_before, area), now = after.shares(of_after, area);
+    std::span<const SteeringShare> old = before.shares(of_before, area), now = after.shares(of_after, area);
     unsigned old_end = old.front().parts, now_end = now.front().parts;
-    for (unsigned place = 0; place < Map::kParts;) {
+    for (unsigned place = 0; place < SteeringMap::kParts;) {
       const unsigned end = std::min(old_end, now_end);
       const std::string& from = before.regions()[old.front().region].name;
       const std::string& to = after.regions()[now.front().region].name;
       if (from != to) all.push_back({area, from, to, end - place});
       place = end;
-      if (place == Map::kParts) break;
+      if (place == SteeringMap::kParts) break;
       if (old_end == end) old = old.subspan(1), old_end += old.front().parts;
       if (now_end == end) now = now.subspan(1), now_end += now.front().parts;
     }

@@ -10,22 +10,24 @@
 // Explains maps to people.
 namespace meridian::control::steering {
 
-struct PassedOver {
+struct SkippedRegion {
   std::string region;
   std::string why;  // "is dead"
 };
 // The regions that are nearer to an area than one that serves it, and why its clients are not sent there.
 // `map` was made from the snapshot.
-std::vector<PassedOver> passed_over(const Map& map, const Snapshot& now, Map::ClassId of, geo::AreaId area,
-                                    std::string_view region);
+std::vector<SkippedRegion> explain_skipped_regions(const SteeringMap& map, const SteeringSnapshot& now,
+                                                   SteeringMap::ClassId of, geo::AreaId area,
+                                                   std::string_view region);
 
 // Clients of one area that another map sends elsewhere.
-struct Move {
+struct ClientMove {
   geo::AreaId area = 0;
   std::string from, to;
   unsigned parts = 0;  // of Map::kParts
 };
 // For sites of one class, which the maps may number differently.
-std::vector<Move> moves(const Map& before, Map::ClassId of_before, const Map& after, Map::ClassId of_after);
+std::vector<ClientMove> list_client_moves(const SteeringMap& before, SteeringMap::ClassId of_before,
+                                          const SteeringMap& after, SteeringMap::ClassId of_after);
 
 }  // namespace meridian::control::steering

@@ -8,14 +8,14 @@ namespace meridian::control::steering {
 namespace {
 
 void set_faults(const std::vector<wire::AddressFault>& faults, Region& region) {
-  region.capacity /= capacity_share(region);
+  region.capacity /= usable_capacity_fraction(region);
   region.faults = faults;
-  region.capacity *= capacity_share(region);
+  region.capacity *= usable_capacity_fraction(region);
 }
 
 }  // namespace
 
-void add_verdict(const wire::Verdict& verdict, Snapshot& to) {
+void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to) {
   const auto region = std::find_if(to.regions.begin(), to.regions.end(),
                                    [&](const Region& each) { return each.name == verdict.region; });
   if (region == to.regions.end()) return;
@@ -25,12 +25,12 @@ void add_verdict(const wire::Verdict& verdict, Snapshot& to) {
   set_faults(verdict.faults, *region);
 }
 
-void set_draining(std::span<const std::string> regions, Snapshot& to) {
+void set_draining(std::span<const std::string> regions, SteeringSnapshot& to) {
   for (Region& region : to.regions)
     region.draining = std::find(regions.begin(), regions.end(), region.name) != regions.end();
 }
 
-Snapshot with_events_of(const Snapshot& now, Snapshot other) {
+SteeringSnapshot with_runtime_state_of(const SteeringSnapshot& now, SteeringSnapshot other) {
   other.now_ms = now.now_ms;
   for (Region& region : other.regions) {
     const auto known = std::find_if(now.regions.begin(), now.regions.end(),

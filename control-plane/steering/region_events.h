@@ -9,12 +9,12 @@
 namespace meridian::control::steering {
 
 // A region that the snapshot does not have is skipped.
-void add_verdict(const wire::Verdict& verdict, Snapshot& to);
+void apply_health_verdict(const wire::Verdict& verdict, SteeringSnapshot& to);
 // `regions`: the names of all that drain.
-void set_draining(std::span<const std::string> regions, Snapshot& to);
+void set_draining(std::span<const std::string> regions, SteeringSnapshot& to);
 
 // The regions and sites of another document, at the same time and with the regions' current verdicts and
 // drains.
-Snapshot with_events_of(const Snapshot& now, Snapshot other);
+SteeringSnapshot with_runtime_state_of(const SteeringSnapshot& now, SteeringSnapshot other);
 
 }  // namespace meridian::control::steering

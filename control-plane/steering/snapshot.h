@@ -14,18 +14,18 @@
 // The inputs of the map of next.h. Plain values.
 namespace meridian::control::steering {
 
-using meridian::steering::Fence;
-using meridian::steering::Map;
-using meridian::steering::Share;
+using meridian::steering::RegionConstraint;
+using meridian::steering::SteeringMap;
+using meridian::steering::SteeringShare;
 using wire::RegionState;
 
 struct Region {
   std::string name;
   geo::Country country;
-  std::optional<geo::Coordinates> at;  // nothing: somewhere in its country
-  double capacity = 0;                 // requests/s; 0: no limit
-  unsigned weight = 100;               // percent of the clients for which it is the nearest
-  std::vector<geo::AreaId> first_for;  // areas that it serves before any nearer region
+  std::optional<geo::Coordinates> location;  // nothing: somewhere in its country
+  double capacity = 0;                       // requests/s; 0: no limit
+  unsigned weight = 100;                     // percent of the clients for which it is the nearest
+  std::vector<geo::AreaId> first_for;        // areas that it serves before any nearer region
   std::vector<SocketAddress> addresses;
 
   RegionState health = RegionState::kUp;
@@ -38,24 +38,24 @@ struct Region {
 
 // The sites of one fence.
 struct SiteClass {
-  Fence fence;
+  RegionConstraint fence;
   std::vector<double> demand;  // requests/s by area; 0 where it ends
 };
 
 // A measured latency, which replaces the estimate from the distance.
-struct Latency {
+struct MeasuredLatency {
   std::string region;
   geo::AreaId area = 0;
   double ms = 0;
 };
 
-struct Snapshot {
+struct SteeringSnapshot {
   std::int64_t now_ms = 0;       // since the Unix epoch
   std::int64_t ttl_ms = 30'000;  // how long clients keep an answer
   std::vector<Region> regions;   // their names differ
   // At least one region must be allowed by each.
   std::vector<SiteClass> classes;
-  std::vector<Latency> latencies;
+  std::vector<MeasuredLatency> latencies;
 };
 
 }  // namespace meridian::control::steering

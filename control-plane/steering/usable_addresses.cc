@@ -20,7 +20,7 @@ std::vector<SocketAddress> usable_addresses(const Region& region, int family, st
   return serving.empty() ? draining : serving;
 }
 
-double capacity_share(const Region& region) {
+double usable_capacity_fraction(const Region& region) {
   for (const int family : {AF_INET, AF_INET6}) {
     const std::size_t usable = usable_addresses(region, family, {}).size();
     const auto all = std::count_if(region.addresses.begin(), region.addresses.end(),

@@ -14,6 +14,6 @@ std::vector<SocketAddress> usable_addresses(const Region& region, int family, st
 
 // Returns the part of the region's capacity that its faults leave, from 0 (excluded) to 1. Each address
 // stands for an equal part. IPv4 addresses count, unless none of them is usable.
-double capacity_share(const Region& region);
+double usable_capacity_fraction(const Region& region);
 
 }  // namespace meridian::control::steering

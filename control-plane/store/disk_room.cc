@@ -9,7 +9,7 @@
 
 namespace meridian::control {
 
-std::string why_no_room(const std::string& path, std::uint64_t bytes, bool tries) {
+std::string check_free_space(const std::string& path, std::uint64_t bytes, bool try_allocate) {
   const std::string sentence = path + ": the disk has no room for more: ";
   const std::string trial = path + "-room";
   struct statvfs disk {};
@@ -18,7 +18,7 @@ std::string why_no_room(const std::string& path, std::uint64_t bytes, bool tries
     const std::uint64_t free = ::geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
     if (free * disk.f_frsize < bytes) return sentence + std::strerror(ENOSPC);
   }
-  if (!tries) return {};
+  if (!try_allocate) return {};
   const int fd = ::open(trial.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   int error = errno;
   // Without a name it goes with the process, should that be killed.

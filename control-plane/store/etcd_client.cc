@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::int64_t kPauseMs = 50;  // between two rounds of all servers
 // A watch that hears nothing for so long is made anew: the server that it has may be cut off.
-constexpr std::int64_t kMostSilenceMs = 10'000;
-constexpr std::size_t kMostAnswerBytes = 64 * 1024 * 1024;
+constexpr std::int64_t kMaxSilenceMs = 10'000;
+constexpr std::size_t kMaxAnswerBytes = 64 * 1024 * 1024;
 
 http::ClientRequest request_for(std::string path, std::string body) {
   http::ClientRequest request;
@@ -30,12 +30,12 @@ std::int64_t with_jitter(std::int64_t ms) {
 }
 
 // What went wrong, and whether another server may do better.
-struct Refused {
+struct EtcdError {
   std::string why;
   bool is_of_server = false;
   ErrorCode code = ErrorCode::kIo;
 };
-Refused refusal_of(const http::ClientResponse& response) {
+EtcdError refusal_of(const http::ClientResponse& response) {
   const Result<wire::Json> json = wire::Json::parse(response.body);
   const wire::Json* const message = json ? json->find("message") : nullptr;
   const bool has_words = message != nullptr && message->is(wire::Json::Kind::kString);
@@ -55,9 +55,9 @@ Refused refusal_of(const http::ClientResponse& response) {
 }  // namespace
 
 // One question and its attempts. Owned by the client.
-class EtcdClient::Question {
+class EtcdClient::PendingRequest {
  public:
-  Question(EtcdClient& owner, std::string path, std::string body, std::int64_t attempt_ms, Done done)
+  PendingRequest(EtcdClient& owner, std::string path, std::string body, std::int64_t attempt_ms, Done done)
       : owner_(owner),
         request_(request_for(std::move(path), std::move(body))),
         budget_ms_(std::max(owner.options_.budget_ms, attempt_ms)),
@@ -72,7 +72,7 @@ class EtcdClient::Question {
  private:
   void attempt() {
     std::size_t server = 0;
-    http::Client& client = owner_.current(server);
+    http::Client& client = owner_.preferred_server(server);
     operation_ = client.send(request_, [this, server](Result<http::ClientResponse> response) {
       on_response(server, std::move(response));
     });
@@ -80,20 +80,21 @@ class EtcdClient::Question {
   void on_response(std::size_t server, Result<http::ClientResponse> response) {
     if (response && response->status == 200) {
       wire::JsonLimits limits;
-      limits.bytes = kMostAnswerBytes;
+      limits.bytes = kMaxAnswerBytes;
       Result<wire::Json> json = wire::Json::parse(response->body, limits);
-      if (json) return owner_.finish(*this, std::move(json));
-      return owner_.finish(*this,
-                           fail(ErrorCode::kIo, ErrorSource::kOperator, "etcd: " + json.error().context));
+      if (json) return owner_.finish_request(*this, std::move(json));
+      return owner_.finish_request(
+          *this, fail(ErrorCode::kIo, ErrorSource::kOperator, "etcd: " + json.error().context));
     }
-    const Refused refused = response ? refusal_of(*response) : Refused{response.error().context, true};
+    const EtcdError refused = response ? refusal_of(*response) : EtcdError{response.error().context, true};
     if (!refused.is_of_server)
-      return owner_.finish(*this, fail(refused.code, ErrorSource::kOperator, "etcd: " + refused.why));
+      return owner_.finish_request(*this, fail(refused.code, ErrorSource::kOperator, "etcd: " + refused.why));
     // An error of the client names the server already.
-    whys_[server] = (response ? owner_.clients_[server]->server().authority() + ": " : "") + refused.why;
-    owner_.failed(server);
+    errors_[server] = (response ? owner_.clients_[server]->server().authority() + ": " : "") + refused.why;
+    owner_.on_server_failed(server);
     if (owner_.loop_.clock().mono_ms() - asked_ms_ >= budget_ms_)
-      return owner_.finish(*this, fail(ErrorCode::kUnavailable, ErrorSource::kOperator, all_whys(), true));
+      return owner_.finish_request(
+          *this, fail(ErrorCode::kUnavailable, ErrorSource::kOperator, combined_errors(), true));
     // A server that fails at once is not asked again at once.
     ++attempts_;
     const bool is_round = attempts_ % owner_.clients_.size() == 0;
@@ -101,9 +102,9 @@ class EtcdClient::Question {
   }
 
   // Why each server that was asked has not helped.
-  std::string all_whys() const {
+  std::string combined_errors() const {
     std::string text = "etcd: ";
-    for (const auto& [server, why] : whys_) text.append(text.size() > 6 ? "; " : "").append(why);
+    for (const auto& [server, why] : errors_) text.append(text.size() > 6 ? "; " : "").append(why);
     return text;
   }
 
@@ -113,7 +114,7 @@ class EtcdClient::Question {
   const std::int64_t asked_ms_;
   Done done_;
   std::size_t attempts_ = 0;
-  std::map<std::size_t, std::string> whys_;  // by server
+  std::map<std::size_t, std::string> errors_;  // by server
   std::unique_ptr<Operation> operation_;
   Timer pause_;
 };
@@ -139,24 +140,24 @@ class EtcdClient::Watch {
     // A server that has lost its leader ends the watch instead of being silent.
     http::append_field(request.fields, "Grpc-Metadata-Hasleader", "true");
     request.timeout_ms = owner_.options_.attempt_ms * 3;
-    request.silence_ms = kMostSilenceMs;
-    http::Client& client = owner_.current(server_);
+    request.idle_timeout_ms = kMaxSilenceMs;
+    http::Client& client = owner_.preferred_server(server_);
     http::Client::StreamHandlers handlers;
     // The first piece says that the watch is there: what happened before it is to be looked for.
-    heard_ = false;
+    is_confirmed_ = false;
     handlers.on_head = [this](const http::ResponseHead& head) { watches_ = head.status == 200; };
     handlers.on_bytes = [this](std::string_view piece) {
       // A server that cannot watch, or no longer, may say so behind any status.
       if (piece.starts_with(R"({"error")")) watches_ = false;
-      heard_ = watches_;
-      if (heard_) changed_();
+      is_confirmed_ = watches_;
+      if (is_confirmed_) changed_();
     };
     handlers.on_end = [this](const Result<void>&) { on_end(); };
-    operation_ = client.stream(std::move(request), std::move(handlers));
+    operation_ = client.send_streaming(std::move(request), std::move(handlers));
   }
   void on_end() {
     // One that was silent after it had watched may be well, and is asked again first.
-    if (!heard_) owner_.failed(server_);
+    if (!is_confirmed_) owner_.on_server_failed(server_);
     again_.arm(with_jitter(4 * kPauseMs));
   }
 
@@ -165,47 +166,47 @@ class EtcdClient::Watch {
   const std::function<void()> changed_;
   std::size_t server_ = 0;
   bool watches_ = false;  // as far as the server's answer says
-  bool heard_ = false;
+  bool is_confirmed_ = false;
   std::unique_ptr<Operation> operation_;
   Timer again_;
 };
 
 EtcdClient::EtcdClient(EventLoop& loop, Resolver& resolver, const EtcdOptions& options)
     : loop_(loop), options_(options) {
-  for (const http::ClientServer& server : options.endpoints)
+  for (const http::ServerEndpoint& server : options.endpoints)
     clients_.push_back(std::make_unique<http::Client>(loop, resolver, server));
 }
 
 EtcdClient::~EtcdClient() = default;
 
-http::Client& EtcdClient::current(std::size_t& index) {
+http::Client& EtcdClient::preferred_server(std::size_t& index) {
   index = preferred_;
   return *clients_[preferred_];
 }
 
-void EtcdClient::failed(std::size_t index) {
+void EtcdClient::on_server_failed(std::size_t index) {
   // Of many questions that fail at one server only the first moves on.
   if (index == preferred_) preferred_ = (preferred_ + 1) % clients_.size();
 }
 
-void EtcdClient::ask(std::string path, std::string body, Done done) {
-  ask(std::move(path), std::move(body), options_.attempt_ms, std::move(done));
+void EtcdClient::send_request(std::string path, std::string body, Done done) {
+  send_request(std::move(path), std::move(body), options_.attempt_ms, std::move(done));
 }
 
-void EtcdClient::ask(std::string path, std::string body, std::int64_t attempt_ms, Done done) {
-  auto question =
-      std::make_unique<Question>(*this, std::move(path), std::move(body), attempt_ms, std::move(done));
-  Question* const key = question.get();
-  questions_.emplace(key, std::move(question));
+void EtcdClient::send_request(std::string path, std::string body, std::int64_t attempt_ms, Done done) {
+  auto pending =
+      std::make_unique<PendingRequest>(*this, std::move(path), std::move(body), attempt_ms, std::move(done));
+  PendingRequest* const key = pending.get();
+  pending_requests_.emplace(key, std::move(pending));
 }
 
-void EtcdClient::finish(Question& question, Result<wire::Json> answer) {
-  const auto found = questions_.find(&question);
+void EtcdClient::finish_request(PendingRequest& pending, Result<wire::Json> answer) {
+  const auto found = pending_requests_.find(&pending);
   // Its operation is what calls: it goes at the end of the turn.
-  std::shared_ptr<Question> last = std::move(found->second);
-  questions_.erase(found);
-  loop_.at_end_of_turn([last] {});
-  const Done done = question.take_done();
+  std::shared_ptr<PendingRequest> last = std::move(found->second);
+  pending_requests_.erase(found);
+  loop_.at_end_of_iteration([last] {});
+  const Done done = pending.take_done();
   done(std::move(answer));
 }
 

@@ -14,8 +14,8 @@
 namespace meridian::control {
 
 struct EtcdOptions {
-  std::vector<http::ClientServer> endpoints;  // at least one
-  std::string prefix = "/meridian/";          // of all keys; EtcdStore adds a missing `/` at its end
+  std::vector<http::ServerEndpoint> endpoints;  // at least one
+  std::string prefix = "/meridian/";            // of all keys; EtcdStore adds a missing `/` at its end
   // How long one server has to answer before the next one is asked. Short, because a server whose leader has
   // died cannot answer.
   std::int64_t attempt_ms = 300;
@@ -37,28 +37,28 @@ class EtcdClient {
   using Done = std::function<void(Result<wire::Json>)>;
   // POSTs to `path`, and calls `done` later. kTimeout or kUnavailable: no server has answered. kTooLarge:
   // etcd's quota is used up.
-  void ask(std::string path, std::string body, Done done);
+  void send_request(std::string path, std::string body, Done done);
   // The same with another limit for each attempt, for requests that take a server longer.
-  void ask(std::string path, std::string body, std::int64_t attempt_ms, Done done);
+  void send_request(std::string path, std::string body, std::int64_t attempt_ms, Done done);
 
   // Calls `changed` whenever a key below `key` may have changed, and after each interruption. Reconnects by
   // itself. Call it once.
   void watch(std::string key, std::function<void()> changed);
 
  private:
-  class Question;
+  class PendingRequest;
   class Watch;
 
   // The server to ask now; and the note that a server has not answered.
-  http::Client& current(std::size_t& index);
-  void failed(std::size_t index);
-  void finish(Question& question, Result<wire::Json> answer);
+  http::Client& preferred_server(std::size_t& index);
+  void on_server_failed(std::size_t index);
+  void finish_request(PendingRequest& pending, Result<wire::Json> answer);
 
   EventLoop& loop_;
   const EtcdOptions options_;
   std::vector<std::unique_ptr<http::Client>> clients_;
   std::size_t preferred_ = 0;
-  std::unordered_map<Question*, std::unique_ptr<Question>> questions_;
+  std::unordered_map<PendingRequest*, std::unique_ptr<PendingRequest>> pending_requests_;
   std::unique_ptr<Watch> watch_;
 };
 

@@ -29,8 +29,8 @@ EtcdOptions with_whole_prefix(EtcdOptions options) {
 using Found = std::vector<etcd::KeyValue>;
 
 // head and first as two ranges found them.
-Result<Head> parse_head(const Found& head, const Found& first) {
-  Head at;
+Result<LogHead> parse_head(const Found& head, const Found& first) {
+  LogHead at;
   if (!head.empty()) {
     const std::string_view value = head[0].value;
     const std::size_t space = value.find(' ');
@@ -50,10 +50,10 @@ Result<Head> parse_head(const Found& head, const Found& first) {
   return at;
 }
 
-Result<std::vector<Entry>> parse_entries(const Found& found, std::uint64_t after) {
-  std::vector<Entry> entries;
+Result<std::vector<LogEntry>> parse_entries(const Found& found, std::uint64_t after) {
+  std::vector<LogEntry> entries;
   for (const etcd::KeyValue& kv : found) {
-    Result<Entry> entry = parse_entry(kv.value);
+    Result<LogEntry> entry = parse_entry(kv.value);
     if (!entry || entry->seq != after + 1)
       return damaged("entry " + std::to_string(after + 1) + " is missing");
     after = entry->seq;
@@ -67,15 +67,15 @@ Result<std::vector<Entry>> parse_entries(const Found& found, std::uint64_t after
 EtcdStore::EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& options)
     : options_(with_whole_prefix(options)),
       client_(loop, resolver, options_),
-      read_at_once_(kSurelyReadAtOnce),
-      room_(loop, [this] { look_for_room(); }) {
-  room_.arm(kAlarmsMs);
+      read_batch_size_(kSurelyReadAtOnce),
+      quota_timer_(loop, [this] { poll_quota_alarm(); }) {
+  quota_timer_.arm(kAlarmsMs);
 }
 
 // Each server knows the alarms of all.
-void EtcdStore::look_for_room() {
-  client_.ask("/v3/maintenance/status", "{}", [this](const Result<wire::Json>& status) {
-    room_.arm(kAlarmsMs);
+void EtcdStore::poll_quota_alarm() {
+  client_.send_request("/v3/maintenance/status", "{}", [this](const Result<wire::Json>& status) {
+    quota_timer_.arm(kAlarmsMs);
     if (!status) return;
     full_.clear();
     const wire::Json* const errors = status->find("errors");
@@ -87,108 +87,114 @@ void EtcdStore::look_for_room() {
 
 std::string EtcdStore::description() const {
   std::string text = "etcd";
-  for (const http::ClientServer& server : options_.endpoints) text += " " + server.authority();
+  for (const http::ServerEndpoint& server : options_.endpoints) text += " " + server.authority();
   return text + " " + options_.prefix;
 }
 
-std::string EtcdStore::head_value(std::uint64_t seq, std::uint64_t epoch) {
+std::string EtcdStore::format_head_value(std::uint64_t seq, std::uint64_t epoch) {
   return std::to_string(seq) + " " + std::to_string(epoch);
 }
 
-std::string EtcdStore::head_is(const Head& head) const {
-  if (head.seq == 0 && head.epoch == 0) return etcd::is_absent(key("head"));
-  return etcd::value_is(key("head"), head_value(head.seq, head.epoch));
+std::string EtcdStore::head_equals_condition(const LogHead& head) const {
+  if (head.seq == 0 && head.epoch == 0) return etcd::compare_key_absent(prefixed_key("head"));
+  return etcd::compare_value_equals(prefixed_key("head"), format_head_value(head.seq, head.epoch));
 }
 
-void EtcdStore::transact(std::string body, std::int64_t attempt_ms, OnAnswer done) {
-  client_.ask("/v3/kv/txn", std::move(body), attempt_ms, [done = std::move(done)](Result<wire::Json> json) {
-    if (!json) return done(Failure(json.error()));
-    done(etcd::parse_transaction(*json));
-  });
+void EtcdStore::run_transaction(std::string body, std::int64_t attempt_ms, TransactionCallback done) {
+  client_.send_request("/v3/kv/txn", std::move(body), attempt_ms,
+                       [done = std::move(done)](Result<wire::Json> json) {
+                         if (!json) return done(Failure(json.error()));
+                         done(etcd::parse_transaction(*json));
+                       });
 }
 
-void EtcdStore::append(const Head& after, std::vector<Entry> entries, std::function<void(Appended)> done) {
+void EtcdStore::append(const LogHead& after, std::vector<LogEntry> entries,
+                       std::function<void(AppendResult)> done) {
   std::vector<std::string> changes;
   std::string first_line;
-  for (const Entry& entry : entries) {
+  for (const LogEntry& entry : entries) {
     std::string line = serialize(entry);
-    changes.push_back(etcd::put(log_key(entry.seq), line));
+    changes.push_back(etcd::put_op(log_key(entry.seq), line));
     if (first_line.empty()) first_line = std::move(line);
   }
   const std::uint64_t last = after.seq + entries.size();
-  changes.push_back(etcd::put(key("head"), head_value(last, after.epoch)));
-  changes.push_back(etcd::get(key("first")));
-  const std::vector<std::string> what_is_there = {etcd::get(key("head")), etcd::get(key("first")),
-                                                  etcd::get(log_key(after.seq + 1))};
-  const auto settle = [after, last, first_line](const etcd::TransactionAnswer& answer) -> Appended {
+  changes.push_back(etcd::put_op(prefixed_key("head"), format_head_value(last, after.epoch)));
+  changes.push_back(etcd::get_op(prefixed_key("first")));
+  const std::vector<std::string> what_is_there = {etcd::get_op(prefixed_key("head")),
+                                                  etcd::get_op(prefixed_key("first")),
+                                                  etcd::get_op(log_key(after.seq + 1))};
+  const auto settle = [after, last, first_line](const etcd::TransactionResponse& answer) -> AppendResult {
     const std::size_t least = answer.succeeded ? 1 : 3;
     if (answer.found.size() < least)
-      return {AppendEnd::kUnavailable, {}, "etcd's answer to a transaction is incomplete"};
+      return {AppendStatus::kUnavailable, {}, "etcd's answer to a transaction is incomplete"};
     if (answer.succeeded) {
-      const Result<Head> first = parse_head({}, answer.found.back());
-      return {AppendEnd::kAppended, {last, after.epoch, first ? first->first : after.first}, ""};
+      const Result<LogHead> first = parse_head({}, answer.found.back());
+      return {AppendStatus::kAppended, {last, after.epoch, first ? first->first : after.first}, ""};
     }
-    const Result<Head> head = parse_head(answer.found[0], answer.found[1]);
-    if (!head) return {AppendEnd::kUnavailable, {}, head.error().context};
+    const Result<LogHead> head = parse_head(answer.found[0], answer.found[1]);
+    if (!head) return {AppendStatus::kUnavailable, {}, head.error().context};
     // An earlier attempt of this very append has won, and its answer was lost.
     const Found& there = answer.found[2];
     if (!there.empty() && there[0].value == first_line)
-      return {AppendEnd::kAppended, {last, after.epoch, head->first}, ""};
-    return {head->epoch == after.epoch ? AppendEnd::kConflict : AppendEnd::kFenced, *head, ""};
+      return {AppendStatus::kAppended, {last, after.epoch, head->first}, ""};
+    return {head->epoch == after.epoch ? AppendStatus::kConflict : AppendStatus::kFenced, *head, ""};
   };
   // The quota may have ended with this very append, which is in the log then, whatever the answer was.
-  const auto settle_full = [after, settle](etcd::TransactionAnswer there,
-                                           const std::string& why) -> Appended {
+  const auto settle_full = [after, settle](etcd::TransactionResponse there,
+                                           const std::string& why) -> AppendResult {
     there.succeeded = false;
-    Appended found = settle(there);
-    const bool is_unchanged = found.end == AppendEnd::kConflict && found.head.seq == after.seq;
-    return is_unchanged ? Appended{AppendEnd::kFull, {}, why} : found;
+    AppendResult found = settle(there);
+    const bool is_unchanged = found.status == AppendStatus::kConflict && found.head.seq == after.seq;
+    return is_unchanged ? AppendResult{AppendStatus::kFull, {}, why} : found;
   };
-  transact(etcd::transaction({head_is(after)}, changes, what_is_there),
-           [this, settle, settle_full, look = etcd::transaction({}, what_is_there),
-            done = std::move(done)](const Result<etcd::TransactionAnswer>& answer) {
-             if (answer) return done(settle(*answer));
-             const std::string why = answer.error().context;
-             if (answer.error().code != ErrorCode::kTooLarge) return done({AppendEnd::kUnavailable, {}, why});
-             full_ = kNoSpace;
-             transact(look, [settle_full, why, done](Result<etcd::TransactionAnswer> there) {
-               done(there ? settle_full(*std::move(there), why) : Appended{AppendEnd::kUnavailable, {}, why});
+  run_transaction(etcd::transaction_body({head_equals_condition(after)}, changes, what_is_there),
+                  [this, settle, settle_full, look = etcd::transaction_body({}, what_is_there),
+                   done = std::move(done)](const Result<etcd::TransactionResponse>& answer) {
+                    if (answer) return done(settle(*answer));
+                    const std::string why = answer.error().context;
+                    if (answer.error().code != ErrorCode::kTooLarge)
+                      return done({AppendStatus::kUnavailable, {}, why});
+                    full_ = kNoSpace;
+                    run_transaction(look, [settle_full, why, done](Result<etcd::TransactionResponse> there) {
+                      done(there ? settle_full(*std::move(there), why)
+                                 : AppendResult{AppendStatus::kUnavailable, {}, why});
+                    });
+                  });
+}
+
+void EtcdStore::read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+                     Done<std::vector<LogEntry>> done) {
+  const std::size_t count = std::min(most, read_batch_size_);
+  if (count <= kSurelyReadAtOnce) return read_batch(after, count, freshness, std::move(done));
+  read_batch(after, count, freshness,
+             [this, after, freshness, done = std::move(done)](Result<std::vector<LogEntry>> entries) mutable {
+               if (entries || entries.error().code == ErrorCode::kNotFound) return done(std::move(entries));
+               // Perhaps it was too much.
+               read_batch_size_ = kSurelyReadAtOnce;
+               read_batch(after, kSurelyReadAtOnce, freshness, std::move(done));
              });
-           });
 }
 
-void EtcdStore::read(std::uint64_t after, std::size_t most, Freshness freshness,
-                     Done<std::vector<Entry>> done) {
-  const std::size_t count = std::min(most, read_at_once_);
-  if (count <= kSurelyReadAtOnce) return read_some(after, count, freshness, std::move(done));
-  read_some(after, count, freshness,
-            [this, after, freshness, done = std::move(done)](Result<std::vector<Entry>> entries) mutable {
-              if (entries || entries.error().code == ErrorCode::kNotFound) return done(std::move(entries));
-              // Perhaps it was too much.
-              read_at_once_ = kSurelyReadAtOnce;
-              read_some(after, kSurelyReadAtOnce, freshness, std::move(done));
-            });
-}
-
-void EtcdStore::read_some(std::uint64_t after, std::size_t most, Freshness freshness,
-                          Done<std::vector<Entry>> done) {
-  const bool is_local = freshness == Freshness::kLocal;
+void EtcdStore::read_batch(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+                           Done<std::vector<LogEntry>> done) {
+  const bool is_local = freshness == ReadConsistency::kLocal;
   // To a key and not to the end of the log: etcd counts all of a range, whatever is asked of it.
   const std::string begin = after == UINT64_MAX ? log_key(after) : log_key(after + 1);
   const bool is_near_end = after >= UINT64_MAX - most;
-  const std::string end = is_near_end ? etcd::end_of(key("log/")) : log_key(after + most + 1);
-  std::string body =
-      etcd::transaction({}, {etcd::get(key("first"), is_local), etcd::range(begin, end, most, is_local)});
-  transact(
+  const std::string end =
+      is_near_end ? etcd::prefix_range_end(prefixed_key("log/")) : log_key(after + most + 1);
+  std::string body = etcd::transaction_body(
+      {}, {etcd::get_op(prefixed_key("first"), is_local), etcd::range_op(begin, end, most, is_local)});
+  run_transaction(
       std::move(body), options_.attempt_ms * kReadAttempts,
-      [this, after, done = std::move(done)](Result<etcd::TransactionAnswer> answer) {
+      [this, after, done = std::move(done)](Result<etcd::TransactionResponse> answer) {
         if (!answer) return done(Failure(answer.error()));
         if (answer->found.size() != 2) return done(damaged("etcd's answer is incomplete"));
         std::size_t bytes = 1;
         for (const etcd::KeyValue& each : answer->found[1]) bytes += each.value.size();
-        read_at_once_ =
-            std::clamp(kWantedAnswerBytes * answer->found[1].size() / bytes, kSurelyReadAtOnce, kMostRead);
-        const Result<Head> first = parse_head({}, answer->found[0]);
+        read_batch_size_ =
+            std::clamp(kWantedAnswerBytes * answer->found[1].size() / bytes, kSurelyReadAtOnce, kMaxRead);
+        const Result<LogHead> first = parse_head({}, answer->found[0]);
         if (!first) return done(Failure(first.error()));
         if (after < first->first - 1) {
           return done(fail(ErrorCode::kNotFound, ErrorSource::kClient,
@@ -198,76 +204,80 @@ void EtcdStore::read_some(std::uint64_t after, std::size_t most, Freshness fresh
       });
 }
 
-void EtcdStore::head(Freshness freshness, Done<Head> done) {
-  const bool is_local = freshness == Freshness::kLocal;
-  transact(etcd::transaction({}, {etcd::get(key("head"), is_local), etcd::get(key("first"), is_local)}),
-           [done = std::move(done)](Result<etcd::TransactionAnswer> answer) {
-             if (!answer) return done(Failure(answer.error()));
-             if (answer->found.size() != 2) return done(damaged("etcd's answer is incomplete"));
-             done(parse_head(answer->found[0], answer->found[1]));
-           });
+void EtcdStore::head(ReadConsistency freshness, Done<LogHead> done) {
+  const bool is_local = freshness == ReadConsistency::kLocal;
+  run_transaction(etcd::transaction_body({}, {etcd::get_op(prefixed_key("head"), is_local),
+                                              etcd::get_op(prefixed_key("first"), is_local)}),
+                  [done = std::move(done)](Result<etcd::TransactionResponse> answer) {
+                    if (!answer) return done(Failure(answer.error()));
+                    if (answer->found.size() != 2) return done(damaged("etcd's answer is incomplete"));
+                    done(parse_head(answer->found[0], answer->found[1]));
+                  });
 }
 
-void EtcdStore::watch(std::function<void()> changed) { client_.watch(key("head"), std::move(changed)); }
+void EtcdStore::watch(std::function<void()> changed) {
+  client_.watch(prefixed_key("head"), std::move(changed));
+}
 
 // Takes a lease from etcd first, and then puts it on the key that only one can have.
-class EtcdStore::Acquisition {
+class EtcdStore::LeaseAcquisition {
  public:
-  Acquisition(EtcdStore& store, std::string node, Done<Lease> done)
+  LeaseAcquisition(EtcdStore& store, std::string node, Done<Lease> done)
       : store_(store), node_(std::move(node)), done_(std::move(done)) {}
 
   // Looks first, which costs the cluster nothing: whoever waits for the lease asks again and again.
-  static void begin(const std::shared_ptr<Acquisition>& self) {
+  static void begin(const std::shared_ptr<LeaseAcquisition>& self) {
     EtcdStore& store = self->store_;
-    store.transact(etcd::transaction({}, {etcd::get(store.key("lease"), true)}),
-                   [self](Result<etcd::TransactionAnswer> answer) {
-                     if (!answer) return self->done_(Failure(answer.error()));
-                     if (answer->found.size() == 1 && !answer->found[0].empty())
-                       return self->done_(held_by(answer->found[0][0].value));
-                     grant(self);
-                   });
+    store.run_transaction(etcd::transaction_body({}, {etcd::get_op(store.prefixed_key("lease"), true)}),
+                          [self](Result<etcd::TransactionResponse> answer) {
+                            if (!answer) return self->done_(Failure(answer.error()));
+                            if (answer->found.size() == 1 && !answer->found[0].empty())
+                              return self->done_(held_by(answer->found[0][0].value));
+                            grant(self);
+                          });
   }
 
  private:
-  static constexpr int kMostTries = 16;
+  static constexpr int kMaxTries = 16;
 
   static Failure held_by(const std::string& holder) {
     return fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease is held by " + holder);
   }
-  static void grant(const std::shared_ptr<Acquisition>& self) {
+  static void grant(const std::shared_ptr<LeaseAcquisition>& self) {
     std::string body;
     const std::int64_t seconds = (self->store_.options_.lease_ms + 999) / 1000;
     wire::JsonWriter(body).begin_object().key("TTL").string(std::to_string(seconds)).end_object();
-    self->store_.client_.ask("/v3/lease/grant", std::move(body), [self](Result<wire::Json> json) {
+    self->store_.client_.send_request("/v3/lease/grant", std::move(body), [self](Result<wire::Json> json) {
       if (!json) return self->done_(Failure(json.error()));
       const Result<std::uint64_t> id = etcd::parse_number(*json, "ID");
       if (!id) return self->done_(Failure(id.error()));
       self->lease_.id = *id;
-      look(self);
+      read_head(self);
     });
   }
-  static void look(const std::shared_ptr<Acquisition>& self) {
-    self->store_.head(Freshness::kLatest, [self](Result<Head> head) {
+  static void read_head(const std::shared_ptr<LeaseAcquisition>& self) {
+    self->store_.head(ReadConsistency::kLatest, [self](Result<LogHead> head) {
       if (!head) return self->give_up(head.error());
-      take(self, *head);
+      claim_lease_key(self, *head);
     });
   }
-  static void take(const std::shared_ptr<Acquisition>& self, const Head& head) {
+  static void claim_lease_key(const std::shared_ptr<LeaseAcquisition>& self, const LogHead& head) {
     EtcdStore& store = self->store_;
     self->lease_.epoch = head.epoch + 1;
     self->lease_.node = self->node_;
-    std::string body = etcd::transaction({etcd::is_absent(store.key("lease")), store.head_is(head)},
-                                         {etcd::put(store.key("lease"), self->value(), self->lease_.id),
-                                          etcd::put(store.key("head"), head_value(head.seq, head.epoch + 1))},
-                                         {etcd::get(store.key("lease"))});
-    store.transact(std::move(body), [self](Result<etcd::TransactionAnswer> answer) {
+    std::string body = etcd::transaction_body(
+        {etcd::compare_key_absent(store.prefixed_key("lease")), store.head_equals_condition(head)},
+        {etcd::put_op(store.prefixed_key("lease"), self->value(), self->lease_.id),
+         etcd::put_op(store.prefixed_key("head"), format_head_value(head.seq, head.epoch + 1))},
+        {etcd::get_op(store.prefixed_key("lease"))});
+    store.run_transaction(std::move(body), [self](Result<etcd::TransactionResponse> answer) {
       if (!answer) return self->give_up(answer.error());
       const bool is_ours = answer->succeeded || (!answer->found.empty() && !answer->found[0].empty() &&
                                                  answer->found[0][0].value == self->value());
       if (is_ours) return self->done_(self->lease_);
       if (answer->found.empty() || answer->found[0].empty()) {
         // Only the head has moved: somebody has appended meanwhile.
-        if (++self->tries_ < kMostTries) return look(self);
+        if (++self->tries_ < kMaxTries) return read_head(self);
         return self->give_up({ErrorCode::kUnavailable, ErrorSource::kOperator, true,
                               "the log changes too quickly to take the lease"});
       }
@@ -277,7 +287,7 @@ class EtcdStore::Acquisition {
   // With the lease's number, so that an attempt whose answer was lost is known again.
   std::string value() const { return node_ + " " + std::to_string(lease_.id); }
   void give_up(const Error& why) {
-    store_.release(lease_, [](Result<void>) {});
+    store_.release_lease(lease_, [](Result<void>) {});
     done_(Failure(why));
   }
 
@@ -288,31 +298,33 @@ class EtcdStore::Acquisition {
   int tries_ = 0;
 };
 
-void EtcdStore::acquire(std::string node, Done<Lease> done) {
-  Acquisition::begin(std::make_shared<Acquisition>(*this, std::move(node), std::move(done)));
+void EtcdStore::acquire_lease(std::string node, Done<Lease> done) {
+  LeaseAcquisition::begin(std::make_shared<LeaseAcquisition>(*this, std::move(node), std::move(done)));
 }
 
-void EtcdStore::keep(const Lease& lease, Done<void> done) {
+void EtcdStore::renew_lease(const Lease& lease, Done<void> done) {
   std::string body;
   wire::JsonWriter(body).begin_object().key("ID").string(std::to_string(lease.id)).end_object();
-  client_.ask("/v3/lease/keepalive", std::move(body), [done = std::move(done)](Result<wire::Json> json) {
-    if (!json) return done(Failure(json.error()));
-    const wire::Json* const result = json->find("result");
-    const Result<std::uint64_t> ttl =
-        result == nullptr ? Result<std::uint64_t>(0U) : etcd::parse_number(*result, "TTL");
-    if (ttl && *ttl > 0) return done({});
-    done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease has expired"));
-  });
+  client_.send_request(
+      "/v3/lease/keepalive", std::move(body), [done = std::move(done)](Result<wire::Json> json) {
+        if (!json) return done(Failure(json.error()));
+        const wire::Json* const result = json->find("result");
+        const Result<std::uint64_t> ttl =
+            result == nullptr ? Result<std::uint64_t>(0U) : etcd::parse_number(*result, "TTL");
+        if (ttl && *ttl > 0) return done({});
+        done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "the lease has expired"));
+      });
 }
 
-void EtcdStore::release(const Lease& lease, Done<void> done) {
+void EtcdStore::release_lease(const Lease& lease, Done<void> done) {
   std::string body;
   wire::JsonWriter(body).begin_object().key("ID").string(std::to_string(lease.id)).end_object();
-  client_.ask("/v3/lease/revoke", std::move(body), [done = std::move(done)](Result<wire::Json> json) {
-    // One that has ended already is as good.
-    if (json || json.error().code == ErrorCode::kIo) return done({});
-    done(Failure(json.error()));
-  });
+  client_.send_request("/v3/lease/revoke", std::move(body),
+                       [done = std::move(done)](Result<wire::Json> json) {
+                         // One that has ended already is as good.
+                         if (json || json.error().code == ErrorCode::kIo) return done({});
+                         done(Failure(json.error()));
+                       });
 }
 
 }  // namespace meridian::control

@@ -20,57 +20,59 @@ namespace meridian::control {
 //
 // An append is one transaction. When its answer is lost, the retry sees by the entries in the log that the
 // first attempt has succeeded.
-class EtcdStore final : public Store {
+class EtcdStore final : public LogStore {
  public:
   EtcdStore(EventLoop& loop, Resolver& resolver, const EtcdOptions& options);
 
-  void append(const Head& after, std::vector<Entry> entries, std::function<void(Appended)> done) override;
-  void read(std::uint64_t after, std::size_t most, Freshness freshness,
-            Done<std::vector<Entry>> done) override;
-  void head(Freshness freshness, Done<Head> done) override;
+  void append(const LogHead& after, std::vector<LogEntry> entries,
+              std::function<void(AppendResult)> done) override;
+  void read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+            Done<std::vector<LogEntry>> done) override;
+  void head(ReadConsistency freshness, Done<LogHead> done) override;
   void watch(std::function<void()> changed) override;
-  void compact(Base base, Done<void> done) override;
-  void load_base(Freshness freshness, Done<std::optional<Base>> done) override;
-  void restore(std::optional<Base> base, std::uint64_t epoch, Done<Head> done) override;
-  void acquire(std::string node, Done<Lease> done) override;
-  void keep(const Lease& lease, Done<void> done) override;
-  void release(const Lease& lease, Done<void> done) override;
-  std::int64_t lease_ms() const override { return options_.lease_ms; }
+  void compact(LogSnapshot base, Done<void> done) override;
+  void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override;
+  void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) override;
+  void acquire_lease(std::string node, Done<Lease> done) override;
+  void renew_lease(const Lease& lease, Done<void> done) override;
+  void release_lease(const Lease& lease, Done<void> done) override;
+  std::int64_t lease_ttl_ms() const override { return options_.lease_ms; }
   std::string description() const override;
-  std::string full() const override { return full_; }
-  NoRoom no_room() const override {
+  std::string full_reason() const override { return full_; }
+  StoreFullMessage store_full_message() const override {
     return {"etcd has used up its quota (--quota-backend-bytes)",
             "Make room by `etcdctl compact`, `etcdctl defrag` and then `etcdctl alarm disarm`"};
   }
 
  private:
   // Gets the answer to a transaction, or the error.
-  using OnAnswer = std::function<void(Result<etcd::TransactionAnswer>)>;
-  void transact(std::string body, OnAnswer done) {
-    transact(std::move(body), options_.attempt_ms, std::move(done));
+  using TransactionCallback = std::function<void(Result<etcd::TransactionResponse>)>;
+  void run_transaction(std::string body, TransactionCallback done) {
+    run_transaction(std::move(body), options_.attempt_ms, std::move(done));
   }
-  void transact(std::string body, std::int64_t attempt_ms, OnAnswer done);
+  void run_transaction(std::string body, std::int64_t attempt_ms, TransactionCallback done);
 
-  std::string key(std::string_view name) const { return options_.prefix + std::string(name); }
-  std::string log_key(std::uint64_t seq) const { return key("log/") + etcd::padded(seq); }
-  std::string head_is(const Head& head) const;
-  static std::string head_value(std::uint64_t seq, std::uint64_t epoch);
+  std::string prefixed_key(std::string_view name) const { return options_.prefix + std::string(name); }
+  std::string log_key(std::uint64_t seq) const { return prefixed_key("log/") + etcd::zero_padded(seq); }
+  std::string head_equals_condition(const LogHead& head) const;
+  static std::string format_head_value(std::uint64_t seq, std::uint64_t epoch);
 
   // Asks etcd whether its quota is used up.
-  void look_for_room();
+  void poll_quota_alarm();
 
   // Reads at most `most` entries in one request.
-  void read_some(std::uint64_t after, std::size_t most, Freshness freshness, Done<std::vector<Entry>> done);
+  void read_batch(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+                  Done<std::vector<LogEntry>> done);
 
-  class BaseWriting;
-  class BaseReading;
-  class Acquisition;
+  class SnapshotWriter;
+  class SnapshotReader;
+  class LeaseAcquisition;
 
   const EtcdOptions options_;
   EtcdClient client_;
-  std::size_t read_at_once_;  // how many entries fit into one answer, judging by the last ones
+  std::size_t read_batch_size_;  // how many entries fit into one answer, judging by the last ones
   std::string full_;
-  Timer room_;
+  Timer quota_timer_;
 };
 
 }  // namespace meridian::control

@@ -21,7 +21,7 @@ std::string range_request(std::string_view begin, std::string_view end, std::siz
   writer.begin_object().key("key").string(base64(begin));
   if (!end.empty()) writer.key("range_end").string(base64(end));
   if (limit > 0) writer.key("limit").string(std::to_string(limit));
-  if (is_local) writer.key("serializable").flag(true);
+  if (is_local) writer.key("serializable").boolean(true);
   writer.end_object();
   return text;
 }
@@ -59,7 +59,7 @@ Result<KeyValue> parse_key_value(const Json& json) {
 
 }  // namespace
 
-std::string put(std::string_view key, std::string_view value, std::uint64_t lease) {
+std::string put_op(std::string_view key, std::string_view value, std::uint64_t lease) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("key").string(base64(key)).key("value").string(base64(value));
@@ -68,32 +68,32 @@ std::string put(std::string_view key, std::string_view value, std::uint64_t leas
   return in_object("request_put", text);
 }
 
-std::string get(std::string_view key, bool is_local) {
+std::string get_op(std::string_view key, bool is_local) {
   return in_object("request_range", range_request(key, {}, 0, is_local));
 }
 
-std::string range(std::string_view begin, std::string_view end, std::size_t limit, bool is_local) {
+std::string range_op(std::string_view begin, std::string_view end, std::size_t limit, bool is_local) {
   return in_object("request_range", range_request(begin, end, limit, is_local));
 }
 
-std::string remove_range(std::string_view begin, std::string_view end) {
+std::string delete_range_op(std::string_view begin, std::string_view end) {
   return in_object("request_delete_range", range_request(begin, end, 0, false));
 }
 
-std::string value_is(std::string_view key, std::string_view value) {
+std::string compare_value_equals(std::string_view key, std::string_view value) {
   return compare(key, "VALUE", "EQUAL", "value", base64(value));
 }
 
-std::string is_absent(std::string_view key) {
+std::string compare_key_absent(std::string_view key) {
   return compare(key, "CREATE", "EQUAL", "create_revision", "0");
 }
 
-std::string is_present(std::string_view key) {
+std::string compare_key_present(std::string_view key) {
   return compare(key, "CREATE", "GREATER", "create_revision", "0");
 }
 
-std::string transaction(const std::vector<std::string>& compare, const std::vector<std::string>& success,
-                        const std::vector<std::string>& failure) {
+std::string transaction_body(const std::vector<std::string>& compare, const std::vector<std::string>& success,
+                             const std::vector<std::string>& failure) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object();
@@ -104,10 +104,10 @@ std::string transaction(const std::vector<std::string>& compare, const std::vect
   return text;
 }
 
-Result<TransactionAnswer> parse_transaction(const Json& json) {
-  TransactionAnswer answer;
+Result<TransactionResponse> parse_transaction(const Json& json) {
+  TransactionResponse answer;
   const Json* const succeeded = json.find("succeeded");
-  answer.succeeded = succeeded != nullptr && succeeded->flag();
+  answer.succeeded = succeeded != nullptr && succeeded->as_bool();
   const Json* const responses = json.find("responses");
   if (responses == nullptr) return answer;
   for (const Json& response : responses->items()) {
@@ -132,13 +132,13 @@ Result<std::uint64_t> parse_number(const Json& json, std::string_view name) {
   return *number;
 }
 
-std::string end_of(std::string prefix) {
+std::string prefix_range_end(std::string prefix) {
   while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xFF) prefix.pop_back();
   if (!prefix.empty()) prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
   return prefix;
 }
 
-std::string padded(std::uint64_t number) {
+std::string zero_padded(std::uint64_t number) {
   const std::string digits = std::to_string(number);
   return std::string(20 - digits.size(), '0') + digits;
 }

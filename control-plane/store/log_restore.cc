@@ -29,20 +29,20 @@ bool holds_bytes(const std::string& path) {
   return ::stat(path.c_str(), &info) == 0 && info.st_size > 0;
 }
 
-Result<State> read_state(SqliteFile& file) {
-  State state;
-  const auto base = file.load_base();
+Result<ClusterState> read_state(SqliteLogFile& file) {
+  ClusterState state;
+  const auto base = file.load_snapshot();
   if (!base) return Failure(base.error());
   if (*base) {
-    Result<State> parsed = State::parse((*base)->state);
+    Result<ClusterState> parsed = ClusterState::parse((*base)->state);
     if (!parsed || parsed->seq() != (*base)->seq) return refuse("the log's base cannot be read");
     state = *std::move(parsed);
   }
   while (true) {
-    const auto entries = file.read(state.seq(), Store::kMostRead);
+    const auto entries = file.read(state.seq(), LogStore::kMaxRead);
     if (!entries) return Failure(entries.error());
     if (entries->empty()) return state;
-    for (const Entry& entry : *entries) {
+    for (const LogEntry& entry : *entries) {
       if (const auto reason = state.apply(entry))
         return refuse("entry " + std::to_string(entry.seq) + " of kind " + entry.kind +
                       " cannot be applied after the earlier entries: " + std::string(name_of(*reason)));
@@ -119,9 +119,9 @@ Result<std::string> keep_old(const std::string& path) {
 Result<std::uint64_t> check_backup(const std::string& path) {
   SqliteOptions options;
   options.is_copy = true;
-  const auto file = SqliteFile::open(path, options);
+  const auto file = SqliteLogFile::open(path, options);
   if (!file) return Failure(file.error());
-  const Result<State> state = read_state(**file);
+  const Result<ClusterState> state = read_state(**file);
   if (!state) return Failure(state.error());
   if (state->seq() == 0) return refuse("the log in it is empty");
   return state->seq();
@@ -129,7 +129,7 @@ Result<std::uint64_t> check_backup(const std::string& path) {
 
 Result<RestoredLog> restore_backup(const std::string& backup, const std::string& path) {
   const auto refuse_if_used = [&path]() -> Result<void> {
-    if (!is_in_use(path)) return {};
+    if (!is_database_in_use(path)) return {};
     return refuse(path + ": a node is using this log; stop it first");
   };
   if (auto free = refuse_if_used(); !free) return Failure(free.error());
@@ -138,19 +138,19 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
                   "-wal, so it is a node's live file and not a backup; make one with: sqlite3 " + backup +
                   " '.backup COPY'");
   const std::string folder = path.substr(0, path.rfind('/') + 1);
-  const std::string copy = fresh_copy(path);
+  const std::string copy = temporary_copy_path(path);
   RestoredLog restored;
   const auto prepare = [&]() -> Result<void> {
     if (auto copied = copy_file(backup, copy, folder.empty() ? "." : folder); !copied) return copied;
     const auto seq = check_backup(copy);
     if (!seq) return cannot_restore(backup, copy, seq.error());
     restored.seq = *seq;
-    if (auto marked = mark_as_copy(copy); !marked) return marked;
+    if (auto marked = clear_wal_flag(copy); !marked) return marked;
     if (auto free = refuse_if_used(); !free) return free;
     if (!is_there(path)) return {};
     auto kept = keep_old(path);
     if (!kept) return Failure(kept.error());
-    restored.kept = *std::move(kept);
+    restored.old_log_path = *std::move(kept);
     return {};
   };
   auto prepared = prepare();
@@ -163,28 +163,29 @@ Result<RestoredLog> restore_backup(const std::string& backup, const std::string&
   // Should a crash prevent this, the next start finds that they belong to another log.
   ::unlink((path + "-wal").c_str());
   ::unlink((path + "-shm").c_str());
-  if (!sync_folder(folder.empty() ? "." : folder)) return io_error("cannot sync the folder of " + path);
+  if (!sync_directory(folder.empty() ? "." : folder)) return io_error("cannot sync the folder of " + path);
   return restored;
 }
 
-Result<std::uint64_t> begin_era_of_backup(SqliteFile& file, const std::string& node, std::int64_t wall_ms) {
-  const Result<State> state = read_state(file);
+Result<std::uint64_t> start_era_after_restore(SqliteLogFile& file, const std::string& node,
+                                              std::int64_t wall_ms) {
+  const Result<ClusterState> state = read_state(file);
   if (!state) return Failure(state.error());
-  const Result<Head> head = file.head();
+  const Result<LogHead> head = file.head();
   if (!head) return Failure(head.error());
   if (head->seq > 0) {
-    const Entry entry{.seq = head->seq + 1,
-                      .prev = head->seq,
-                      .epoch = head->epoch,
-                      .time_ms = wall_ms,
-                      .node = node,
-                      .author = node,
-                      .from = "",
-                      .key = "",
-                      .kind = "era",
-                      .payload = State::era_after(state->era(), state->era(), head->seq)};
-    const Appended appended = file.append(*head, {entry});
-    if (appended.end != AppendEnd::kAppended)
+    const LogEntry entry{.seq = head->seq + 1,
+                         .prev = head->seq,
+                         .epoch = head->epoch,
+                         .time_ms = wall_ms,
+                         .node = node,
+                         .author = node,
+                         .from = "",
+                         .key = "",
+                         .kind = "era",
+                         .payload = ClusterState::new_era_payload(state->era(), state->era(), head->seq)};
+    const AppendResult appended = file.append(*head, {entry});
+    if (appended.status != AppendStatus::kAppended)
       return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, appended.why);
   }
   file.on_new_era();

@@ -60,7 +60,7 @@ SqliteCopy::SqliteCopy(std::string path, std::unique_ptr<Handles> handles)
 
 SqliteCopy::~SqliteCopy() { ::unlink(path_.c_str()); }
 
-Failure SqliteCopy::failed(int code) const { return copy_failure(path_, sqlite3_errstr(code)); }
+Failure SqliteCopy::make_error(int code) const { return copy_failure(path_, sqlite3_errstr(code)); }
 
 Result<std::unique_ptr<SqliteCopy>> SqliteCopy::begin(sqlite3* source, const std::string& path) {
   ::unlink(path.c_str());
@@ -72,22 +72,22 @@ Result<std::unique_ptr<SqliteCopy>> SqliteCopy::begin(sqlite3* source, const std
   Handles& handles = *copy->handles_;
   const int opened =
       sqlite3_open_v2(path.c_str(), &handles.to, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
-  if (opened != SQLITE_OK) return copy->failed(opened);
+  if (opened != SQLITE_OK) return copy->make_error(opened);
   // A copy that a crash interrupts is of no use.
   const int set =
       sqlite3_exec(handles.to, "PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF", nullptr, nullptr, nullptr);
-  if (set != SQLITE_OK) return copy->failed(set);
+  if (set != SQLITE_OK) return copy->make_error(set);
   handles.backup = sqlite3_backup_init(handles.to, "main", source, "main");
-  if (handles.backup == nullptr) return copy->failed(sqlite3_errcode(handles.to));
+  if (handles.backup == nullptr) return copy->make_error(sqlite3_errcode(handles.to));
   return copy;
 }
 
-Result<std::shared_ptr<const LogCopy>> SqliteCopy::go_on(int pages) {
+Result<std::shared_ptr<const LogCopy>> SqliteCopy::copy_pages(int pages) {
   const int code = sqlite3_backup_step(handles_->backup, pages);
   if (code == SQLITE_OK) return std::shared_ptr<const LogCopy>();
-  if (code != SQLITE_DONE) return failed(code);
+  if (code != SQLITE_DONE) return make_error(code);
   handles_->close();
-  if (const auto marked = mark_as_copy(path_); !marked) return Failure(marked.error());
+  if (const auto marked = clear_wal_flag(path_); !marked) return Failure(marked.error());
   const int fd = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat info {};
   if (fd < 0 || ::fstat(fd, &info) != 0) {
@@ -99,7 +99,7 @@ Result<std::shared_ptr<const LogCopy>> SqliteCopy::go_on(int pages) {
   return std::make_shared<const UnnamedFile>(fd, static_cast<std::uint64_t>(info.st_size));
 }
 
-Result<void> mark_as_copy(const std::string& path) {
+Result<void> clear_wal_flag(const std::string& path) {
   const int fd = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
   const bool is_marked =
       fd >= 0 && ::pwrite(fd, kWithoutWal.data(), kWithoutWal.size(), kVersionsAt) == 2 && ::fsync(fd) == 0;

@@ -21,21 +21,21 @@ class SqliteCopy {
 
   // Copies at most so many pages. Returns nullptr while there are more, and then the copy, whose file no
   // longer has a name.
-  [[nodiscard]] Result<std::shared_ptr<const LogCopy>> go_on(int pages);
+  [[nodiscard]] Result<std::shared_ptr<const LogCopy>> copy_pages(int pages);
 
  private:
   struct Handles;
   SqliteCopy(std::string path, std::unique_ptr<Handles> handles);
-  Failure failed(int code) const;
+  Failure make_error(int code) const;
 
   const std::string path_;
   std::unique_ptr<Handles> handles_;
 };
 
 // Where a copy of the log at `path` lies while it is being made: a backup, or what is to replace the log.
-inline std::string fresh_copy(const std::string& path) { return path + "-copy"; }
+inline std::string temporary_copy_path(const std::string& path) { return path + "-copy"; }
 
 // Says in the header of a complete database that nobody uses: no write-ahead log belongs to it.
-[[nodiscard]] Result<void> mark_as_copy(const std::string& path);
+[[nodiscard]] Result<void> clear_wal_flag(const std::string& path);
 
 }  // namespace meridian::control

@@ -47,7 +47,7 @@ std::int64_t sum_of(std::string_view bytes) { return static_cast<std::int64_t>(h
 }  // namespace
 
 // One prepared statement; values are counted from 1 when bound, columns from 0.
-class SqliteFile::Statement {
+class SqliteLogFile::Statement {
  public:
   Statement(sqlite3* database, std::string_view sql) {
     sqlite3_prepare_v2(database, sql.data(), static_cast<int>(sql.size()), &statement_, nullptr);
@@ -82,41 +82,43 @@ class SqliteFile::Statement {
 };
 
 // Rolls back what was not committed.
-class SqliteFile::Transaction {
+class SqliteLogFile::Transaction {
  public:
-  explicit Transaction(SqliteFile& file) : file_(file) {}
+  explicit Transaction(SqliteLogFile& file) : file_(file) {}
   ~Transaction() {
     if (sqlite3_get_autocommit(file_.database_.get()) == 0)
       sqlite3_exec(file_.database_.get(), "ROLLBACK", nullptr, nullptr, nullptr);
   }
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
-  Result<void> begin() { return file_.run("BEGIN IMMEDIATE"); }
+  Result<void> begin() { return file_.execute_sql("BEGIN IMMEDIATE"); }
   Result<void> commit() {
-    if (auto committed = file_.run("COMMIT"); !committed) return committed;
+    if (auto committed = file_.execute_sql("COMMIT"); !committed) return committed;
     if (file_.wal_pages_ >= file_.options_.checkpoint_pages) file_.checkpoint();
     return {};
   }
 
  private:
-  SqliteFile& file_;
+  SqliteLogFile& file_;
 };
 
-void SqliteFile::Close::operator()(sqlite3* database) const { sqlite3_close(database); }
+void SqliteLogFile::Close::operator()(sqlite3* database) const { sqlite3_close(database); }
 
-SqliteFile::~SqliteFile() = default;
+SqliteLogFile::~SqliteLogFile() = default;
 
-Result<std::unique_ptr<SqliteFile>> SqliteFile::open(const std::string& path, const SqliteOptions& options) {
-  std::unique_ptr<SqliteFile> file(new SqliteFile(path, options));
+Result<std::unique_ptr<SqliteLogFile>> SqliteLogFile::open(const std::string& path,
+                                                           const SqliteOptions& options) {
+  std::unique_ptr<SqliteLogFile> file(new SqliteLogFile(path, options));
   if (const auto opened = file->open_database(); !opened) return Failure(opened.error());
-  for (const auto step : {&SqliteFile::set_up, &SqliteFile::check_identity, &SqliteFile::load_head}) {
-    if (options.is_copy && step == &SqliteFile::set_up) continue;
+  for (const auto step : {&SqliteLogFile::configure_pragmas, &SqliteLogFile::verify_or_create_schema,
+                          &SqliteLogFile::load_head}) {
+    if (options.is_copy && step == &SqliteLogFile::configure_pragmas) continue;
     if (const auto done = (*file.*step)(); !done) return Failure(done.error());
   }
   return file;
 }
 
-Result<void> SqliteFile::open_database() {
+Result<void> SqliteLogFile::open_database() {
   const int access = options_.is_copy ? O_RDONLY : O_RDWR | (options_.may_create ? O_CREAT : 0);
   // SQLite would create it for everybody to read.
   const int fd = ::open(path_.c_str(), access | O_CLOEXEC, 0600);
@@ -124,30 +126,30 @@ Result<void> SqliteFile::open_database() {
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot open " + path_ + ": " + std::strerror(errno));
   ::close(fd);
   if (!options_.is_copy) {
-    const Result<bool> replaced = notice_replacement(path_);
+    const Result<bool> replaced = detect_replaced_log(path_);
     if (!replaced) return Failure(replaced.error());
     is_replaced_ = *replaced;
   }
   sqlite3* database = nullptr;
   const int opened =
-      sqlite3_open_v2((options_.is_copy ? alone(path_) : path_).c_str(), &database,
+      sqlite3_open_v2((options_.is_copy ? immutable_sqlite_uri(path_) : path_).c_str(), &database,
                       SQLITE_OPEN_NOMUTEX |
                           (options_.is_copy ? SQLITE_OPEN_READONLY | SQLITE_OPEN_URI : SQLITE_OPEN_READWRITE),
                       options_.vfs.empty() ? nullptr : options_.vfs.c_str());
   database_.reset(database);
-  if (opened != SQLITE_OK) return failed("opening");
+  if (opened != SQLITE_OK) return record_sqlite_error("opening");
   sqlite3_extended_result_codes(database_.get(), 1);
   if (!options_.is_copy && sqlite3_db_readonly(database_.get(), "main") != 0)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, path_ + ": the file is read-only");
   return {};
 }
 
-Result<void> SqliteFile::set_up() {
+Result<void> SqliteLogFile::configure_pragmas() {
   for (const std::string_view sql :
        {"PRAGMA locking_mode=EXCLUSIVE", "PRAGMA cell_size_check=ON", "PRAGMA trusted_schema=OFF"}) {
-    if (auto done = run(sql); !done) return done;
+    if (auto done = execute_sql(sql); !done) return done;
   }
-  const Result<std::string> mode = ask("PRAGMA journal_mode=WAL");
+  const Result<std::string> mode = query_single_value("PRAGMA journal_mode=WAL");
   if (!mode) return Failure(mode.error());
   if (*mode != "wal")
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
@@ -156,35 +158,36 @@ Result<void> SqliteFile::set_up() {
   sqlite3_wal_hook(
       database_.get(),
       [](void* self, sqlite3*, const char*, int pages) {
-        static_cast<SqliteFile*>(self)->wal_pages_ = pages;
+        static_cast<SqliteLogFile*>(self)->wal_pages_ = pages;
         return SQLITE_OK;
       },
       this);
-  return run("PRAGMA synchronous=FULL");
+  return execute_sql("PRAGMA synchronous=FULL");
 }
 
-bool SqliteFile::checkpoint() {
+bool SqliteLogFile::checkpoint() {
   int pages = 0;
   int moved = 0;
   const int done =
       sqlite3_wal_checkpoint_v2(database_.get(), nullptr, SQLITE_CHECKPOINT_PASSIVE, &pages, &moved);
   // What was committed stays so, in the write-ahead log. A full disk is tried again at the next commit, and
   // any other failure is the file's last.
-  if (done != SQLITE_OK) (void)failed("a checkpoint");
+  if (done != SQLITE_OK) (void)record_sqlite_error("a checkpoint");
   return done == SQLITE_OK && pages == moved;
 }
 
-Result<void> SqliteFile::check_identity() {
-  const Result<std::string> identity = ask("PRAGMA application_id");
-  const Result<std::string> format = identity ? ask("PRAGMA user_version") : identity;
-  const Result<std::string> tables = format ? ask("SELECT count(*) FROM sqlite_schema") : format;
+Result<void> SqliteLogFile::verify_or_create_schema() {
+  const Result<std::string> identity = query_single_value("PRAGMA application_id");
+  const Result<std::string> format = identity ? query_single_value("PRAGMA user_version") : identity;
+  const Result<std::string> tables =
+      format ? query_single_value("SELECT count(*) FROM sqlite_schema") : format;
   if (!tables) return Failure(tables.error());
   if (*identity == "0" && *tables == "0" && !options_.is_copy) {
     Transaction transaction(*this);
     if (auto begun = transaction.begin(); !begun) return begun;
     const std::string sql = std::string(kTables) + "PRAGMA application_id=" + std::to_string(kApplicationId) +
                             ";PRAGMA user_version=" + std::to_string(kFileFormat);
-    if (auto made = run(sql); !made) return made;
+    if (auto made = execute_sql(sql); !made) return made;
     return transaction.commit();
   }
   if (*identity != std::to_string(kApplicationId))
@@ -194,19 +197,19 @@ Result<void> SqliteFile::check_identity() {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path_ + ": this version of meridian-control does not know the log format " + *format +
                     "; use a newer one");
-  const Result<std::string> check = ask("PRAGMA integrity_check(1)");
+  const Result<std::string> check = query_single_value("PRAGMA integrity_check(1)");
   if (!check) return Failure(check.error());
   if (*check != "ok")
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, path_ + ": the file is damaged: " + *check);
   return {};
 }
 
-Result<void> SqliteFile::load_head() {
+Result<void> SqliteLogFile::load_head() {
   Statement found(database_.get(), "SELECT seq, epoch, first FROM head WHERE id = 1");
-  if (found.step() != SQLITE_ROW) return failed("reading the end of the log");
+  if (found.step() != SQLITE_ROW) return record_sqlite_error("reading the end of the log");
   head_ = {found.number(0), found.number(1), found.number(2)};
   Statement held(database_.get(), "SELECT count(*), coalesce(min(seq), 0), coalesce(max(seq), 0) FROM log");
-  if (held.step() != SQLITE_ROW) return failed("counting entries");
+  if (held.step() != SQLITE_ROW) return record_sqlite_error("counting entries");
   const std::uint64_t count = held.number(0);
   const bool is_whole = count == head_.seq + 1 - head_.first &&
                         (count == 0 || (held.number(1) == head_.first && held.number(2) == head_.seq));
@@ -214,7 +217,7 @@ Result<void> SqliteFile::load_head() {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path_ + ": the file is damaged: entries are missing");
   if (head_.first == 1) return {};
-  const Result<std::optional<Base>> base = load_base();
+  const Result<std::optional<LogSnapshot>> base = load_snapshot();
   if (!base) return Failure(base.error());
   if (!*base || (*base)->seq + 1 != head_.first)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -222,7 +225,7 @@ Result<void> SqliteFile::load_head() {
   return {};
 }
 
-Failure SqliteFile::failed(std::string_view doing) {
+Failure SqliteLogFile::record_sqlite_error(std::string_view doing) {
   const int extended = sqlite3_extended_errcode(database_.get());
   const int code = extended & 0xFF;
   const bool is_over_quota = extended == SQLITE_IOERR_WRITE && quota_is_used_up(database_.get());
@@ -239,80 +242,81 @@ Failure SqliteFile::failed(std::string_view doing) {
     sentence.append(" (").append(std::strerror(error)).append(")");
   // Without an fsync that has returned, no later one tells what became of the pages before it.
   if ((code == SQLITE_IOERR && !is_over_quota) || code == SQLITE_CORRUPT || code == SQLITE_NOTADB)
-    broken_ = sentence;
+    fatal_error_ = sentence;
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, std::move(sentence));
 }
 
-Result<void> SqliteFile::usable() const {
-  if (broken_.empty()) return {};
+Result<void> SqliteLogFile::check_usable() const {
+  if (fatal_error_.empty()) return {};
   return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
-              options_.is_copy ? broken_ : broken_ + "; the log stays closed until the program starts again");
+              options_.is_copy ? fatal_error_
+                               : fatal_error_ + "; the log stays closed until the program starts again");
 }
 
-Result<void> SqliteFile::run(std::string_view sql) {
+Result<void> SqliteLogFile::execute_sql(std::string_view sql) {
   if (sqlite3_exec(database_.get(), std::string(sql).c_str(), nullptr, nullptr, nullptr) == SQLITE_OK)
     return {};
-  return failed(sql.substr(0, sql.find_first_of(" ;=")));
+  return record_sqlite_error(sql.substr(0, sql.find_first_of(" ;=")));
 }
 
-Result<std::string> SqliteFile::ask(std::string_view sql) {
+Result<std::string> SqliteLogFile::query_single_value(std::string_view sql) {
   Statement statement(database_.get(), sql);
-  if (statement.step() != SQLITE_ROW) return failed(sql);
+  if (statement.step() != SQLITE_ROW) return record_sqlite_error(sql);
   return std::string(statement.bytes(0));
 }
 
-Result<void> SqliteFile::store_head(const Head& head) {
+Result<void> SqliteLogFile::store_head(const LogHead& head) {
   Statement update(database_.get(), "UPDATE head SET seq = ?, epoch = ?, first = ? WHERE id = 1");
   update.bind(1, head.seq).bind(2, head.epoch).bind(3, head.first);
-  if (update.step() != SQLITE_DONE) return failed("writing the end of the log");
+  if (update.step() != SQLITE_DONE) return record_sqlite_error("writing the end of the log");
   return {};
 }
 
-Appended SqliteFile::append(const Head& after, const std::vector<Entry>& entries) {
-  if (const auto ok = usable(); !ok) return {AppendEnd::kUnavailable, {}, ok.error().context};
+AppendResult SqliteLogFile::append(const LogHead& after, const std::vector<LogEntry>& entries) {
+  if (const auto ok = check_usable(); !ok) return {AppendStatus::kUnavailable, {}, ok.error().context};
   const auto unavailable = [this](const Error& error) {
-    return Appended{is_full_ ? AppendEnd::kFull : AppendEnd::kUnavailable, {}, error.context};
+    return AppendResult{is_full_ ? AppendStatus::kFull : AppendStatus::kUnavailable, {}, error.context};
   };
-  if (after.epoch != head_.epoch) return {AppendEnd::kFenced, head_, ""};
-  if (after.seq != head_.seq) return {AppendEnd::kConflict, head_, ""};
+  if (after.epoch != head_.epoch) return {AppendStatus::kFenced, head_, ""};
+  if (after.seq != head_.seq) return {AppendStatus::kConflict, head_, ""};
   Transaction transaction(*this);
   if (const auto begun = transaction.begin(); !begun) return unavailable(begun.error());
   Statement insert(database_.get(), "INSERT INTO log VALUES (?, ?, ?)");
-  for (const Entry& entry : entries) {
+  for (const LogEntry& entry : entries) {
     const std::string line = serialize(entry);
     insert.bind(1, entry.seq).bind(2, line).bind(3, static_cast<std::uint64_t>(sum_of(line)));
-    if (insert.step() != SQLITE_DONE) return unavailable(failed("appending").error());
+    if (insert.step() != SQLITE_DONE) return unavailable(record_sqlite_error("appending").error());
     insert.reset();
   }
-  const Head grown{head_.seq + entries.size(), head_.epoch, head_.first};
+  const LogHead grown{head_.seq + entries.size(), head_.epoch, head_.first};
   if (const auto stored = store_head(grown); !stored) return unavailable(stored.error());
   if (const auto committed = transaction.commit(); !committed) return unavailable(committed.error());
   head_ = grown;
-  return {AppendEnd::kAppended, head_, ""};
+  return {AppendStatus::kAppended, head_, ""};
 }
 
-Result<std::vector<Entry>> SqliteFile::read(std::uint64_t after, std::size_t most) {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
-  if (after >= head_.seq) return std::vector<Entry>();
+Result<std::vector<LogEntry>> SqliteLogFile::read(std::uint64_t after, std::size_t most) {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
+  if (after >= head_.seq) return std::vector<LogEntry>();
   if (after + 1 < head_.first)
     return fail(ErrorCode::kNotFound, ErrorSource::kClient,
                 "entries up to " + std::to_string(head_.first - 1) + " have been compacted");
   Statement select(database_.get(), "SELECT line, sum, seq FROM log WHERE seq > ? ORDER BY seq LIMIT ?");
   select.bind(1, after).bind(2, most);
-  std::vector<Entry> entries;
+  std::vector<LogEntry> entries;
   std::size_t bytes = 0;
-  while (bytes < Store::kMostAppendBytes) {
+  while (bytes < LogStore::kMaxAppendBytes) {
     const int stepped = select.step();
     if (stepped == SQLITE_DONE) break;
-    if (stepped != SQLITE_ROW) return failed("reading");
+    if (stepped != SQLITE_ROW) return record_sqlite_error("reading");
     const std::string_view line = select.bytes(0);
-    Result<Entry> entry = parse_entry(line);
+    Result<LogEntry> entry = parse_entry(line);
     const bool is_right = sum_of(line) == static_cast<std::int64_t>(select.number(1)) && entry &&
                           entry->seq == select.number(2);
     if (!is_right) {
-      broken_ = path_ + ": the file is damaged: the checksum of entry " + std::to_string(select.number(2)) +
-                " is wrong";
-      return Failure(usable().error());
+      fatal_error_ = path_ + ": the file is damaged: the checksum of entry " +
+                     std::to_string(select.number(2)) + " is wrong";
+      return Failure(check_usable().error());
     }
     bytes += line.size();
     entries.push_back(*std::move(entry));
@@ -320,27 +324,27 @@ Result<std::vector<Entry>> SqliteFile::read(std::uint64_t after, std::size_t mos
   return entries;
 }
 
-Result<Head> SqliteFile::head() const {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
+Result<LogHead> SqliteLogFile::head() const {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
   return head_;
 }
 
-Result<void> SqliteFile::store_base(const Base& base) {
+Result<void> SqliteLogFile::store_snapshot(const LogSnapshot& base) {
   Statement replace(database_.get(), "INSERT OR REPLACE INTO base VALUES (1, ?, ?, ?)");
   replace.bind(1, base.seq).bind(2, base.state).bind(3, static_cast<std::uint64_t>(sum_of(base.state)));
-  if (replace.step() != SQLITE_DONE) return failed("storing a base");
+  if (replace.step() != SQLITE_DONE) return record_sqlite_error("storing a base");
   return {};
 }
 
-Result<Head> SqliteFile::restore(const std::optional<Base>& base, std::uint64_t epoch) {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
-  if (head_ != Head())
+Result<LogHead> SqliteLogFile::restore(const std::optional<LogSnapshot>& base, std::uint64_t epoch) {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
+  if (head_ != LogHead())
     return fail(ErrorCode::kRefused, ErrorSource::kOperator, path_ + ": the log is not empty");
   Transaction transaction(*this);
   if (const auto begun = transaction.begin(); !begun) return Failure(begun.error());
-  const Head head = base ? Head{base->seq, epoch, base->seq + 1} : Head{0, epoch, 1};
+  const LogHead head = base ? LogHead{base->seq, epoch, base->seq + 1} : LogHead{0, epoch, 1};
   if (base) {
-    if (const auto stored = store_base(*base); !stored) return Failure(stored.error());
+    if (const auto stored = store_snapshot(*base); !stored) return Failure(stored.error());
   }
   if (const auto stored = store_head(head); !stored) return Failure(stored.error());
   if (const auto committed = transaction.commit(); !committed) return Failure(committed.error());
@@ -348,51 +352,51 @@ Result<Head> SqliteFile::restore(const std::optional<Base>& base, std::uint64_t 
   return head;
 }
 
-Result<void> SqliteFile::compact(const Base& base) {
-  if (auto ok = usable(); !ok) return ok;
+Result<void> SqliteLogFile::compact(const LogSnapshot& base) {
+  if (auto ok = check_usable(); !ok) return ok;
   if (base.seq < head_.first || base.seq > head_.seq) return {};
   Transaction transaction(*this);
   if (auto begun = transaction.begin(); !begun) return begun;
-  if (auto stored = store_base(base); !stored) return stored;
+  if (auto stored = store_snapshot(base); !stored) return stored;
   Statement drop(database_.get(), "DELETE FROM log WHERE seq <= ?");
-  if (drop.bind(1, base.seq).step() != SQLITE_DONE) return failed("dropping entries");
-  const Head shorter{head_.seq, head_.epoch, base.seq + 1};
+  if (drop.bind(1, base.seq).step() != SQLITE_DONE) return record_sqlite_error("dropping entries");
+  const LogHead shorter{head_.seq, head_.epoch, base.seq + 1};
   if (auto stored = store_head(shorter); !stored) return stored;
   if (auto committed = transaction.commit(); !committed) return committed;
   head_ = shorter;
   return {};
 }
 
-Result<std::optional<Base>> SqliteFile::load_base() {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
+Result<std::optional<LogSnapshot>> SqliteLogFile::load_snapshot() {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
   Statement select(database_.get(), "SELECT seq, state, sum FROM base WHERE id = 1");
   const int stepped = select.step();
-  if (stepped == SQLITE_DONE) return std::optional<Base>();
-  if (stepped != SQLITE_ROW) return failed("reading the base");
-  Base base{select.number(0), std::string(select.bytes(1))};
+  if (stepped == SQLITE_DONE) return std::optional<LogSnapshot>();
+  if (stepped != SQLITE_ROW) return record_sqlite_error("reading the base");
+  LogSnapshot base{select.number(0), std::string(select.bytes(1))};
   if (sum_of(base.state) != static_cast<std::int64_t>(select.number(2))) {
-    broken_ = path_ + ": the file is damaged: the checksum of its base is wrong";
-    return Failure(usable().error());
+    fatal_error_ = path_ + ": the file is damaged: the checksum of its base is wrong";
+    return Failure(check_usable().error());
   }
-  return std::optional<Base>(std::move(base));
+  return std::optional<LogSnapshot>(std::move(base));
 }
 
-Result<std::uint64_t> SqliteFile::next_epoch() {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
-  const Head next{head_.seq, head_.epoch + 1, head_.first};
+Result<std::uint64_t> SqliteLogFile::increment_epoch() {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
+  const LogHead next{head_.seq, head_.epoch + 1, head_.first};
   if (const auto stored = store_head(next); !stored) return Failure(stored.error());
   head_ = next;
-  if (!is_replaced_ && checkpoint()) note_epoch(path_, head_.epoch);
+  if (!is_replaced_ && checkpoint()) write_epoch_marker(path_, head_.epoch);
   return head_.epoch;
 }
 
-void SqliteFile::on_new_era() {
+void SqliteLogFile::on_new_era() {
   is_replaced_ = false;
-  forget_replacement(path_);
+  clear_replacement_marker(path_);
 }
 
-Result<std::unique_ptr<SqliteCopy>> SqliteFile::begin_copy(const std::string& path) {
-  if (const auto ok = usable(); !ok) return Failure(ok.error());
+Result<std::unique_ptr<SqliteCopy>> SqliteLogFile::begin_copy(const std::string& path) {
+  if (const auto ok = check_usable(); !ok) return Failure(ok.error());
   return SqliteCopy::begin(database_.get(), path);
 }
 

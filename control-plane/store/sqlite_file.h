@@ -28,25 +28,25 @@ struct SqliteOptions {
 // On a full disk an append fails and changes nothing; appends work again when there is room. After any other
 // failed write or fsync nobody knows what has reached the disk: from then on every call fails with the
 // reason, until the file is opened again.
-class SqliteFile {
+class SqliteLogFile {
  public:
   // Creates a missing file, which only its owner can read; its folder must exist. Checks an existing file
   // whole: with SQLite's own integrity check, and for missing entries.
-  [[nodiscard]] static Result<std::unique_ptr<SqliteFile>> open(const std::string& path,
-                                                                const SqliteOptions& options = {});
-  ~SqliteFile();
-  SqliteFile(const SqliteFile&) = delete;
-  SqliteFile& operator=(const SqliteFile&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<SqliteLogFile>> open(const std::string& path,
+                                                                   const SqliteOptions& options = {});
+  ~SqliteLogFile();
+  SqliteLogFile(const SqliteLogFile&) = delete;
+  SqliteLogFile& operator=(const SqliteLogFile&) = delete;
 
   // Like the functions of Store, but blocking.
-  Appended append(const Head& after, const std::vector<Entry>& entries);
-  [[nodiscard]] Result<std::vector<Entry>> read(std::uint64_t after, std::size_t most);
-  [[nodiscard]] Result<Head> head() const;
-  [[nodiscard]] Result<void> compact(const Base& base);
-  [[nodiscard]] Result<std::optional<Base>> load_base();
-  [[nodiscard]] Result<Head> restore(const std::optional<Base>& base, std::uint64_t epoch);
+  AppendResult append(const LogHead& after, const std::vector<LogEntry>& entries);
+  [[nodiscard]] Result<std::vector<LogEntry>> read(std::uint64_t after, std::size_t most);
+  [[nodiscard]] Result<LogHead> head() const;
+  [[nodiscard]] Result<void> compact(const LogSnapshot& base);
+  [[nodiscard]] Result<std::optional<LogSnapshot>> load_snapshot();
+  [[nodiscard]] Result<LogHead> restore(const std::optional<LogSnapshot>& base, std::uint64_t epoch);
   // Begins the next epoch. No other process can have the file open, so the lease is always free.
-  [[nodiscard]] Result<std::uint64_t> next_epoch();
+  [[nodiscard]] Result<std::uint64_t> increment_epoch();
 
   // Whether this file has replaced another log, whose numbers its next entries would reuse
   // (sqlite_replaced.h). True until a new era has begun.
@@ -62,30 +62,30 @@ class SqliteFile {
     void operator()(sqlite3* database) const;
   };
 
-  SqliteFile(std::string path, SqliteOptions options)
+  SqliteLogFile(std::string path, SqliteOptions options)
       : path_(std::move(path)), options_(std::move(options)) {}
   Result<void> open_database();
-  Result<void> set_up();
-  Result<void> check_identity();
+  Result<void> configure_pragmas();
+  Result<void> verify_or_create_schema();
   Result<void> load_head();
-  Result<void> run(std::string_view sql);
-  Result<std::string> ask(std::string_view sql);
-  Result<void> store_head(const Head& head);
-  Result<void> store_base(const Base& base);
+  Result<void> execute_sql(std::string_view sql);
+  Result<std::string> query_single_value(std::string_view sql);
+  Result<void> store_head(const LogHead& head);
+  Result<void> store_snapshot(const LogSnapshot& base);
   // Moves the content of the write-ahead log into the file. Returns false if a part remains.
   bool checkpoint();
   // The last error of SQLite as a sentence. Notes an error after which the file cannot be used.
-  Failure failed(std::string_view doing);
-  Result<void> usable() const;
+  Failure record_sqlite_error(std::string_view doing);
+  Result<void> check_usable() const;
 
   const std::string path_;
   const SqliteOptions options_;
   int wal_pages_ = 0;  // of the write-ahead log, at the last commit
   std::unique_ptr<sqlite3, Close> database_;
-  Head head_;
+  LogHead head_;
   bool is_replaced_ = false;
-  bool is_full_ = false;  // the last failure was that of a full disk
-  std::string broken_;    // not empty: why the file can no longer be used
+  bool is_full_ = false;     // the last failure was that of a full disk
+  std::string fatal_error_;  // not empty: why the file can no longer be used
 };
 
 }  // namespace meridian::control

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kReplaced = "replaced";
 
-std::string note_of(const std::string& path) { return path + "-epoch"; }
+std::string epoch_marker_path(const std::string& path) { return path + "-epoch"; }
 
 std::uint64_t bytes_of(const std::string& path) {
   std::error_code error;
@@ -29,7 +29,7 @@ std::uint64_t bytes_of(const std::string& path) {
 }
 
 // Whether the header says that the database has no write-ahead log (see mark_as_copy).
-bool says_it_has_no_wal(const std::string& path) {
+bool header_has_no_wal(const std::string& path) {
   std::array<char, 20> header{};
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const bool is_read = fd >= 0 && ::read(fd, header.data(), header.size()) == 20;
@@ -42,7 +42,7 @@ std::optional<std::uint64_t> epoch_of(const std::string& path) {
   sqlite3_stmt* select = nullptr;
   std::optional<std::uint64_t> epoch;
   const int flags = SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX;
-  if (sqlite3_open_v2(alone(path).c_str(), &database, flags, nullptr) == SQLITE_OK &&
+  if (sqlite3_open_v2(immutable_sqlite_uri(path).c_str(), &database, flags, nullptr) == SQLITE_OK &&
       sqlite3_prepare_v2(database, "SELECT epoch FROM head WHERE id = 1", -1, &select, nullptr) ==
           SQLITE_OK &&
       sqlite3_step(select) == SQLITE_ROW)
@@ -59,7 +59,7 @@ bool is_older(const std::string& path, std::uint64_t noted) {
   if (!epoch || *epoch >= noted) return false;
   SqliteOptions options;
   options.is_copy = true;
-  return SqliteFile::open(path, options).has_value();
+  return SqliteLogFile::open(path, options).has_value();
 }
 
 Failure cannot(const std::string& what) {
@@ -70,7 +70,7 @@ bool remove_if_there(const std::string& path) { return ::unlink(path.c_str()) ==
 
 }  // namespace
 
-std::string alone(const std::string& path) {
+std::string immutable_sqlite_uri(const std::string& path) {
   // Behind two slashes comes a host, which may be empty.
   std::string name = path.starts_with('/') ? "file://" : "file:";
   for (const char c : path) {
@@ -83,19 +83,19 @@ std::string alone(const std::string& path) {
   return name + "?immutable=1";
 }
 
-Result<bool> notice_replacement(const std::string& path) {
-  const std::string note = note_of(path);
+Result<bool> detect_replaced_log(const std::string& path) {
+  const std::string note = epoch_marker_path(path);
   // What was noted of an earlier log says nothing of a new one.
   if (bytes_of(path) == 0) {
     if (remove_if_there(note)) return false;
     return cannot("cannot remove " + note);
   }
-  if (is_in_use(path)) return false;
+  if (is_database_in_use(path)) return false;
   const auto kept = read_private_file(note);
   const std::string noted = kept && *kept ? **kept : "";
   const std::string wal = path + "-wal";
   const auto epoch = wire::parse_number(noted);
-  const bool is_another = says_it_has_no_wal(path) || (epoch && is_older(path, *epoch));
+  const bool is_another = header_has_no_wal(path) || (epoch && is_older(path, *epoch));
   if (!is_another) return noted == kReplaced;
   if (bytes_of(wal) > 0 && ::rename(wal.c_str(), (wal + ".unused").c_str()) != 0)
     return cannot(wal + " belongs to another log, and cannot be renamed");
@@ -104,14 +104,14 @@ Result<bool> notice_replacement(const std::string& path) {
   return true;
 }
 
-void forget_replacement(const std::string& path) { (void)remove_if_there(note_of(path)); }
+void clear_replacement_marker(const std::string& path) { (void)remove_if_there(epoch_marker_path(path)); }
 
-void note_epoch(const std::string& path, std::uint64_t epoch) {
+void write_epoch_marker(const std::string& path, std::uint64_t epoch) {
   // Without it a replacement is noticed only by the edges.
-  (void)write_private_file(note_of(path), std::to_string(epoch));
+  (void)write_private_file(epoch_marker_path(path), std::to_string(epoch));
 }
 
-bool is_in_use(const std::string& path) {
+bool is_database_in_use(const std::string& path) {
   // The bytes that SQLite locks in each database (sqlite.org/fileformat2.html, 1.5).
   struct flock lock {};
   lock.l_type = F_WRLCK;

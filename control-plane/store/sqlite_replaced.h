@@ -15,19 +15,19 @@ namespace meridian::control {
 
 // The name of `path` for SQLite when the file is to be read alone: without locks, without the files beside
 // it, and without a change. For SQLITE_OPEN_URI.
-std::string alone(const std::string& path);
+std::string immutable_sqlite_uri(const std::string& path);
 
 // Returns whether the log at `path` has been replaced and no new era has begun in it. The write-ahead log of
 // the lost file is then named `PATH-wal.unused`, where SQLite does not look for it. Call this before SQLite
 // opens the file.
-[[nodiscard]] Result<bool> notice_replacement(const std::string& path);
+[[nodiscard]] Result<bool> detect_replaced_log(const std::string& path);
 // The new era has begun.
-void forget_replacement(const std::string& path);
+void clear_replacement_marker(const std::string& path);
 
 // Notes an epoch that the file itself has, without its write-ahead log.
-void note_epoch(const std::string& path, std::uint64_t epoch);
+void write_epoch_marker(const std::string& path, std::uint64_t epoch);
 
 // Whether another process has the database open.
-bool is_in_use(const std::string& path);
+bool is_database_in_use(const std::string& path);
 
 }  // namespace meridian::control

@@ -7,20 +7,20 @@
 
 namespace meridian::lab {
 
-Result<AppOption> parse_app_option(std::string_view text) {
+Result<OriginOption> parse_origin_option(std::string_view text) {
   const std::string whole(text);
   const auto malformed = [&] {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "--origin '" + whole +
                     "': expected [REGION=]http[s]://HOST[:PORT][/PATH], such as eu=http://127.0.0.1:3000");
   };
-  AppOption option;
+  OriginOption option;
   if (const std::size_t equals = text.find('='); equals < text.find(':')) {
     if (equals == 0) return malformed();
     option.region = text.substr(0, equals);
     text.remove_prefix(equals + 1);
   }
-  App& app = option.app;
+  UserApp& app = option.app;
   app.url = text;
   app.is_tls = text.starts_with("https://");
   const auto is_forbidden = [](char c) { return c <= ' ' || c > '~' || c == '?' || c == '#' || c == '@'; };
@@ -44,14 +44,14 @@ Result<AppOption> parse_app_option(std::string_view text) {
   return option;
 }
 
-Result<void> check_apps(const std::vector<AppOption>& apps, const config::WorldConfig& world) {
-  if (apps.size() > config::kMostServersOfAWorld) {
+Result<void> check_origin_options(const std::vector<OriginOption>& apps, const config::WorldConfig& world) {
+  if (apps.size() > config::kMaxWorldServers) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                "--origin: allowed at most " + std::to_string(config::kMostServersOfAWorld) + " times");
+                "--origin: allowed at most " + std::to_string(config::kMaxWorldServers) + " times");
   }
   std::string names;
   for (const config::WorldRegionConfig& region : world.regions) names.append(" ").append(region.name);
-  for (const AppOption& each : apps) {
+  for (const OriginOption& each : apps) {
     const auto is_named = [&](const config::WorldRegionConfig& region) { return region.name == each.region; };
     if (each.region.empty() || std::any_of(world.regions.begin(), world.regions.end(), is_named)) continue;
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -60,7 +60,7 @@ Result<void> check_apps(const std::vector<AppOption>& apps, const config::WorldC
   return {};
 }
 
-Result<void> resolve_app(App& app) {
+Result<void> resolve_app_addresses(UserApp& app) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -69,7 +69,7 @@ Result<void> resolve_app(App& app) {
                 "--origin '" + app.url + "': cannot resolve " + app.host + ": " + gai_strerror(error));
   }
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next)
-    app.addresses.push_back(SocketAddress::from(each->ai_addr, each->ai_addrlen));
+    app.addresses.push_back(SocketAddress::from_sockaddr(each->ai_addr, each->ai_addrlen));
   freeaddrinfo(found);
   return {};
 }

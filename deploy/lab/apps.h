@@ -9,16 +9,17 @@
 // The values of --origin.
 namespace meridian::lab {
 
-struct AppOption {
+struct OriginOption {
   std::string region;  // "": the lab chooses
-  App app;
+  UserApp app;
 };
 
 // Parses "[REGION=]http[s]://HOST[:PORT][/PATH]". Pure.
-[[nodiscard]] Result<AppOption> parse_app_option(std::string_view text);
+[[nodiscard]] Result<OriginOption> parse_origin_option(std::string_view text);
 // Fails if there are too many, or one names a region that the world lacks.
-[[nodiscard]] Result<void> check_apps(const std::vector<AppOption>& apps, const config::WorldConfig& world);
+[[nodiscard]] Result<void> check_origin_options(const std::vector<OriginOption>& apps,
+                                                const config::WorldConfig& world);
 // Sets `addresses`, by the host's own resolver. Blocks.
-[[nodiscard]] Result<void> resolve_app(App& app);
+[[nodiscard]] Result<void> resolve_app_addresses(UserApp& app);
 
 }  // namespace meridian::lab

@@ -12,10 +12,10 @@ namespace meridian::lab {
 namespace {
 
 // A connection; -1 if there is none. Its calls end after a second.
-int connect_to(const Network& network, const std::string& ip, unsigned port) {
-  const Network::Stay stay(network);
+int connect_to(const LabNetwork& network, const std::string& ip, unsigned port) {
+  const LabNetwork::NamespaceGuard stay(network);
   const auto address = SocketAddress::from_ip(ip, static_cast<std::uint16_t>(port));
-  if (!stay.is_there() || !address) return -1;
+  if (!stay.is_entered() || !address) return -1;
   const int fd = socket(address->family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   const timeval second{1, 0};
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &second, sizeof second);
@@ -27,22 +27,22 @@ int connect_to(const Network& network, const std::string& ip, unsigned port) {
 
 }  // namespace
 
-bool accepts(const Network& network, const std::string& ip, unsigned port) {
+bool accepts_connections(const LabNetwork& network, const std::string& ip, unsigned port) {
   const int fd = connect_to(network, ip, port);
   if (fd >= 0) close(fd);
   return fd >= 0;
 }
 
-int ask(const Network& network, const std::string& ip, unsigned port, const std::string& host,
-        const std::string& path) {
+int send_http_get(const LabNetwork& network, const std::string& ip, unsigned port, const std::string& host,
+                  const std::string& path) {
   const int fd = connect_to(network, ip, port);
-  const std::string question = "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
+  const std::string request = "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
   // If it cannot be sent, there will be no answer.
-  if (fd >= 0) send(fd, question.data(), question.size(), MSG_NOSIGNAL);
+  if (fd >= 0) send(fd, request.data(), request.size(), MSG_NOSIGNAL);
   return fd;
 }
 
-int status_in(int connection) {
+int read_response_status(int connection) {
   if (connection < 0) return 0;
   constexpr std::string_view kBegin = "HTTP/1.1 200";
   std::string answer;

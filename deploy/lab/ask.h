@@ -8,11 +8,11 @@
 namespace meridian::lab {
 
 // Whether a server accepts connections there.
-bool accepts(const Network& network, const std::string& ip, unsigned port);
+bool accepts_connections(const LabNetwork& network, const std::string& ip, unsigned port);
 
 // Sends a GET. status_in() waits for the answer's status, and closes the connection; 0 if there is no answer.
-int ask(const Network& network, const std::string& ip, unsigned port, const std::string& host,
-        const std::string& path);
-int status_in(int connection);
+int send_http_get(const LabNetwork& network, const std::string& ip, unsigned port, const std::string& host,
+                  const std::string& path);
+int read_response_status(int connection);
 
 }  // namespace meridian::lab

@@ -11,16 +11,16 @@ namespace meridian::lab {
 
 // Addresses that belong to no network. The first edge of each region that announces has the first one, and so
 // on.
-struct Anycast {
+struct AnycastAddresses {
   std::string v4, v6;
 };
-Anycast anycast_of(const Service& edge);
+AnycastAddresses edge_anycast_addresses(const Service& edge);
 // All that there are in the world.
-std::vector<Anycast> all_anycasts(const Layout& layout);
+std::vector<AnycastAddresses> all_anycast_addresses(const LabLayout& layout);
 
 // The part of an edge's configuration; "" if its region announces nothing.
-std::string announcement(const Layout& layout, const Service& edge);
+std::string edge_announce_config(const LabLayout& layout, const Service& edge);
 // The configuration of BIRD in a place: it takes each address from the nearest region that announces it.
-std::string place_router(const Layout& layout, const Service& router);
+std::string client_router_bird_config(const LabLayout& layout, const Service& router);
 
 }  // namespace meridian::lab

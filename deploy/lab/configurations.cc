@@ -33,8 +33,8 @@ std::vector<std::string> urls(const std::vector<const Service*>& services, std::
   return urls;
 }
 
-std::string control_servers(const Layout& layout) {
-  return flow_list(urls(layout.all(Job::kControl), "https", kControlPort));
+std::string control_servers(const LabLayout& layout) {
+  return flow_list(urls(layout.find_services(ServiceRole::kControl), "https", kControlPort));
 }
 
 // Entries of `listen` for the addresses of both families and those in `more`. `keys` go into each entry.
@@ -42,7 +42,7 @@ std::string listeners(const Service& service, unsigned port, const std::vector<s
                       const std::string& keys = "") {
   const std::string end = ":" + std::to_string(port);
   std::string text;
-  std::vector<std::string> all = {service.v4(), service.v6()};
+  std::vector<std::string> all = {service.ipv4(), service.ipv6()};
   all.insert(all.end(), more.begin(), more.end());
   for (std::string& ip : all) {
     if (ip.find(':') != ip.npos) ip.insert(0, "[").append("]");
@@ -51,43 +51,44 @@ std::string listeners(const Service& service, unsigned port, const std::vector<s
   return text;
 }
 
-std::string of_control(const Layout& layout, const Service& service, const Folders& folders) {
-  std::string text = "node: " + service.name + "\nlisten: " + service.at(kControlPort) +
-                     "\ndata: " + yaml_text(folders.of(service)) + "\ntls: { own: true }\n";
-  const auto etcd = layout.all(Job::kEtcd);
+std::string of_control(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+  std::string text = "node: " + service.name + "\nlisten: " + service.endpoint(kControlPort) +
+                     "\ndata: " + yaml_text(folders.service_dir(service)) + "\ntls: { own: true }\n";
+  const auto etcd = layout.find_services(ServiceRole::kEtcd);
   if (etcd.empty()) return text;
-  return text + "cluster_key: " + yaml_text(folders.cluster_key()) +
+  return text + "cluster_key: " + yaml_text(folders.cluster_key_file()) +
          "\netcd: { endpoints: " + flow_list(urls(etcd, "http", kEtcdPort)) + " }\n";
 }
 
-std::string of_name_server(const Layout& layout, const Service& service, const Folders& folders) {
+std::string of_name_server(const LabLayout& layout, const Service& service, const LabPaths& folders) {
   const std::string geo = layout.geo.empty() ? "" : "geo: { databases: " + flow_list(layout.geo) + " }\n";
-  return "listen:\n" + listeners(service, kDnsPort) + geo + "admin: " + service.at(kNameServerAdminPort) +
+  return "listen:\n" + listeners(service, kDnsPort) + geo +
+         "admin: " + service.endpoint(kNameServerAdminPort) +
          "\ncontrol:\n  servers: " + control_servers(layout) +
-         "\n  token: " + yaml_text(folders.viewer_token()) +
-         "\n  ca: " + yaml_text(folders.authority(layout)) + "\n  data: " + yaml_text(folders.of(service)) +
-         "\n";
+         "\n  token: " + yaml_text(folders.viewer_token_file()) +
+         "\n  ca: " + yaml_text(folders.cluster_ca_file(layout)) +
+         "\n  data: " + yaml_text(folders.service_dir(service)) + "\n";
 }
 
-std::string of_edge(const Layout& layout, const Service& service, const Folders& folders) {
-  const std::string announced = announcement(layout, service);
-  const Anycast anycast = anycast_of(service);
+std::string of_edge(const LabLayout& layout, const Service& service, const LabPaths& folders) {
+  const std::string announced = edge_announce_config(layout, service);
+  const AnycastAddresses anycast = edge_anycast_addresses(service);
   const auto more = announced.empty() ? std::vector<std::string>() : std::vector{anycast.v4, anycast.v6};
   std::string listen = "listen:\n" + listeners(service, kEdgePort, more);
   if (layout.world.https) {
-    listen += listeners(
-        service, layout.port(), more,
-        ", tls: { certificate: " + yaml_text(folders.site_certificate(layout.names[service.place])) +
-            ", key: " + yaml_text(folders.site_key()) + " }");
+    listen += listeners(service, layout.port(), more,
+                        ", tls: { certificate: " +
+                            yaml_text(folders.site_certificate_file(layout.names[service.network_index])) +
+                            ", key: " + yaml_text(folders.site_key_file()) + " }");
   }
-  return listen + announced + "admin: { address: " + service.at(kEdgeAdminPort) +
-         " }\nworkers: 1\nregion: " + layout.names[service.place] + "\npeers: { self: " + service.name +
-         " }\ncontrol:\n  servers: " + control_servers(layout) +
-         "\n  data: " + yaml_text(folders.of(service)) +
-         "\n  join_token: " + yaml_text(folders.join_token(service)) + "\ncache: { ram: 32MiB }\n";
+  return listen + announced + "admin: { address: " + service.endpoint(kEdgeAdminPort) +
+         " }\nworkers: 1\nregion: " + layout.names[service.network_index] +
+         "\npeers: { self: " + service.name + " }\ncontrol:\n  servers: " + control_servers(layout) +
+         "\n  data: " + yaml_text(folders.service_dir(service)) +
+         "\n  join_token: " + yaml_text(folders.join_token_file(service)) + "\ncache: { ram: 32MiB }\n";
 }
 
-std::string of_resolver(const Layout& layout, const Service& service, const Folders& folders) {
+std::string of_resolver(const LabLayout& layout, const Service& service, const LabPaths& folders) {
   const bool tells_subnet = service.kind == "subnet";
   std::string text =
       "server:\n"
@@ -100,37 +101,38 @@ std::string of_resolver(const Layout& layout, const Service& service, const Fold
       "  access-control: 0.0.0.0/0 allow\n  access-control: ::/0 allow\n"
       "  local-zone: \"test.\" nodefault\n  local-zone: \"localhost.\" nodefault\n"
       "  local-zone: \"invalid.\" nodefault\n  local-zone: \"home.arpa.\" nodefault\n";
-  for (const std::string& address : {service.v4(), service.v6()})
+  for (const std::string& address : {service.ipv4(), service.ipv6()})
     text.append("  interface: ")
         .append(address)
         .append("\n  outgoing-interface: ")
         .append(address)
         .append("\n");
   text += std::string("  module-config: \"") + (tells_subnet ? "subnetcache iterator" : "iterator") + "\"\n";
-  for (const Service* server : layout.all(Job::kNameServer)) {
+  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
     if (!tells_subnet) break;
-    text += "  send-client-subnet: " + server->v4() + "\n  send-client-subnet: " + server->v6() + "\n";
+    text += "  send-client-subnet: " + server->ipv4() + "\n  send-client-subnet: " + server->ipv6() + "\n";
   }
   if (service.kind == "late") text += "  cache-min-ttl: " + std::to_string(layout.world.late_s) + "\n";
   return text + "remote-control:\n  control-enable: no\nauth-zone:\n  name: \".\"\n  zonefile: " +
-         yaml_text(folders.root_zone()) +
+         yaml_text(folders.root_zone_file()) +
          "\n  for-downstream: no\n  for-upstream: yes\n  fallback-enabled: no\n";
 }
 
-std::vector<std::string> of_etcd(const Layout& layout, const Service& service, const Folders& folders) {
+std::vector<std::string> of_etcd(const LabLayout& layout, const Service& service, const LabPaths& folders) {
   // An election begins when a leader is silent for several times as long as an answer takes.
   std::string cluster;
   std::int64_t longest_ns = 0;
-  for (const Service* each : layout.all(Job::kEtcd)) {
+  for (const Service* each : layout.find_services(ServiceRole::kEtcd)) {
     cluster += (cluster.empty() ? "" : ",") + each->name + "=" + each->url("http", kEtcdPeerPort);
-    if (each->place != service.place)
-      longest_ns = std::max(longest_ns, shape_between(layout.world, each->place, service.place).delay_ns);
+    if (each->network_index != service.network_index)
+      longest_ns = std::max(
+          longest_ns, link_shape_between(layout.world, each->network_index, service.network_index).delay_ns);
   }
   const std::int64_t election_ms = std::clamp<std::int64_t>(12 * longest_ns / 1'000'000, 1000, 50'000);
   const std::string client = service.url("http", kEtcdPort), peer = service.url("http", kEtcdPeerPort);
   return {"etcd",
           "--name=" + service.name,
-          "--data-dir=" + folders.of(service) + "/data",
+          "--data-dir=" + folders.service_dir(service) + "/data",
           "--listen-client-urls=" + client,
           "--advertise-client-urls=" + client,
           "--listen-peer-urls=" + peer,
@@ -152,89 +154,94 @@ std::string where(const Where& place) {
 
 }  // namespace
 
-std::string Folders::authority(const Layout& layout) const {
-  return of(*layout.all(Job::kControl).front()) + "/ca.pem";
+std::string LabPaths::cluster_ca_file(const LabLayout& layout) const {
+  return service_dir(*layout.find_services(ServiceRole::kControl).front()) + "/ca.pem";
 }
 
-std::string Folders::admin_token(const Layout& layout) const {
-  return of(*layout.all(Job::kControl).front()) + "/admin.token";
+std::string LabPaths::admin_token_file(const LabLayout& layout) const {
+  return service_dir(*layout.find_services(ServiceRole::kControl).front()) + "/admin.token";
 }
 
-std::string configuration_of(const Layout& layout, const Service& service, const Folders& folders) {
+std::string service_config_text(const LabLayout& layout, const Service& service, const LabPaths& folders) {
   const std::string written(kWritten);
-  switch (service.job) {
-    case Job::kControl:
+  switch (service.service_role) {
+    case ServiceRole::kControl:
       return written + of_control(layout, service, folders);
-    case Job::kNameServer:
+    case ServiceRole::kNameServer:
       return written + of_name_server(layout, service, folders);
-    case Job::kOrigin:
-      return written + "listen: " + service.at(kOriginBackendPort) +
-             "\nadmin: " + service.at(kOriginAdminPort) + "\nroot: " + yaml_text(folders.site()) +
+    case ServiceRole::kOrigin:
+      return written + "listen: " + service.endpoint(kOriginBackendPort) +
+             "\nadmin: " + service.endpoint(kOriginAdminPort) +
+             "\nroot: " + yaml_text(folders.site_content_dir()) +
              "\nrules: [ { path: /**, cache_control: \"public, max-age=60\" } ]\n";
-    case Job::kEdge:
+    case ServiceRole::kEdge:
       return written + of_edge(layout, service, folders);
-    case Job::kResolver:
+    case ServiceRole::kResolver:
       return written + of_resolver(layout, service, folders);
-    case Job::kRouter:
-      return written + place_router(layout, service);
-    case Job::kErrors:
+    case ServiceRole::kRouter:
+      return written + client_router_bird_config(layout, service);
+    case ServiceRole::kErrors:
       return written + "listen: \"" + (service.kind == "v4" ? "0.0.0.0" : "[::]") + ":" +
-             std::to_string(Brownout::kErrors) + "\"\nfaults: [ { name: brownout, status: 503 } ]\n";
-    case Job::kEtcd:
-    case Job::kBird:  // `meridian bird` makes it
+             std::to_string(BrownoutInjector::kErrorServerPort) +
+             "\"\nfaults: [ { name: brownout, status: 503 } ]\n";
+    case ServiceRole::kEtcd:
+    case ServiceRole::kBird:  // `meridian bird` makes it
       break;
   }
   return "";
 }
 
-std::vector<std::string> command_of(const Layout& layout, const Service& service, const Folders& folders) {
+std::vector<std::string> service_command_line(const LabLayout& layout, const Service& service,
+                                              const LabPaths& folders) {
   const auto program = [&](const char* name) -> std::vector<std::string> {
-    return {folders.programs + "/" + name, "--config", folders.config_of(service)};
+    return {folders.programs + "/" + name, "--config", folders.config_file(service)};
   };
-  switch (service.job) {
-    case Job::kEtcd:
+  switch (service.service_role) {
+    case ServiceRole::kEtcd:
       return of_etcd(layout, service, folders);
-    case Job::kControl:
+    case ServiceRole::kControl:
       return program("meridian-control");
-    case Job::kNameServer:
+    case ServiceRole::kNameServer:
       return program("meridian-dns");
-    case Job::kOrigin:
-    case Job::kErrors:
+    case ServiceRole::kOrigin:
+    case ServiceRole::kErrors:
       return program("meridian-origin");
-    case Job::kEdge:
+    case ServiceRole::kEdge:
       return program("meridian-edge");
-    case Job::kBird:
-    case Job::kRouter:
-      return {"bird", "-f", "-c", folders.config_of(service), "-s", folders.of(service) + "/control"};
-    case Job::kResolver:
+    case ServiceRole::kBird:
+    case ServiceRole::kRouter:
+      return {
+          "bird", "-f", "-c", folders.config_file(service), "-s", folders.service_dir(service) + "/control"};
+    case ServiceRole::kResolver:
       break;
   }
-  return {"unbound", "-d", "-c", folders.config_of(service)};
+  return {"unbound", "-d", "-c", folders.config_file(service)};
 }
 
-std::string origin_url(const Layout& layout, const Service& origin) {
-  const std::optional<App>& app = layout.role_of(origin).app;
+std::string origin_url(const LabLayout& layout, const Service& origin) {
+  const std::optional<UserApp>& app = layout.origin_role(origin).app;
   return origin.url(app && app->is_tls ? "https" : "http", kOriginPort) + (app ? app->path : "");
 }
 
-std::string fleet_document(const Layout& layout) {
+std::string fleet_config_text(const LabLayout& layout) {
   if (!layout.fleet.empty()) return std::string(kWritten) + layout.fleet;
   std::string text(kWritten);
   text += "# Change it, and apply it with `meridian config apply`.\nregions:\n";
   for (std::size_t place = 0; place < layout.world.regions.size(); ++place) {
     const config::WorldRegionConfig& region = layout.world.regions[place];
     text += "  - { name: " + region.name + where(region) + ", capacity: " + std::to_string(region.capacity) +
-            ", addresses: " + flow_list(layout.addresses_of(place)) + " }\n";
+            ", addresses: " + flow_list(layout.region_addresses(place)) + " }\n";
   }
   text += "health: {}\nsteering:\n  zone: " + std::string(kZone) +
           "\n  ttl: " + std::to_string(layout.world.ttl_s) + "s\n";
   std::vector<std::string> anycast;
-  for (const Anycast& each : all_anycasts(layout)) anycast.insert(anycast.end(), {each.v4, each.v6});
+  for (const AnycastAddresses& each : all_anycast_addresses(layout))
+    anycast.insert(anycast.end(), {each.v4, each.v6});
   if (!anycast.empty()) text += "  anycast: " + flow_list(anycast) + "\n";
   text += "  name_servers:\n";
-  for (const Service* server : layout.all(Job::kNameServer)) {
+  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
     text += "    - { name: " + server->name + "." + std::string(kZone) +
-            ", addresses: " + flow_list({server->v4(), server->v6()}) + " }\n";
+            ", addresses: " + flow_list({server->ipv4(), server->ipv6()}) + " }\n";
   }
   if (!layout.world.places.empty()) text += "places:\n";
   for (std::size_t i = 0; i < layout.world.places.size(); ++i) {
@@ -245,7 +252,7 @@ std::string fleet_document(const Layout& layout) {
   text += "sites:\n  - name: " + std::string(kSite) + "\n    hosts: [" + std::string(kSiteHost) + ", " +
           std::string(kSiteName) + (anycast.empty() ? "" : ", " + std::string(kAnycastHost)) +
           "]\n    origins:\n";
-  for (const Service* origin : layout.all(Job::kOrigin))
+  for (const Service* origin : layout.find_services(ServiceRole::kOrigin))
     text += "      - { url: " + yaml_text(origin_url(layout, *origin)) + " }\n";
   for (const OriginRole& role : layout.origins) {
     if (role.app && role.app->is_tls)
@@ -254,24 +261,24 @@ std::string fleet_document(const Layout& layout) {
   return text;
 }
 
-std::string root_zone(const Layout& layout) {
+std::string root_zone_text(const LabLayout& layout) {
   std::string text =
       "; Written by meridian-lab.\n"
       ". 3600 IN SOA a.root.lab.test. hostmaster.lab.test. 1 3600 600 86400 60\n"
       ". 3600 IN NS a.root.lab.test.\n";
-  for (const Alias& alias : layout.aliases)
+  for (const CnameAlias& alias : layout.aliases)
     text.append(alias.host).append(". 300 IN CNAME ").append(alias.target).append(".\n");
-  for (const Anycast& each : all_anycasts(layout)) {
+  for (const AnycastAddresses& each : all_anycast_addresses(layout)) {
     if (layout.families.front().v4 > 0)
       text.append(kAnycastHost).append(". 300 IN A ").append(each.v4).append("\n");
     if (layout.families.front().v6 > 0)
       text.append(kAnycastHost).append(". 300 IN AAAA ").append(each.v6).append("\n");
   }
-  for (const Service* server : layout.all(Job::kNameServer)) {
-    const std::string name = layout.dns_name_of(*server) + ". ";
+  for (const Service* server : layout.find_services(ServiceRole::kNameServer)) {
+    const std::string name = layout.name_server_dns_name(*server) + ". ";
     text.append(kZone).append(". 3600 IN NS ").append(name).append("\n");
-    text.append(name).append("3600 IN A ").append(server->v4()).append("\n");
-    text.append(name).append("3600 IN AAAA ").append(server->v6()).append("\n");
+    text.append(name).append("3600 IN A ").append(server->ipv4()).append("\n");
+    text.append(name).append("3600 IN AAAA ").append(server->ipv6()).append("\n");
   }
   return text;
 }

@@ -8,16 +8,16 @@ namespace meridian::lab {
 
 // The address families in which a region's edges cannot be reached on ports 80 and 443. Traffic between
 // edges, to origins and to the control plane uses other ports, and is not affected.
-struct FamilyLoss {
+struct AddressFamilyOutage {
   bool v4 = false, v6 = false;
 
-  bool drops_incoming(std::span<char> packet) const { return drops(packet, &Segment::destination_port); }
-  bool drops_outgoing(std::span<char> packet) const { return drops(packet, &Segment::source_port); }
+  bool drops_incoming(std::span<char> packet) const { return drops(packet, &TcpSegment::destination_port); }
+  bool drops_outgoing(std::span<char> packet) const { return drops(packet, &TcpSegment::source_port); }
 
  private:
-  bool drops(std::span<char> packet, std::uint16_t (Segment::*port_of)() const) const {
+  bool drops(std::span<char> packet, std::uint16_t (TcpSegment::*port_of)() const) const {
     if (!v4 && !v6) return false;
-    const std::optional<Segment> segment = Segment::of(packet);
+    const std::optional<TcpSegment> segment = TcpSegment::from_packet(packet);
     if (!segment || !(segment->is_v4() ? v4 : v6)) return false;
     const std::uint16_t port = ((*segment).*port_of)();
     return port == 80 || port == 443;

@@ -10,7 +10,7 @@ std::optional<FaultKind> parse_fault_kind(std::string_view name) {
   return static_cast<FaultKind>(found - std::begin(kFaultNames));
 }
 
-std::string_view fault_obstacle(const Layout& layout, FaultKind kind, std::size_t region) {
+std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kind, std::size_t region) {
   switch (kind) {
     case FaultKind::kIpv4Loss:
     case FaultKind::kIpv6Loss:
@@ -21,18 +21,19 @@ std::string_view fault_obstacle(const Layout& layout, FaultKind kind, std::size_
     case FaultKind::kExpiredCertificate:
       return layout.world.https ? "" : "does not serve HTTPS; start the lab with --https";
     case FaultKind::kOrigin503:
-      return layout.all(Job::kOrigin, region).empty() ? "has no origin" : "";
+      return layout.find_services(ServiceRole::kOrigin, region).empty() ? "has no origin" : "";
     case FaultKind::kControlKill:
-      return layout.all(Job::kControl, region).empty() ? "has no control node" : "";
+      return layout.find_services(ServiceRole::kControl, region).empty() ? "has no control node" : "";
     default:
       return "";
   }
 }
 
-std::vector<std::string_view> possible_faults(const Layout& layout, std::size_t region) {
+std::vector<std::string_view> possible_faults(const LabLayout& layout, std::size_t region) {
   std::vector<std::string_view> names;
   for (std::size_t i = 0; i < std::size(kFaultNames); ++i) {
-    if (fault_obstacle(layout, static_cast<FaultKind>(i), region).empty()) names.push_back(kFaultNames[i]);
+    if (fault_unavailable_reason(layout, static_cast<FaultKind>(i), region).empty())
+      names.push_back(kFaultNames[i]);
   }
   return names;
 }

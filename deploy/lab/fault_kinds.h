@@ -37,7 +37,7 @@ inline constexpr std::string_view kFaultNames[] = {
 
 std::optional<FaultKind> parse_fault_kind(std::string_view name);
 // Returns what the region lacks for this fault, such as "has no origin"; "" if the fault is possible.
-std::string_view fault_obstacle(const Layout& layout, FaultKind kind, std::size_t region);
-std::vector<std::string_view> possible_faults(const Layout& layout, std::size_t region);
+std::string_view fault_unavailable_reason(const LabLayout& layout, FaultKind kind, std::size_t region);
+std::vector<std::string_view> possible_faults(const LabLayout& layout, std::size_t region);
 
 }  // namespace meridian::lab

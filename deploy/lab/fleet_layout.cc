@@ -15,9 +15,9 @@ namespace {
 
 using config::YamlTree;
 
-constexpr std::size_t kMostFleetRegions = 20;
-constexpr unsigned kMostFleetEdges = 3;
-constexpr std::size_t kMostLabelBytes = 63;
+constexpr std::size_t kMaxFleetRegions = 20;
+constexpr unsigned kMaxFleetEdges = 3;
+constexpr std::size_t kMaxLabelBytes = 63;
 
 bool is_label_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
@@ -28,7 +28,7 @@ bool is_plain_name(std::string_view name) {
   if (name.size() > 160 || SocketAddress::from_ip(name, 0)) return false;
   std::size_t label = 0;
   for (const char c : name) {
-    if (c == '.' ? label == 0 : !is_label_character(c) || label == kMostLabelBytes) return false;
+    if (c == '.' ? label == 0 : !is_label_character(c) || label == kMaxLabelBytes) return false;
     label = c == '.' ? 0 : label + 1;
   }
   return label > 0;
@@ -75,22 +75,22 @@ bool uses_https(const config::SiteConfig& site) {
 // Builds the layout step by step. `tree_` is the user's file, and becomes the lab's.
 class FleetAdapter {
  public:
-  FleetAdapter(const FleetInput& input, config::FleetConfig fleet, YamlTree tree)
+  FleetAdapter(const FleetLabInput& input, config::FleetConfig fleet, YamlTree tree)
       : input_(input), fleet_(std::move(fleet)), tree_(std::move(tree)) {}
 
-  Result<Layout> run() {
+  Result<LabLayout> run() {
     if (auto selected = select_site(); !selected) return Failure(selected.error());
     auto regions = world_regions();
     if (!regions) return Failure(regions.error());
-    auto world = config::load_world_around(*std::move(regions), input_.world, input_.world_name);
+    auto world = config::load_world_with_regions(*std::move(regions), input_.world, input_.world_name);
     if (!world) return Failure(world.error());
     complete_world(*world);
     const auto origins = place_origins(fleet_.sites, *world, input_.apps, notes_);
     if (!origins) return Failure(origins.error());
     world->origins.clear();
-    for (const FleetOrigin& origin : *origins) world->origins.push_back(origin.region);
+    for (const OriginPlacement& origin : *origins) world->origins.push_back(origin.region);
 
-    layout_ = lay_out(*std::move(world));
+    layout_ = build_layout(*std::move(world));
     layout_.families = families_;
     layout_.notes = std::move(notes_);
     for (std::size_t i = 0; i < origins->size(); ++i) layout_.origins[i] = (*origins)[i].role;
@@ -102,7 +102,7 @@ class FleetAdapter {
     if (tree_.erase("rollout"))
       layout_.notes.emplace_back("rollout is dropped: changes apply to all edges at once");
     layout_.fleet = config::to_yaml(tree_);
-    if (auto valid = config::load_fleet_text(layout_.fleet, "the lab's copy"); !valid)
+    if (auto valid = config::parse_fleet_config(layout_.fleet, "the lab's copy"); !valid)
       return refuse("cannot be adapted to a lab:\n" + valid.error().context);
     return std::move(layout_);
   }
@@ -134,8 +134,8 @@ class FleetAdapter {
   }
 
   // A host name counts as an address of both families, and so does a missing list.
-  static Families count_families(const YamlTree& region) {
-    Families families;
+  static AddressFamilyCounts count_families(const YamlTree& region) {
+    AddressFamilyCounts families;
     const YamlTree* const list = region.find("addresses");
     if (list == nullptr || (list->items.empty() && list->text.empty())) return {1, 1};
     for (const YamlTree& each : list->items.empty() ? std::vector<YamlTree>(1, *list) : list->items) {
@@ -147,9 +147,9 @@ class FleetAdapter {
   }
 
   Result<std::vector<config::WorldRegionConfig>> world_regions() {
-    if (fleet_.regions.empty() || fleet_.regions.size() > kMostFleetRegions) {
+    if (fleet_.regions.empty() || fleet_.regions.size() > kMaxFleetRegions) {
       return refuse("regions: found " + std::to_string(fleet_.regions.size()) + "; a lab needs 1 to " +
-                    std::to_string(kMostFleetRegions));
+                    std::to_string(kMaxFleetRegions));
     }
     const bool has_anycast = fleet_.steering && !fleet_.steering->anycast.empty();
     if (has_anycast && !input_.has_bird)
@@ -159,16 +159,16 @@ class FleetAdapter {
       const std::string& name = from.name;
       if (!is_plain_name(name) || name == "control" || name == "etcd" || name == "origin")
         return refuse("regions: a lab cannot have a region named '" + name + "'");
-      Families families = count_families(items_of("regions")[regions.size()]);
-      if (std::max(families.v4, families.v6) > kMostFleetEdges)
-        notes_.push_back(name + " has only " + std::to_string(kMostFleetEdges) + " edges in the lab");
-      families = {std::min(families.v4, kMostFleetEdges), std::min(families.v6, kMostFleetEdges)};
+      AddressFamilyCounts families = count_families(items_of("regions")[regions.size()]);
+      if (std::max(families.v4, families.v6) > kMaxFleetEdges)
+        notes_.push_back(name + " has only " + std::to_string(kMaxFleetEdges) + " edges in the lab");
+      families = {std::min(families.v4, kMaxFleetEdges), std::min(families.v6, kMaxFleetEdges)};
       families_.push_back(families);
       config::WorldRegionConfig& region = regions.emplace_back();
       region.name = name;
       region.country = from.country;
       region.location = from.location;
-      if (from.country.unknown()) region.country = country_near(from);
+      if (from.country.is_unknown()) region.country = country_near(from);
       region.edges = std::max(families.v4, families.v6);
       region.capacity = from.capacity;
       region.bgp = has_anycast && input_.has_bird;
@@ -180,12 +180,12 @@ class FleetAdapter {
     const auto& areas = geo::areas();
     const geo::Coordinates location = region.location.value_or(geo::Coordinates{50, 9});
     geo::Country nearest;
-    double least_km = 0;
+    double min_km = 0;
     for (const auto& area : areas) {
-      const double km = geo::kilometres(area.centre, location);
-      if (area.country.unknown() || (!nearest.unknown() && km >= least_km)) continue;
+      const double km = geo::distance_km(area.centre, location);
+      if (area.country.is_unknown() || (!nearest.is_unknown() && km >= min_km)) continue;
       nearest = area.country;
-      least_km = km;
+      min_km = km;
     }
     if (!region.location)
       notes_.push_back(region.name + " has no country or location; the lab puts it in " + nearest.text());
@@ -217,7 +217,7 @@ class FleetAdapter {
   // Returns the region that has an address in the same /24 or /48 as the server, or "".
   std::string region_beside(const config::NameServerConfig& server) {
     for (const SocketAddress& address : server.addresses) {
-      const Cidr network = Cidr::around(address, address.family() == AF_INET ? 24 : 48);
+      const Cidr network = Cidr::containing(address, address.family() == AF_INET ? 24 : 48);
       std::vector<std::string> found;
       for (const config::FleetRegionConfig& region : fleet_.regions) {
         if (std::any_of(region.addresses.begin(), region.addresses.end(),
@@ -237,7 +237,7 @@ class FleetAdapter {
         servers.push_back(region_beside(server));
     }
     servers.resize(servers.empty() ? std::min<std::size_t>(2, world.regions.size())
-                                   : std::min(servers.size(), config::kMostServersOfAWorld));
+                                   : std::min(servers.size(), config::kMaxWorldServers));
     std::vector<std::string> unused;
     for (const config::WorldRegionConfig& region : world.regions) {
       if (std::find(servers.begin(), servers.end(), region.name) == servers.end())
@@ -256,8 +256,8 @@ class FleetAdapter {
   void adapt_regions() {
     std::vector<YamlTree>& regions = items_of("regions");
     for (std::size_t i = 0; i < regions.size(); ++i) {
-      regions[i].set("addresses", YamlTree::list(layout_.addresses_of(i)));
-      if (fleet_.regions[i].country.unknown() && !fleet_.regions[i].location)
+      regions[i].set("addresses", YamlTree::list(layout_.region_addresses(i)));
+      if (fleet_.regions[i].country.is_unknown() && !fleet_.regions[i].location)
         regions[i].set("country", YamlTree::scalar(layout_.world.regions[i].country.text()));
       if (regions[i].erase("stand_in"))
         layout_.notes.push_back(layout_.names[i] +
@@ -278,19 +278,19 @@ class FleetAdapter {
       layout_.notes.emplace_back("steering.records is dropped");
     steering.set("zone", YamlTree::scalar(std::string(kZone)));
     YamlTree servers = YamlTree::list();
-    for (const Service* server : layout_.all(Job::kNameServer)) {
+    for (const Service* server : layout_.find_services(ServiceRole::kNameServer)) {
       // The control plane identifies name servers by these addresses, so their absence must carry over.
       const std::size_t i = servers.items.size();
       const bool lacks_addresses = fleet_.steering && i < fleet_.steering->name_servers.size() &&
                                    fleet_.steering->name_servers[i].addresses.empty();
       if (lacks_addresses) layout_.out_of_zone.insert(server->name);
       YamlTree& entry = servers.items.emplace_back();
-      entry.set("name", YamlTree::scalar(layout_.dns_name_of(*server)));
-      if (!lacks_addresses) entry.set("addresses", YamlTree::list({server->v4(), server->v6()}));
+      entry.set("name", YamlTree::scalar(layout_.name_server_dns_name(*server)));
+      if (!lacks_addresses) entry.set("addresses", YamlTree::list({server->ipv4(), server->ipv6()}));
     }
     steering.set("name_servers", std::move(servers));
     std::vector<std::string> anycast;
-    for (const Anycast& each : all_anycasts(layout_)) {
+    for (const AnycastAddresses& each : all_anycast_addresses(layout_)) {
       if (families_.front().v4 > 0) anycast.push_back(each.v4);
       if (families_.front().v6 > 0) anycast.push_back(each.v6);
     }
@@ -302,7 +302,7 @@ class FleetAdapter {
   void name_site(const config::SiteConfig& from, YamlTree& keys) {
     Site site{from.name, "", from.shield};
     const auto is_name_server = [&](const Service& each) {
-      return each.job == Job::kNameServer && each.name == site.name;
+      return each.service_role == ServiceRole::kNameServer && each.name == site.name;
     };
     if (!is_plain_name(site.name) ||
         std::any_of(layout_.services.begin(), layout_.services.end(), is_name_server))
@@ -317,7 +317,7 @@ class FleetAdapter {
       const bool is_exact = host.kind == config::HostPattern::Kind::kExact;
       if (is_exact && site.host.empty()) site.host = host.name;
       if (!is_exact && below_wildcard.empty()) below_wildcard = "lab." + host.name;
-      const std::string tail = config::region_host_tail(from, host);
+      const std::string tail = config::region_host_suffix(from, host);
       for (std::size_t i = 0; !tail.empty() && i < fleet_.regions.size(); ++i)
         layout_.aliases.push_back({layout_.names[i] + tail, layout_.names[i] + "." + site.dns_name()});
     }
@@ -327,20 +327,20 @@ class FleetAdapter {
       hosts.push_back(site.host);
       layout_.aliases.push_back({site.host, site.dns_name()});
     }
-    if (layout_.sites.empty() && !all_anycasts(layout_).empty()) hosts.emplace_back(kAnycastHost);
+    if (layout_.sites.empty() && !all_anycast_addresses(layout_).empty()) hosts.emplace_back(kAnycastHost);
     keys.set("hosts", YamlTree::list(hosts));
     layout_.sites.push_back(std::move(site));
   }
 
-  void adapt_sites(const std::vector<FleetOrigin>& origins) {
+  void adapt_sites(const std::vector<OriginPlacement>& origins) {
     layout_.sites.clear();
     layout_.aliases.clear();
-    SiteAdapter adapter(layout_, origins, input_.exists);
+    SiteConfigAdapter adapter(layout_, origins, input_.exists);
     std::vector<YamlTree>& sites = items_of("sites");
     if (YamlTree* const defaults = tree_.find("site_defaults")) expand_defaults(*defaults, sites);
     for (std::size_t i = 0; i < sites.size(); ++i) {
       name_site(fleet_.sites[i], sites[i]);
-      adapter.adapt(sites[i], layout_.sites.back().name, i == 0);
+      adapter.adapt_site(sites[i], layout_.sites.back().name, i == 0);
       YamlTree* const serve_from = sites[i].find("serve_from");
       if (serve_from != nullptr && !input_.has_bird) serve_from->erase("anycast");
     }
@@ -361,18 +361,18 @@ class FleetAdapter {
     }
   }
 
-  const FleetInput& input_;
+  const FleetLabInput& input_;
   config::FleetConfig fleet_;
   YamlTree tree_;
-  std::vector<Families> families_;
+  std::vector<AddressFamilyCounts> families_;
   std::vector<std::string> notes_;  // until there is a layout
-  Layout layout_;
+  LabLayout layout_;
 };
 
 }  // namespace
 
-Result<Layout> lay_out_fleet(const FleetInput& input) {
-  Result<config::FleetConfig> fleet = config::load_fleet_text(input.fleet, input.fleet_name);
+Result<LabLayout> build_layout_for_fleet(const FleetLabInput& input) {
+  Result<config::FleetConfig> fleet = config::parse_fleet_config(input.fleet, input.fleet_name);
   if (!fleet) return Failure(fleet.error());
   Result<YamlTree> tree = config::parse_yaml_tree(input.fleet, input.fleet_name);
   if (!tree) return Failure(tree.error());

@@ -8,10 +8,10 @@
 
 namespace meridian::lab {
 
-struct FleetInput {
+struct FleetLabInput {
   std::string fleet, fleet_name;  // the text of the user's fleet configuration, and its name in errors
   std::string world = "{}", world_name = "the default world";
-  std::vector<AppOption> apps;
+  std::vector<OriginOption> apps;
   std::string site;  // name or host of the only site to run; "": all
   bool https = false;
   bool has_bird = false;
@@ -21,6 +21,6 @@ struct FleetInput {
 // Returns the layout of a lab that runs the user's fleet. The adapted configuration names no address outside
 // of the lab. Settings that the user's configuration lacks are added only if no lab can run without them.
 // Pure, except for `exists`.
-[[nodiscard]] Result<Layout> lay_out_fleet(const FleetInput& input);
+[[nodiscard]] Result<LabLayout> build_layout_for_fleet(const FleetLabInput& input);
 
 }  // namespace meridian::lab

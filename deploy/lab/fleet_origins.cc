@@ -9,19 +9,20 @@ namespace {
 
 // The first origin of a list goes to the shield's region or the first one, and the others to the next ones.
 void collect_origins(const std::vector<config::OriginConfig>& list, const std::string& shield,
-                     const config::WorldConfig& world, std::vector<FleetOrigin>& to) {
+                     const config::WorldConfig& world, std::vector<OriginPlacement>& to) {
   std::vector<std::string> regions;
   for (const config::WorldRegionConfig& region : world.regions) regions.push_back(region.name);
   std::stable_partition(regions.begin(), regions.end(),
                         [&](const std::string& name) { return name == shield; });
-  for (std::size_t i = 0; i < list.size() && to.size() <= kMostFleetOrigins; ++i) {
-    if (std::any_of(to.begin(), to.end(), [&](const FleetOrigin& each) { return each.url == list[i].url; }))
+  for (std::size_t i = 0; i < list.size() && to.size() <= kMaxFleetOrigins; ++i) {
+    if (std::any_of(to.begin(), to.end(),
+                    [&](const OriginPlacement& each) { return each.url == list[i].url; }))
       continue;
     to.push_back({list[i].url, regions[i % regions.size()], {list[i].backup, std::nullopt}});
   }
 }
 
-std::string origin_note(const FleetOrigin& origin, bool is_placed) {
+std::string origin_note(const OriginPlacement& origin, bool is_placed) {
   const std::string server = origin.role.app ? origin.role.app->url : "a meridian-origin";
   const std::string where =
       " in " + origin.region +
@@ -32,12 +33,12 @@ std::string origin_note(const FleetOrigin& origin, bool is_placed) {
 
 }  // namespace
 
-Result<std::vector<FleetOrigin>> place_origins(const std::vector<config::SiteConfig>& sites,
-                                               const config::WorldConfig& world,
-                                               const std::vector<AppOption>& apps,
-                                               std::vector<std::string>& notes) {
-  if (auto checked = check_apps(apps, world); !checked) return Failure(checked.error());
-  std::vector<FleetOrigin> origins;
+Result<std::vector<OriginPlacement>> place_origins(const std::vector<config::SiteConfig>& sites,
+                                                   const config::WorldConfig& world,
+                                                   const std::vector<OriginOption>& apps,
+                                                   std::vector<std::string>& notes) {
+  if (auto checked = check_origin_options(apps, world); !checked) return Failure(checked.error());
+  std::vector<OriginPlacement> origins;
   std::size_t of_first_site = 0;
   for (const config::SiteConfig& site : sites) {
     collect_origins(site.origins, site.shield, world, origins);
@@ -45,15 +46,15 @@ Result<std::vector<FleetOrigin>> place_origins(const std::vector<config::SiteCon
       collect_origins(rule.settings->values.origins, site.shield, world, origins);
     if (of_first_site == 0) of_first_site = origins.size();
   }
-  if (origins.size() > kMostFleetOrigins) {
+  if (origins.size() > kMaxFleetOrigins) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
-                "the fleet has more than " + std::to_string(kMostFleetOrigins) +
+                "the fleet has more than " + std::to_string(kMaxFleetOrigins) +
                     " origins, which is the limit of a lab; choose one site with --site");
   }
   while (origins.size() < apps.size())
     origins.push_back({"", world.regions[origins.size() % world.regions.size()].name, {}});
   for (std::size_t i = 0; i < origins.size(); ++i) {
-    FleetOrigin& origin = origins[i];
+    OriginPlacement& origin = origins[i];
     const bool has_region = i < apps.size() && !apps[i].region.empty();
     if (i < world.origins.size()) origin.region = world.origins[i];
     if (has_region) origin.region = apps[i].region;

@@ -10,9 +10,9 @@
 namespace meridian::lab {
 
 // Their host numbers end where those of edges begin.
-inline constexpr std::size_t kMostFleetOrigins = 20;
+inline constexpr std::size_t kMaxFleetOrigins = 20;
 
-struct FleetOrigin {
+struct OriginPlacement {
   std::string url;  // in the user's file; "": an app beyond the origins of the file
   std::string region;
   OriginRole role;
@@ -20,9 +20,9 @@ struct FleetOrigin {
 
 // Returns one entry for each distinct URL, in the order of the sites and their rules. `apps` and
 // world.origins apply in that order. The first site never mixes apps with meridian-origins.
-[[nodiscard]] Result<std::vector<FleetOrigin>> place_origins(const std::vector<config::SiteConfig>& sites,
-                                                             const config::WorldConfig& world,
-                                                             const std::vector<AppOption>& apps,
-                                                             std::vector<std::string>& notes);
+[[nodiscard]] Result<std::vector<OriginPlacement>> place_origins(const std::vector<config::SiteConfig>& sites,
+                                                                 const config::WorldConfig& world,
+                                                                 const std::vector<OriginOption>& apps,
+                                                                 std::vector<std::string>& notes);
 
 }  // namespace meridian::lab

@@ -16,11 +16,12 @@ constexpr unsigned kFirstNameServerOfPlace = 40;
 
 // Cables are longer than the way over the map, and both ends have some way to the next cable.
 constexpr double kKilometresOfMs = 125;
-constexpr std::int64_t kLeastDelay_ns = 1'000'000;
+constexpr std::int64_t kMinDelay_ns = 1'000'000;
 
 template <class Where>
 geo::Coordinates coordinates(const Where& where) {
-  return where.location ? *where.location : geo::areas()[geo::area_of(where.country, std::nullopt)].centre;
+  return where.location ? *where.location
+                        : geo::areas()[geo::nearest_area(where.country, std::nullopt)].centre;
 }
 
 geo::Coordinates coordinates_of(const config::WorldConfig& world, std::size_t place) {
@@ -35,45 +36,47 @@ const std::string& name_of(const config::WorldConfig& world, std::size_t place) 
 
 }  // namespace
 
-std::string Service::v4() const { return v4_address(place, host); }
-std::string Service::v6() const { return v6_address(place, host); }
-std::string Service::at(unsigned port) const { return v4() + ":" + std::to_string(port); }
+std::string Service::ipv4() const { return v4_address(network_index, host); }
+std::string Service::ipv6() const { return v6_address(network_index, host); }
+std::string Service::endpoint(unsigned port) const { return ipv4() + ":" + std::to_string(port); }
 std::string Service::url(std::string_view scheme, unsigned port) const {
-  return std::string(scheme) + "://" + at(port);
+  return std::string(scheme) + "://" + endpoint(port);
 }
 
-std::vector<const Service*> Layout::all(Job job) const {
+std::vector<const Service*> LabLayout::find_services(ServiceRole job) const {
   std::vector<const Service*> found;
   for (const Service& service : services) {
-    if (service.job == job) found.push_back(&service);
+    if (service.service_role == job) found.push_back(&service);
   }
   return found;
 }
 
-std::vector<const Service*> Layout::all(Job job, std::size_t place) const {
-  std::vector<const Service*> found = all(job);
-  std::erase_if(found, [&](const Service* service) { return service->place != place; });
+std::vector<const Service*> LabLayout::find_services(ServiceRole job, std::size_t place) const {
+  std::vector<const Service*> found = find_services(job);
+  std::erase_if(found, [&](const Service* service) { return service->network_index != place; });
   return found;
 }
 
-const OriginRole& Layout::role_of(const Service& origin) const { return origins[origin.host - kFirstOrigin]; }
+const OriginRole& LabLayout::origin_role(const Service& origin) const {
+  return origins[origin.host - kFirstOrigin];
+}
 
-std::string Layout::dns_name_of(const Service& name_server) const {
+std::string LabLayout::name_server_dns_name(const Service& name_server) const {
   return name_server.name + "." +
          std::string(out_of_zone.contains(name_server.name) ? "dns.lab.test" : kZone);
 }
 
-std::vector<std::string> Layout::addresses_of(std::size_t region) const {
+std::vector<std::string> LabLayout::region_addresses(std::size_t region) const {
   std::vector<std::string> addresses;
-  for (const Service* edge : all(Job::kEdge, region)) {
-    if (edge->host - kFirstEdge < families[region].v4) addresses.push_back(edge->v4());
-    if (edge->host - kFirstEdge < families[region].v6) addresses.push_back(edge->v6());
+  for (const Service* edge : find_services(ServiceRole::kEdge, region)) {
+    if (edge->host - kFirstEdge < families[region].v4) addresses.push_back(edge->ipv4());
+    if (edge->host - kFirstEdge < families[region].v6) addresses.push_back(edge->ipv6());
   }
   return addresses;
 }
 
-Layout lay_out(config::WorldConfig world) {
-  Layout layout;
+LabLayout build_layout(config::WorldConfig world) {
+  LabLayout layout;
   layout.sites = {{std::string(kSite), std::string(kSiteHost), ""}};
   layout.aliases = {{std::string(kSiteHost), std::string(kSiteName)}};
   layout.origins.resize(world.origins.size());
@@ -83,34 +86,36 @@ Layout lay_out(config::WorldConfig world) {
   }
   for (std::size_t i = 0; i < world.regions.size() + world.places.size(); ++i)
     layout.names.push_back(name_of(world, i));
-  const auto add = [&](Job job, const std::string& name, std::size_t place, std::size_t host) {
+  const auto add = [&](ServiceRole job, const std::string& name, std::size_t place, std::size_t host) {
     layout.services.push_back({job, name, place, static_cast<unsigned>(host), ""});
   };
-  const auto add_to_regions = [&](Job job, const std::string& name, const std::vector<std::string>& regions,
-                                  unsigned first_host) {
+  const auto add_to_regions = [&](ServiceRole job, const std::string& name,
+                                  const std::vector<std::string>& regions, unsigned first_host) {
     for (std::size_t i = 0; i < regions.size(); ++i) {
       const auto region = std::find(layout.names.begin(), layout.names.end(), regions[i]);
       const auto place = static_cast<std::size_t>(region - layout.names.begin());
-      const bool is_beside_resolvers = job == Job::kNameServer && place >= world.regions.size();
+      const bool is_beside_resolvers = job == ServiceRole::kNameServer && place >= world.regions.size();
       add(job, name + std::to_string(i + 1), place,
           (is_beside_resolvers ? kFirstNameServerOfPlace : first_host) + i);
     }
   };
-  if (world.control.size() > 1) add_to_regions(Job::kEtcd, "etcd-", world.control, kFirstControl);
-  add_to_regions(Job::kControl, "control-", world.control, kFirstControl);
-  add_to_regions(Job::kOrigin, "origin-", world.origins, kFirstOrigin);
-  add_to_regions(Job::kNameServer, "ns", world.name_servers, kFirstNameServer);
+  if (world.control.size() > 1) add_to_regions(ServiceRole::kEtcd, "etcd-", world.control, kFirstControl);
+  add_to_regions(ServiceRole::kControl, "control-", world.control, kFirstControl);
+  add_to_regions(ServiceRole::kOrigin, "origin-", world.origins, kFirstOrigin);
+  add_to_regions(ServiceRole::kNameServer, "ns", world.name_servers, kFirstNameServer);
   for (std::size_t place = 0; place < world.regions.size(); ++place) {
     for (unsigned i = 0; i < world.regions[place].edges; ++i)
-      add(Job::kEdge, layout.names[place] + "-" + std::to_string(i + 1), place, kFirstEdge + i);
-    if (world.regions[place].bgp) add(Job::kBird, layout.names[place] + "-bird", place, kBirdHost);
+      add(ServiceRole::kEdge, layout.names[place] + "-" + std::to_string(i + 1), place, kFirstEdge + i);
+    if (world.regions[place].bgp) add(ServiceRole::kBird, layout.names[place] + "-bird", place, kBirdHost);
   }
-  const bool has_bgp = !layout.all(Job::kBird).empty();
+  const bool has_bgp = !layout.find_services(ServiceRole::kBird).empty();
   for (std::size_t i = 0; i < world.places.size(); ++i) {
-    if (has_bgp) add(Job::kRouter, world.places[i].name + "-router", world.regions.size() + i, kBirdHost);
+    if (has_bgp)
+      add(ServiceRole::kRouter, world.places[i].name + "-router", world.regions.size() + i, kBirdHost);
     for (std::size_t j = 0; j < world.places[i].resolvers.size(); ++j) {
       const std::string& kind = world.places[i].resolvers[j];
-      add(Job::kResolver, world.places[i].name + "-" + kind, world.regions.size() + i, kFirstResolver + j);
+      add(ServiceRole::kResolver, world.places[i].name + "-" + kind, world.regions.size() + i,
+          kFirstResolver + j);
       layout.services.back().kind = kind;
     }
   }
@@ -118,9 +123,9 @@ Layout lay_out(config::WorldConfig world) {
   return layout;
 }
 
-LinkShape shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b) {
-  const double km = geo::kilometres(coordinates_of(world, a), coordinates_of(world, b));
-  const auto distance_ns = kLeastDelay_ns + static_cast<std::int64_t>(km / kKilometresOfMs * 1e6);
+LinkShape link_shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b) {
+  const double km = geo::distance_km(coordinates_of(world, a), coordinates_of(world, b));
+  const auto distance_ns = kMinDelay_ns + static_cast<std::int64_t>(km / kKilometresOfMs * 1e6);
   LinkShape shape{distance_ns};
   const std::string &from = name_of(world, a), &to = name_of(world, b);
   for (const config::WorldLinkConfig& link : world.links) {

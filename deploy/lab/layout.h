@@ -22,7 +22,7 @@ inline constexpr std::string_view kSiteName = "shop.cdn.lab.test";
 inline constexpr std::string_view kAnycastHost = "anycast.lab.test";
 
 // BIRD has two jobs: kBird announces for the edges of a region, kRouter learns in a place.
-enum class Job : std::uint8_t {
+enum class ServiceRole : std::uint8_t {
   kEtcd,
   kControl,
   kNameServer,
@@ -37,15 +37,15 @@ enum class Job : std::uint8_t {
 // A program that runs in a region or in a place. kErrors: an origin that only answers with errors, which a
 // layout does not have: it runs during a brownout.
 struct Service {
-  Job job;
-  std::string name;   // unique: "eu-west-1", "berlin-subnet"
-  std::size_t place;  // the service's network, as an index of Layout::names
-  unsigned host;      // the last number of its addresses
-  std::string kind;   // of a resolver; of kErrors "v4" or "v6"
+  ServiceRole service_role;
+  std::string name;           // unique: "eu-west-1", "berlin-subnet"
+  std::size_t network_index;  // the service's network, as an index of Layout::names
+  unsigned host;              // the last number of its addresses
+  std::string kind;           // of a resolver; of kErrors "v4" or "v6"
 
-  std::string v4() const;                                         // "198.18.1.10"
-  std::string v6() const;                                         // "2001:db8:1::10"
-  std::string at(unsigned port) const;                            // "198.18.1.10:80"
+  std::string ipv4() const;                                       // "198.18.1.10"
+  std::string ipv6() const;                                       // "2001:db8:1::10"
+  std::string endpoint(unsigned port) const;                      // "198.18.1.10:80"
   std::string url(std::string_view scheme, unsigned port) const;  // "http://198.18.1.10:80"
 };
 
@@ -61,12 +61,12 @@ struct Site {
 };
 
 // A CNAME from a host of a site into the lab's zone. `host` may begin with "*.".
-struct Alias {
+struct CnameAlias {
   std::string host, target;
 };
 
 // The user's app, which runs outside of the lab.
-struct App {
+struct UserApp {
   std::string url;  // as the user wrote it
   bool is_tls = false;
   std::string host;
@@ -77,20 +77,20 @@ struct App {
 
 struct OriginRole {
   bool is_backup = false;
-  std::optional<App> app;  // otherwise the origin is a meridian-origin
+  std::optional<UserApp> app;  // otherwise the origin is a meridian-origin
 };
 
 // How many of a region's edges have an address of each family in the fleet configuration.
-struct Families {
+struct AddressFamilyCounts {
   unsigned v4 = 0, v6 = 0;
 };
 
-struct Layout {
+struct LabLayout {
   config::WorldConfig world;
   std::vector<Site> sites;
-  std::vector<Alias> aliases;
-  std::vector<OriginRole> origins;  // one for each of world.origins
-  std::vector<Families> families;   // one for each region
+  std::vector<CnameAlias> aliases;
+  std::vector<OriginRole> origins;            // one for each of world.origins
+  std::vector<AddressFamilyCounts> families;  // one for each region
   // Name servers with a name outside the zone. The fleet configuration has no addresses for them.
   std::set<std::string> out_of_zone;
   std::string fleet;               // the user's configuration, adapted to the lab; "": none
@@ -99,21 +99,21 @@ struct Layout {
   std::vector<std::string> names;  // of all networks: the regions, then the places
   std::vector<Service> services;
 
-  std::vector<const Service*> all(Job job) const;
-  std::vector<const Service*> all(Job job, std::size_t place) const;
-  const OriginRole& role_of(const Service& origin) const;
-  std::string dns_name_of(const Service& name_server) const;
+  std::vector<const Service*> find_services(ServiceRole job) const;
+  std::vector<const Service*> find_services(ServiceRole job, std::size_t place) const;
+  const OriginRole& origin_role(const Service& origin) const;
+  std::string name_server_dns_name(const Service& name_server) const;
   // The addresses of a region that name servers hand out.
-  std::vector<std::string> addresses_of(std::size_t region) const;
+  std::vector<std::string> region_addresses(std::size_t region) const;
   // How clients and observers reach the edges.
   std::string_view scheme() const { return world.https ? "https" : "http"; }
   std::uint16_t port() const { return world.https ? 443 : 80; }
   bool is_region(std::size_t place) const { return place < world.regions.size(); }
 };
 // Returns the layout with the lab's own site.
-Layout lay_out(config::WorldConfig world);
+LabLayout build_layout(config::WorldConfig world);
 
 // The link between two networks: as the file sets it, or a delay that follows from the distance.
-LinkShape shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b);
+LinkShape link_shape_between(const config::WorldConfig& world, std::size_t a, std::size_t b);
 
 }  // namespace meridian::lab

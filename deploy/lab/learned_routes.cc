@@ -24,19 +24,19 @@ SocketAddress address_of(std::string_view bytes) {
     sockaddr_in v4{};
     v4.sin_family = AF_INET;
     std::memcpy(&v4.sin_addr, bytes.data(), bytes.size());
-    return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+    return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
   }
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
   std::memcpy(&v6.sin6_addr, bytes.data(), std::min(bytes.size(), sizeof(in6_addr)));
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
 }
 
 }  // namespace
 
-LearnedRoutes::LearnedRoutes(const Network& network) {
-  const Network::Stay stay(network);
-  CHECK(stay.is_there());
+LearnedRoutes::LearnedRoutes(const LabNetwork& network) {
+  const LabNetwork::NamespaceGuard stay(network);
+  CHECK(stay.is_entered());
   fd_ = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
   sockaddr_nl groups{};
   groups.nl_family = AF_NETLINK;
@@ -46,16 +46,16 @@ LearnedRoutes::LearnedRoutes(const Network& network) {
 
 LearnedRoutes::~LearnedRoutes() { close(fd_); }
 
-void LearnedRoutes::ask_for_all() {
+void LearnedRoutes::request_route_dump() {
   struct {
     nlmsghdr header;
     rtmsg route;
-  } question{};
-  question.header.nlmsg_len = sizeof question;
-  question.header.nlmsg_type = RTM_GETROUTE;
-  question.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+  } request{};
+  request.header.nlmsg_len = sizeof request;
+  request.header.nlmsg_type = RTM_GETROUTE;
+  request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   routes_.clear();
-  [[maybe_unused]] const ssize_t sent = ::send(fd_, &question, sizeof question, 0);
+  [[maybe_unused]] const ssize_t sent = ::send(fd_, &request, sizeof request, 0);
 }
 
 void LearnedRoutes::read_changes() {
@@ -64,18 +64,18 @@ void LearnedRoutes::read_changes() {
     const ssize_t size = recv(fd_, messages, sizeof messages, 0);
     // The kernel had more to tell than there was room for.
     if (size < 0 && errno == ENOBUFS) {
-      ask_for_all();
+      request_route_dump();
       continue;
     }
     if (size <= 0) return;
     auto left = static_cast<unsigned>(size);
     for (auto* message = reinterpret_cast<nlmsghdr*>(messages); NLMSG_OK(message, left);
          message = NLMSG_NEXT(message, left))
-      take(*message);
+      apply_route_change(*message);
   }
 }
 
-void LearnedRoutes::take(const nlmsghdr& change) {
+void LearnedRoutes::apply_route_change(const nlmsghdr& change) {
   if (change.nlmsg_type != RTM_NEWROUTE && change.nlmsg_type != RTM_DELROUTE) return;
   const auto* route = static_cast<const rtmsg*>(NLMSG_DATA(&change));
   if (route->rtm_protocol != RTPROT_BIRD) return;
@@ -87,22 +87,23 @@ void LearnedRoutes::take(const nlmsghdr& change) {
     if (each->rta_type == RTA_GATEWAY) gateway = value;
   }
   if (to.empty()) return;
-  const Cidr network = Cidr::around(address_of(to), route->rtm_dst_len);
+  const Cidr network = Cidr::containing(address_of(to), route->rtm_dst_len);
   std::erase_if(routes_, [&](const Route& known) { return known.network == network; });
-  if (change.nlmsg_type == RTM_NEWROUTE) routes_.push_back({network, place_of_address(gateway, kAnyPlace)});
+  if (change.nlmsg_type == RTM_NEWROUTE)
+    routes_.push_back({network, network_index_of_address(gateway, kAnyPlace)});
 }
 
-std::size_t LearnedRoutes::next_place(std::string_view packet, std::size_t most) const {
-  const std::string_view to = destination_of(packet);
-  if (routes_.empty() || to.empty()) return most;
+std::size_t LearnedRoutes::next_hop_network(std::string_view packet, std::size_t network_count) const {
+  const std::string_view to = packet_destination(packet);
+  if (routes_.empty() || to.empty()) return network_count;
   const SocketAddress address = address_of(to);
   const Route* narrowest = nullptr;
   for (const Route& route : routes_) {
     if (route.network.contains(address) &&
-        (narrowest == nullptr || route.network.bits() > narrowest->network.bits()))
+        (narrowest == nullptr || route.network.prefix_length() > narrowest->network.prefix_length()))
       narrowest = &route;
   }
-  return narrowest == nullptr ? most : std::min(narrowest->place, most);
+  return narrowest == nullptr ? network_count : std::min(narrowest->place, network_count);
 }
 
 }  // namespace meridian::lab

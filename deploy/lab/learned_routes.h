@@ -14,7 +14,7 @@ namespace meridian::lab {
 // descriptor. One thread.
 class LearnedRoutes {
  public:
-  explicit LearnedRoutes(const Network& network);
+  explicit LearnedRoutes(const LabNetwork& network);
   ~LearnedRoutes();
   LearnedRoutes(const LearnedRoutes&) = delete;
   LearnedRoutes& operator=(const LearnedRoutes&) = delete;
@@ -23,11 +23,11 @@ class LearnedRoutes {
   int fd() const { return fd_; }
   void read_changes();
   // The place of the network that the packet goes to by these routes; `most` if none leads anywhere.
-  std::size_t next_place(std::string_view packet, std::size_t most) const;
+  std::size_t next_hop_network(std::string_view packet, std::size_t network_count) const;
 
  private:
-  void ask_for_all();
-  void take(const nlmsghdr& change);
+  void request_route_dump();
+  void apply_route_change(const nlmsghdr& change);
 
   struct Route {
     Cidr network;

@@ -24,7 +24,7 @@ std::string_view take_until(char mark, std::string_view& rest) {
 
 }  // namespace
 
-Result<LinkShape> parse_shape(std::string_view text) {
+Result<LinkShape> parse_link_shape(std::string_view text) {
   LinkShape shape;
   std::string_view rest = text;
   do {
@@ -57,8 +57,8 @@ Result<LinkShape> parse_shape(std::string_view text) {
   return shape;
 }
 
-Result<Ways> parse_ways(std::string_view text, const std::vector<std::string>& names) {
-  Ways ways;
+Result<DirectedLinks> parse_link_selector(std::string_view text, const std::vector<std::string>& names) {
+  DirectedLinks links;
   const auto place_of = [&](std::string_view name) {
     return static_cast<std::size_t>(std::find(names.begin(), names.end(), name) - names.begin());
   };
@@ -70,16 +70,16 @@ Result<Ways> parse_ways(std::string_view text, const std::vector<std::string>& n
   }
   if (mark != text.npos) {
     if (from == to) return wrong("'" + std::string(text) + "': a link needs two different ends");
-    ways.emplace_back(from, to);
-    if (text[mark] == ':') ways.emplace_back(to, from);
-    return ways;
+    links.emplace_back(from, to);
+    if (text[mark] == ':') links.emplace_back(to, from);
+    return links;
   }
   for (std::size_t a = 0; a < names.size(); ++a) {
     for (std::size_t b = 0; b < names.size(); ++b) {
-      if (a != b && (text == "*" || a == from || b == from)) ways.emplace_back(a, b);
+      if (a != b && (text == "*" || a == from || b == from)) links.emplace_back(a, b);
     }
   }
-  return ways;
+  return links;
 }
 
 }  // namespace meridian::lab

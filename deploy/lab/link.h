@@ -21,11 +21,12 @@ struct LinkShape {
 };
 
 // "40ms", "40ms,jitter=5ms,loss=0.01,rate=100mbit".
-[[nodiscard]] Result<LinkShape> parse_shape(std::string_view text);
+[[nodiscard]] Result<LinkShape> parse_link_shape(std::string_view text);
 
 // Links between networks, as pairs (from, to) of their places in `names`: "eu:us" both ways, "eu>us" one,
 // "eu" all ways from and to it, "*" every way there is.
-using Ways = std::vector<std::pair<std::size_t, std::size_t>>;
-[[nodiscard]] Result<Ways> parse_ways(std::string_view text, const std::vector<std::string>& names);
+using DirectedLinks = std::vector<std::pair<std::size_t, std::size_t>>;
+[[nodiscard]] Result<DirectedLinks> parse_link_selector(std::string_view text,
+                                                        const std::vector<std::string>& names);
 
 }  // namespace meridian::lab

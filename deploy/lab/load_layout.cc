@@ -44,7 +44,7 @@ std::vector<std::string> databases_in(const std::string& folder) {
   return files;
 }
 
-Result<void> choose_databases(const Plan& plan, Layout& layout) {
+Result<void> choose_databases(const LabOptions& plan, LabLayout& layout) {
   const char* const variable = std::getenv("MERIDIAN_GEO_DIR");
   const std::string folder = variable != nullptr && *variable != '\0' ? variable : kInstalledGeoFolder;
   for (const std::string& file : plan.geo.empty() ? databases_in(folder) : plan.geo) {
@@ -63,26 +63,26 @@ Result<void> choose_databases(const Plan& plan, Layout& layout) {
 }
 
 // Without a fleet, the apps replace all origins of the world.
-Result<Layout> load_plain_world(const Plan& plan, const std::vector<AppOption>& apps) {
+Result<LabLayout> load_plain_world(const LabOptions& plan, const std::vector<OriginOption>& apps) {
   const std::string file = plan.world.value_or("");
   Result<config::WorldConfig> world =
       file.empty() ? config::load_world_text(kExampleWorld, "the example world") : config::load_world(file);
   if (!world) return Failure(world.error());
   world->https = world->https || plan.https;
-  if (apps.empty()) return lay_out(*std::move(world));
-  if (auto checked = check_apps(apps, *world); !checked) return Failure(checked.error());
+  if (apps.empty()) return build_layout(*std::move(world));
+  if (auto checked = check_origin_options(apps, *world); !checked) return Failure(checked.error());
   const std::vector<std::string> defaults = std::exchange(world->origins, {});
-  for (const AppOption& each : apps) {
+  for (const OriginOption& each : apps) {
     world->origins.push_back(each.region.empty() ? defaults[world->origins.size() % defaults.size()]
                                                  : each.region);
   }
-  Layout layout = lay_out(*std::move(world));
+  LabLayout layout = build_layout(*std::move(world));
   for (std::size_t i = 0; i < apps.size(); ++i) layout.origins[i].app = apps[i].app;
   return layout;
 }
 
-Result<Layout> load_fleet_world(const Plan& plan, std::vector<AppOption> apps) {
-  FleetInput input;
+Result<LabLayout> load_fleet_world(const LabOptions& plan, std::vector<OriginOption> apps) {
+  FleetLabInput input;
   input.fleet_name = plan.fleet;
   Result<std::string> text = config::read_yaml_text(plan.fleet);
   if (!text) return Failure(text.error());
@@ -98,20 +98,20 @@ Result<Layout> load_fleet_world(const Plan& plan, std::vector<AppOption> apps) {
   input.https = plan.https;
   input.has_bird = !find_program("bird").empty();
   input.exists = [](const std::string& path) { return access(path.c_str(), R_OK) == 0; };
-  return lay_out_fleet(input);
+  return build_layout_for_fleet(input);
 }
 
 }  // namespace
 
-Result<Layout> load_layout(const Plan& plan) {
-  std::vector<AppOption> apps;
+Result<LabLayout> load_layout(const LabOptions& plan) {
+  std::vector<OriginOption> apps;
   for (const std::string& text : plan.origins) {
-    Result<AppOption> option = parse_app_option(text);
+    Result<OriginOption> option = parse_origin_option(text);
     if (!option) return Failure(option.error());
-    if (auto resolved = resolve_app(option->app); !resolved) return Failure(resolved.error());
+    if (auto resolved = resolve_app_addresses(option->app); !resolved) return Failure(resolved.error());
     apps.push_back(*std::move(option));
   }
-  Result<Layout> layout =
+  Result<LabLayout> layout =
       plan.fleet.empty() ? load_plain_world(plan, apps) : load_fleet_world(plan, std::move(apps));
   if (!layout) return layout;
   if (auto chosen = choose_databases(plan, *layout); !chosen) return Failure(chosen.error());

@@ -13,7 +13,7 @@ namespace {
 using namespace meridian;
 
 // 198.18.1.0/24 to 198.18.254.0/24.
-constexpr std::size_t kMostRegions = 254;
+constexpr std::size_t kMaxRegions = 254;
 
 int refuse(const std::string& why) {
   std::fprintf(stderr, "meridian-lab: %s\n", why.c_str());
@@ -21,28 +21,29 @@ int refuse(const std::string& why) {
 }
 
 // Regions without anything in them.
-int run_networks(const lab::Plan& plan) {
-  if (plan.regions.size() > kMostRegions) return refuse("a lab can have at most 254 regions");
+int run_networks(const lab::LabOptions& plan) {
+  if (plan.regions.size() > kMaxRegions) return refuse("a lab can have at most 254 regions");
   std::set<std::string> names;
   for (const std::string& name : plan.regions) {
     if (name.empty() || name.find_first_of(":>*= ") != name.npos || !names.insert(name).second) {
       return refuse("--region '" + name + "': expected a unique name without : > * = and spaces");
     }
   }
-  const Result<std::vector<lab::Network>> regions = lab::Network::create_all(plan.regions);
+  const Result<std::vector<lab::LabNetwork>> regions = lab::LabNetwork::create_all(plan.regions);
   if (!regions) return refuse(regions.error().context);
-  lab::Router* running = nullptr;
-  lab::Console console({[&](std::string_view line, int) { return running->command(line); }, {}, {}});
-  lab::Router router(*regions);
+  lab::PacketRouter* running = nullptr;
+  lab::CommandConsole console(
+      {[&](std::string_view line, int) { return running->run_command(line); }, {}, {}});
+  lab::PacketRouter router(*regions);
   running = &router;
   for (std::string link : plan.links) {
     if (const std::size_t equals = link.find('='); equals != link.npos) link[equals] = ' ';
-    const Result<std::string> done = router.command("link " + link);
+    const Result<std::string> done = router.run_command("link " + link);
     if (!done) return refuse("--link: " + done.error().context);
   }
-  for (const lab::Network& region : *regions) {
+  for (const lab::LabNetwork& region : *regions) {
     std::printf("region %s: %s, nsenter --net=%s COMMAND\n", region.name().c_str(),
-                lab::v4_network(region.place()).c_str(), region.entrance().c_str());
+                lab::v4_network(region.index()).c_str(), region.namespace_path().c_str());
   }
   std::printf("ready\n");
   std::fflush(stdout);
@@ -58,7 +59,7 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   const auto line = lab::parse_command_line(argc, argv);
   if (line.config)
-    return line.config->regions.empty() ? lab::run_world(*line.config) : run_networks(*line.config);
+    return line.config->regions.empty() ? lab::run_lab(*line.config) : run_networks(*line.config);
   std::fputs(line.print.c_str(), line.exit_status == 0 ? stdout : stderr);
   return line.exit_status;
 }

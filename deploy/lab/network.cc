@@ -18,7 +18,7 @@
 namespace meridian::lab {
 namespace {
 
-constexpr unsigned kMostHosts = 254;
+constexpr unsigned kMaxHosts = 254;
 constexpr const char* kOwnNamespace = "/proc/thread-self/ns/net";
 
 Failure failed(const std::string& what) {
@@ -38,9 +38,9 @@ int open_tun() {
 }
 
 // Gives `ip` its commands, one a line. It works on while the lab does something else.
-FILE* begin_setup(const Network& network, const std::string& commands) {
-  const Network::Stay stay(network);
-  FILE* const ip = stay.is_there() ? popen("ip -batch -", "we") : nullptr;
+FILE* begin_setup(const LabNetwork& network, const std::string& commands) {
+  const LabNetwork::NamespaceGuard guard(network);
+  FILE* const ip = guard.is_entered() ? popen("ip -batch -", "we") : nullptr;
   if (ip != nullptr) std::fwrite(commands.data(), 1, commands.size(), ip);
   return ip;
 }
@@ -49,15 +49,15 @@ bool end_setup(FILE* ip) { return ip != nullptr && pclose(ip) == 0; }
 
 // Every address of the /24 network is local by one route. The others are neighbours, so that BIRD can speak
 // to theirs.
-std::string v4_commands(std::size_t place) {
-  const std::string own = v4_address(place, 1);
+std::string v4_commands(std::size_t network_index) {
+  const std::string own = v4_address(network_index, 1);
   return "link set lo up\n"
          "link set wan up mtu 1500 txqueuelen 10000\n"
          "address replace " +
          own +
          "/16 dev wan\n"
          "route replace local " +
-         v4_network(place) +
+         v4_network(network_index) +
          " dev lo\n"
          "route replace default dev wan src " +
          own + "\n";
@@ -67,90 +67,94 @@ std::string v4_commands(std::size_t place) {
 constexpr const char* kNoLinkAddress = "link set wan addrgenmode none\n";
 
 // With IPv6 a program can only listen at an address that a device has.
-std::string v6_commands(std::size_t place) {
-  std::string commands = "address replace " + v6_address(place, 1) + "/32 dev wan nodad\n";
-  for (unsigned host = 2; host <= kMostHosts; ++host)
-    commands += "address replace " + v6_address(place, host) + "/128 dev lo nodad\n";
-  return commands + "route replace default dev wan src " + v6_address(place, 1) + "\n";
+std::string v6_commands(std::size_t network_index) {
+  std::string commands = "address replace " + v6_address(network_index, 1) + "/32 dev wan nodad\n";
+  for (unsigned host = 2; host <= kMaxHosts; ++host)
+    commands += "address replace " + v6_address(network_index, host) + "/128 dev lo nodad\n";
+  return commands + "route replace default dev wan src " + v6_address(network_index, 1) + "\n";
 }
 
 }  // namespace
 
-std::string v4_address(std::size_t place, unsigned host) {
-  return "198.18." + std::to_string(place + 1) + "." + std::to_string(host);
+std::string v4_address(std::size_t network_index, unsigned host) {
+  return "198.18." + std::to_string(network_index + 1) + "." + std::to_string(host);
 }
 
-std::string v6_address(std::size_t place, unsigned host) {
-  return "2001:db8:" + std::to_string(place + 1) + "::" + std::to_string(host);
+std::string v6_address(std::size_t network_index, unsigned host) {
+  return "2001:db8:" + std::to_string(network_index + 1) + "::" + std::to_string(host);
 }
 
-std::string v4_network(std::size_t place) { return "198.18." + std::to_string(place + 1) + ".0/24"; }
+std::string v4_network(std::size_t network_index) {
+  return "198.18." + std::to_string(network_index + 1) + ".0/24";
+}
 
-std::string v6_network(std::size_t place) { return "2001:db8:" + std::to_string(place + 1) + "::/48"; }
+std::string v6_network(std::size_t network_index) {
+  return "2001:db8:" + std::to_string(network_index + 1) + "::/48";
+}
 
-Network::Stay::Stay(const Network& network)
-    : way_back_(open(kOwnNamespace, O_RDONLY | O_CLOEXEC)),
-      is_there_(way_back_ >= 0 && setns(network.namespace_fd_, CLONE_NEWNET) == 0) {}
+LabNetwork::NamespaceGuard::NamespaceGuard(const LabNetwork& network)
+    : original_namespace_fd_(open(kOwnNamespace, O_RDONLY | O_CLOEXEC)),
+      is_entered_(original_namespace_fd_ >= 0 && setns(network.namespace_fd_, CLONE_NEWNET) == 0) {}
 
-Network::Stay::~Stay() {
+LabNetwork::NamespaceGuard::~NamespaceGuard() {
   // Whoever cannot return must not go on with the wrong network.
-  CHECK(!is_there_ || setns(way_back_, CLONE_NEWNET) == 0);
-  if (way_back_ >= 0) close(way_back_);
+  CHECK(!is_entered_ || setns(original_namespace_fd_, CLONE_NEWNET) == 0);
+  if (original_namespace_fd_ >= 0) close(original_namespace_fd_);
 }
 
-Result<Network> Network::create(std::string name, std::size_t place) {
-  Network network(std::move(name), place);
-  const int way_back = open(kOwnNamespace, O_RDONLY | O_CLOEXEC);
-  const bool is_made = way_back >= 0 && unshare(CLONE_NEWNET) == 0;
+Result<LabNetwork> LabNetwork::create(std::string name, std::size_t network_index) {
+  LabNetwork network(std::move(name), network_index);
+  const int original_namespace_fd = open(kOwnNamespace, O_RDONLY | O_CLOEXEC);
+  const bool is_made = original_namespace_fd >= 0 && unshare(CLONE_NEWNET) == 0;
   if (is_made) {
     network.namespace_fd_ = open(kOwnNamespace, O_RDONLY | O_CLOEXEC);
-    setns(way_back, CLONE_NEWNET);
+    setns(original_namespace_fd, CLONE_NEWNET);
   }
-  if (way_back >= 0) close(way_back);
+  if (original_namespace_fd >= 0) close(original_namespace_fd);
   if (network.namespace_fd_ < 0) return failed("cannot create a network namespace");
-  const Stay stay(network);
-  if (!stay.is_there()) return failed("cannot enter a network namespace");
+  const NamespaceGuard guard(network);
+  if (!guard.is_entered()) return failed("cannot enter a network namespace");
   network.tun_fd_ = open_tun();
   if (network.tun_fd_ < 0) return failed("/dev/net/tun");
   return network;
 }
 
-Result<std::vector<Network>> Network::create_all(const std::vector<std::string>& names) {
+Result<std::vector<LabNetwork>> LabNetwork::create_all(const std::vector<std::string>& names) {
   const bool knows_v6 = access("/proc/net/if_inet6", F_OK) == 0;
-  std::vector<Network> networks;
+  std::vector<LabNetwork> networks;
   std::vector<FILE*> setups;
   for (const std::string& name : names) {
-    const std::size_t place = networks.size();
-    Result<Network> network = create(name, place);
+    const std::size_t network_index = networks.size();
+    Result<LabNetwork> network = create(name, network_index);
     if (!network) return Failure(network.error());
     networks.push_back(*std::move(network));
-    setups.push_back(
-        begin_setup(networks.back(), knows_v6 ? kNoLinkAddress + v4_commands(place) + v6_commands(place)
-                                              : v4_commands(place)));
+    setups.push_back(begin_setup(
+        networks.back(), knows_v6 ? kNoLinkAddress + v4_commands(network_index) + v6_commands(network_index)
+                                  : v4_commands(network_index)));
   }
-  for (Network& network : networks) {
-    network.has_v6_ = end_setup(setups[network.place_]) && knows_v6;
+  for (LabNetwork& network : networks) {
+    network.has_v6_ = end_setup(setups[network.index_]) && knows_v6;
     // IPv6 can be off although the kernel knows it.
-    if (network.has_v6_ || end_setup(begin_setup(network, v4_commands(network.place_)))) continue;
+    if (network.has_v6_ || end_setup(begin_setup(network, v4_commands(network.index_)))) continue;
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
                 "`ip` (package iproute2) could not set up " + network.name_);
   }
   return networks;
 }
 
-Network::Network(Network&& other) noexcept
+LabNetwork::LabNetwork(LabNetwork&& other) noexcept
     : name_(std::move(other.name_)),
-      place_(other.place_),
+      index_(other.index_),
       namespace_fd_(std::exchange(other.namespace_fd_, -1)),
       tun_fd_(std::exchange(other.tun_fd_, -1)),
       has_v6_(other.has_v6_) {}
 
-Network::~Network() {
+LabNetwork::~LabNetwork() {
   if (tun_fd_ >= 0) close(tun_fd_);
   if (namespace_fd_ >= 0) close(namespace_fd_);
 }
 
-std::string Network::entrance() const {
+std::string LabNetwork::namespace_path() const {
   return "/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(namespace_fd_);
 }
 

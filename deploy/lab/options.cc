@@ -34,7 +34,7 @@ constexpr std::string_view kFooter =
     "The lab ends when standard input closes, or on SIGTERM. See docs/operate/lab.md.";
 
 struct Flags {
-  Plan plan;
+  LabOptions plan;
   std::string world;
   CLI::Option* has_world = nullptr;
   std::vector<CLI::Option*> of_worlds;  // these need --world or --fleet
@@ -91,7 +91,7 @@ void add_options(CLI::App& app, Flags& flags) {
 
 }  // namespace
 
-config::CommandLine<Plan> parse_command_line(int argc, const char* const* argv) {
+config::CommandLine<LabOptions> parse_command_line(int argc, const char* const* argv) {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-lab"};
   add_options(app, flags);
@@ -100,16 +100,14 @@ config::CommandLine<Plan> parse_command_line(int argc, const char* const* argv) 
   if (flags.plan.world || !flags.plan.fleet.empty()) return {std::move(flags.plan), "", 0};
   for (const CLI::Option* option : flags.of_worlds) {
     if (option->count() > 0)
-      return config::refused_command_line("meridian-lab",
-                                          option->get_name() + " requires --world or --fleet");
+      return config::usage_error("meridian-lab", option->get_name() + " requires --world or --fleet");
   }
   if (flags.plan.regions.empty())
-    return config::refused_command_line("meridian-lab",
-                                        "--region, --world or --fleet is required; see --help");
+    return config::usage_error("meridian-lab", "--region, --world or --fleet is required; see --help");
   return {std::move(flags.plan), "", 0};
 }
 
-config::CommandText command_text() {
+config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-lab"};
   add_options(app, flags);

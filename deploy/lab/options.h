@@ -8,7 +8,7 @@
 
 namespace meridian::lab {
 
-struct Plan {
+struct LabOptions {
   std::vector<std::string> regions;
   std::vector<std::string> links;  // "eu:us=40ms,jitter=5ms"
   // With a world or a fleet, `regions` and `links` are empty.
@@ -23,8 +23,8 @@ struct Plan {
   bool only_checks = false;
 };
 
-config::CommandLine<Plan> parse_command_line(int argc, const char* const* argv);
+config::CommandLine<LabOptions> parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription command_text();
 
 }  // namespace meridian::lab

@@ -55,10 +55,11 @@ OriginRelay::Connection::~Connection() {
   if (origin.fd >= 0) close(origin.fd);
 }
 
-Result<std::unique_ptr<OriginRelay>> OriginRelay::open(const Network& network, const SocketAddress& address,
-                                                       Target target, const OriginFaults& faults) {
+Result<std::unique_ptr<OriginRelay>> OriginRelay::open(const LabNetwork& network,
+                                                       const SocketAddress& address, Target target,
+                                                       const OriginFaults& faults) {
   int fd = -1;
-  if (const Network::Stay stay(network); stay.is_there())
+  if (const LabNetwork::NamespaceGuard guard(network); guard.is_entered())
     fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd >= 0) {
     enable_option(fd, SOL_SOCKET, SO_REUSEADDR);
@@ -77,7 +78,7 @@ Result<std::unique_ptr<OriginRelay>> OriginRelay::open(const Network& network, c
   return relay;
 }
 
-OriginRelay::OriginRelay(const Network& network, Target target, int listener)
+OriginRelay::OriginRelay(const LabNetwork& network, Target target, int listener)
     : network_(network),
       target_(std::move(target)),
       listener_(listener),
@@ -105,7 +106,7 @@ OriginRelay::~OriginRelay() {
   close(wake_fd_);
 }
 
-unsigned OriginRelay::status_for(std::size_t region) const {
+unsigned OriginRelay::injected_status(std::size_t region) const {
   return faults_.errors.contains(region) ? 500 : faults_.is_unavailable ? 503 : 0;
 }
 
@@ -116,7 +117,7 @@ void OriginRelay::set_faults(const OriginFaults& faults) {
   drop_packets_from(listener_, faults.cut);
   for (auto each = connections_.begin(); each != connections_.end();) {
     drop_packets_from(each->client.fd, faults.cut);
-    each = each->status == status_for(each->region) ? std::next(each) : connections_.erase(each);
+    each = each->status == injected_status(each->region) ? std::next(each) : connections_.erase(each);
   }
   eventfd_write(wake_fd_, 1);
 }
@@ -133,14 +134,14 @@ void OriginRelay::accept_clients() {
     drop_packets_from(fd, faults_.cut);
     Connection& connection = connections_.emplace_back();
     connection.client.fd = fd;
-    connection.region =
-        place_of_address({reinterpret_cast<const char*>(&peer.sin_addr), sizeof peer.sin_addr}, kNoRegion);
-    connection.status = status_for(connection.region);
-    if (connection.status == 0 && !connect_next(connection)) connections_.pop_back();
+    connection.region = network_index_of_address(
+        {reinterpret_cast<const char*>(&peer.sin_addr), sizeof peer.sin_addr}, kNoRegion);
+    connection.status = injected_status(connection.region);
+    if (connection.status == 0 && !connect_next_address(connection)) connections_.pop_back();
   }
 }
 
-bool OriginRelay::connect_next(Connection& connection) const {
+bool OriginRelay::connect_next_address(Connection& connection) const {
   while (connection.next_address < target_.addresses.size()) {
     const SocketAddress& address = target_.addresses[connection.next_address++];
     int& fd = connection.origin.fd;
@@ -154,7 +155,7 @@ bool OriginRelay::connect_next(Connection& connection) const {
   return false;
 }
 
-bool OriginRelay::copy(Side& from, Side& to) {
+bool OriginRelay::forward_data(Endpoint& from, Endpoint& to) {
   if (to.output.empty() && !from.has_eof) {
     char buffer[kRelayBufferBytes];
     const ssize_t size = recv(from.fd, buffer, sizeof buffer, 0);
@@ -175,7 +176,7 @@ bool OriginRelay::copy(Side& from, Side& to) {
 }
 
 // Reads until the client closes: unread bytes would turn the close into a reset that overtakes the response.
-bool OriginRelay::answer(Connection& connection) {
+bool OriginRelay::send_error_response(Connection& connection) {
   char buffer[kRelayBufferBytes];
   const ssize_t size = recv(connection.client.fd, buffer, sizeof buffer, 0);
   if (size <= 0) return size < 0 && errno == EAGAIN;
@@ -187,25 +188,26 @@ bool OriginRelay::answer(Connection& connection) {
   return true;
 }
 
-bool OriginRelay::advance(Connection& connection) const {
-  if (connection.status != 0) return answer(connection);
+bool OriginRelay::process_connection(Connection& connection) const {
+  if (connection.status != 0) return send_error_response(connection);
   if (connection.is_connecting) {
     pollfd state{connection.origin.fd, POLLOUT, 0};
     if (poll(&state, 1, 0) <= 0) return true;
-    if ((state.revents & POLLERR) != 0) return connect_next(connection);
+    if ((state.revents & POLLERR) != 0) return connect_next_address(connection);
     connection.is_connecting = false;
   }
-  return copy(connection.origin, connection.client) && copy(connection.client, connection.origin) &&
+  return forward_data(connection.origin, connection.client) &&
+         forward_data(connection.client, connection.origin) &&
          !(connection.client.is_shut_down && connection.origin.is_shut_down);
 }
 
-std::vector<pollfd> OriginRelay::interests() {
+std::vector<pollfd> OriginRelay::build_poll_set() {
   std::vector<pollfd> watched = {{wake_fd_, POLLIN, 0}, {listener_, POLLIN, 0}};
   const auto watch = [&](int fd, int events) {
     // poll() reports a hang-up even without interest, unless the descriptor is negative.
     watched.push_back({events == 0 ? -1 : fd, static_cast<short>(events), 0});
   };
-  const auto events_of = [](const Side& side, const Side& other) {
+  const auto events_of = [](const Endpoint& side, const Endpoint& other) {
     return (side.has_eof || !other.output.empty() ? 0 : POLLIN) | (side.output.empty() ? 0 : POLLOUT);
   };
   for (const Connection& each : connections_) {
@@ -216,9 +218,9 @@ std::vector<pollfd> OriginRelay::interests() {
 }
 
 void OriginRelay::run() {
-  std::optional<Network::Stay> stay;
-  if (!target_.is_on_host) stay.emplace(network_);
-  CHECK(!stay || stay->is_there());
+  std::optional<LabNetwork::NamespaceGuard> guard;
+  if (!target_.is_on_host) guard.emplace(network_);
+  CHECK(!guard || guard->is_entered());
   std::vector<pollfd> watched;
   for (;;) {
     {
@@ -231,10 +233,11 @@ void OriginRelay::run() {
         if (each.revents != 0) ready.insert(each.fd);
       }
       connections_.remove_if([&](Connection& each) {
-        return (ready.contains(each.client.fd) || ready.contains(each.origin.fd)) && !advance(each);
+        return (ready.contains(each.client.fd) || ready.contains(each.origin.fd)) &&
+               !process_connection(each);
       });
       if (ready.contains(listener_)) accept_clients();
-      watched = interests();
+      watched = build_poll_set();
     }
     poll(watched.data(), watched.size(), -1);
   }

@@ -34,7 +34,7 @@ class OriginRelay {
     bool is_on_host = false;               // otherwise in the relay's network
   };
   // The network must outlive the relay.
-  [[nodiscard]] static Result<std::unique_ptr<OriginRelay>> open(const Network& network,
+  [[nodiscard]] static Result<std::unique_ptr<OriginRelay>> open(const LabNetwork& network,
                                                                  const SocketAddress& address, Target target,
                                                                  const OriginFaults& faults);
   ~OriginRelay();
@@ -46,7 +46,7 @@ class OriginRelay {
 
  private:
   // One socket of a connection, with the bytes that wait to be written to it.
-  struct Side {
+  struct Endpoint {
     int fd = -1;
     std::string output;
     bool has_eof = false;
@@ -58,7 +58,7 @@ class OriginRelay {
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    Side client, origin;
+    Endpoint client, origin;
     std::size_t region = 0;
     unsigned status = 0;  // the relay answers with this status itself; 0: the origin answers
     bool is_answered = false;
@@ -66,19 +66,19 @@ class OriginRelay {
     std::size_t next_address = 0;
   };
 
-  OriginRelay(const Network& network, Target target, int listener);
+  OriginRelay(const LabNetwork& network, Target target, int listener);
   void start();
   void run() EXCLUDES(mutex_);
-  std::vector<pollfd> interests() REQUIRES(mutex_);
+  std::vector<pollfd> build_poll_set() REQUIRES(mutex_);
   void accept_clients() REQUIRES(mutex_);
-  unsigned status_for(std::size_t region) const REQUIRES(mutex_);
+  unsigned injected_status(std::size_t region) const REQUIRES(mutex_);
   // These return false if the connection is finished.
-  bool connect_next(Connection& connection) const;
-  bool advance(Connection& connection) const;
-  static bool answer(Connection& connection);
-  static bool copy(Side& from, Side& to);
+  bool connect_next_address(Connection& connection) const;
+  bool process_connection(Connection& connection) const;
+  static bool send_error_response(Connection& connection);
+  static bool forward_data(Endpoint& from, Endpoint& to);
 
-  const Network& network_;
+  const LabNetwork& network_;
   const Target target_;
   const int listener_;
   const int wake_fd_;

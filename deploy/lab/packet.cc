@@ -21,7 +21,7 @@ unsigned decimal(unsigned high, unsigned low) { return (high & 15U) * 100 + (low
 
 }  // namespace
 
-std::string_view destination_of(std::string_view packet) {
+std::string_view packet_destination(std::string_view packet) {
   if (version_of(packet) == 4 && packet.size() >= kV4Header)
     return packet.substr(kV4Source + kV4Address, kV4Address);
   if (version_of(packet) == 6 && packet.size() >= kV6Header)
@@ -29,15 +29,15 @@ std::string_view destination_of(std::string_view packet) {
   return {};
 }
 
-std::size_t place_of_address(std::string_view address, std::size_t most) {
+std::size_t network_index_of_address(std::string_view address, std::size_t network_count) {
   unsigned number = 0;
   if (address.size() == kV4Address && address.starts_with("\xc6\x12")) number = byte_at(address, 2);
   if (address.size() == kV6Address && address.starts_with("\x20\x01\x0d\xb8"))
     number = decimal(byte_at(address, 4), byte_at(address, 5));
-  return number == 0 || number > most ? most : number - 1;
+  return number == 0 || number > network_count ? network_count : number - 1;
 }
 
-std::optional<Segment> Segment::of(std::span<char> packet) {
+std::optional<TcpSegment> TcpSegment::from_packet(std::span<char> packet) {
   const std::string_view bytes(packet.data(), packet.size());
   std::size_t tcp = 0;
   if (version_of(bytes) == 4 && bytes.size() >= kV4Header) {
@@ -47,47 +47,47 @@ std::optional<Segment> Segment::of(std::span<char> packet) {
     if (byte_at(bytes, 6) == kTcp) tcp = kV6Header;
   }
   if (tcp < kV4Header || bytes.size() < tcp + kTcpHeader) return std::nullopt;
-  return Segment(packet, tcp);
+  return TcpSegment(packet, tcp);
 }
 
-std::uint16_t Segment::number(std::size_t at) const {
+std::uint16_t TcpSegment::read_u16(std::size_t at) const {
   const std::string_view bytes(packet_.data(), packet_.size());
   return static_cast<std::uint16_t>(byte_at(bytes, at) << 8 | byte_at(bytes, at + 1));
 }
 
-void Segment::put(std::size_t at, std::uint16_t number) {
+void TcpSegment::write_u16(std::size_t at, std::uint16_t number) {
   packet_[at] = static_cast<char>(number >> 8);
   packet_[at + 1] = static_cast<char>(number & 255U);
 }
 
 // The checksum follows from the difference (RFC 1624, equation 3).
-void Segment::replace(std::size_t at, std::uint16_t number) {
+void TcpSegment::replace_u16_with_checksum(std::size_t at, std::uint16_t number) {
   constexpr std::size_t kChecksum = 16;
   const auto inverse = [](unsigned value) { return ~value & 0xFFFFU; };
-  unsigned sum = inverse(this->number(tcp_ + kChecksum)) + inverse(this->number(at)) + number;
+  unsigned sum = inverse(this->read_u16(tcp_ + kChecksum)) + inverse(this->read_u16(at)) + number;
   sum = (sum & 0xFFFFU) + (sum >> 16);
   sum = (sum & 0xFFFFU) + (sum >> 16);
-  put(at, number);
-  put(tcp_ + kChecksum, static_cast<std::uint16_t>(inverse(sum)));
+  write_u16(at, number);
+  write_u16(tcp_ + kChecksum, static_cast<std::uint16_t>(inverse(sum)));
 }
 
-std::uint64_t Segment::end_point(bool of_receiver) const {
+std::uint64_t TcpSegment::endpoint_hash(bool of_receiver) const {
   const std::string_view bytes(packet_.data(), packet_.size());
   const std::size_t size = is_v4() ? kV4Address : kV6Address;
   const std::size_t at = (is_v4() ? kV4Source : kV6Source) + (of_receiver ? size : 0);
-  return hash_bytes(bytes.substr(at, size), number(tcp_ + (of_receiver ? 2 : 0)));
+  return hash_bytes(bytes.substr(at, size), read_u16(tcp_ + (of_receiver ? 2 : 0)));
 }
 
-bool Segment::is_v4() const { return version_of({packet_.data(), packet_.size()}) == 4; }
+bool TcpSegment::is_v4() const { return version_of({packet_.data(), packet_.size()}) == 4; }
 
-bool Segment::begins_connection() const {
-  const unsigned flags = number(tcp_ + 12) & 0xFFU;
+bool TcpSegment::is_initial_syn() const {
+  const unsigned flags = read_u16(tcp_ + 12) & 0xFFU;
   return (flags & (kSyn | kAck)) == kSyn;
 }
 
-bool Segment::says_something() const {
-  const unsigned flags = number(tcp_ + 12) & 0xFFU;
-  const std::size_t header = (number(tcp_ + 12) >> 12) * 4U;
+bool TcpSegment::has_data_or_closes() const {
+  const unsigned flags = read_u16(tcp_ + 12) & 0xFFU;
+  const std::size_t header = (read_u16(tcp_ + 12) >> 12) * 4U;
   return (flags & (kFin | kRst)) != 0 || packet_.size() > tcp_ + header;
 }
 

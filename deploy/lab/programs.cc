@@ -21,7 +21,7 @@ Failure cannot(const std::string& what, int error) {
 }
 
 // What the first process of the namespace does. What else it has inherited ends with it.
-[[noreturn]] void wait_for_the_end(int lifeline) {
+[[noreturn]] void run_namespace_init(int lifeline) {
   // Orphans become its children, and nobody else reaps them.
   std::signal(SIGCHLD, SIG_IGN);
   setsid();
@@ -46,31 +46,31 @@ std::string how_it_ended(int status) {
 
 }  // namespace
 
-Result<std::unique_ptr<Programs>> Programs::create() {
-  std::unique_ptr<Programs> programs(new Programs());
+Result<std::unique_ptr<ChildProcesses>> ChildProcesses::create() {
+  std::unique_ptr<ChildProcesses> programs(new ChildProcesses());
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return cannot("create a pipe", errno);
   programs->lifeline_ = ends[1];
-  programs->own_space_ = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
+  programs->own_pid_namespace_fd_ = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
   if (unshare(CLONE_NEWPID) != 0) return cannot("create a PID namespace", errno);
-  programs->first_ = fork();
-  if (programs->first_ == 0) {
+  programs->init_pid_ = fork();
+  if (programs->init_pid_ == 0) {
     close(ends[1]);
-    wait_for_the_end(ends[0]);
+    run_namespace_init(ends[0]);
   }
   const int error = errno;
   close(ends[0]);
-  if (programs->first_ < 0) return cannot("start a process", error);
-  programs->their_space_ = open("/proc/self/ns/pid_for_children", O_RDONLY | O_CLOEXEC);
-  if (programs->their_space_ < 0) return cannot("open the PID namespace of the programs", errno);
+  if (programs->init_pid_ < 0) return cannot("start a process", error);
+  programs->child_pid_namespace_fd_ = open("/proc/self/ns/pid_for_children", O_RDONLY | O_CLOEXEC);
+  if (programs->child_pid_namespace_fd_ < 0) return cannot("open the PID namespace of the programs", errno);
   // A process whose children belong elsewhere may not have threads.
-  if (setns(programs->own_space_, CLONE_NEWPID) != 0)
+  if (setns(programs->own_pid_namespace_fd_, CLONE_NEWPID) != 0)
     return cannot("return to the lab's own PID namespace", errno);
   return programs;
 }
 
-Programs::~Programs() {
-  for (const int fd : {lifeline_, own_space_, their_space_}) {
+ChildProcesses::~ChildProcesses() {
+  for (const int fd : {lifeline_, own_pid_namespace_fd_, child_pid_namespace_fd_}) {
     if (fd >= 0) close(fd);
   }
   // The first process ends after all others, and these only when their parent, the lab, knows of it.
@@ -78,8 +78,8 @@ Programs::~Programs() {
   }
 }
 
-Result<pid_t> Programs::spawn(const Network& network, const std::vector<std::string>& words,
-                              const std::string& log, int output_fd) {
+Result<pid_t> ChildProcesses::spawn(const LabNetwork& network, const std::vector<std::string>& words,
+                                    const std::string& log, int output_fd) {
   std::vector<char*> arguments;
   arguments.reserve(words.size() + 1);
   for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
@@ -103,10 +103,10 @@ Result<pid_t> Programs::spawn(const Network& network, const std::vector<std::str
   pid_t pid = -1;
   int error = EPERM;
   {
-    const Network::Stay stay(network);
-    if (stay.is_there() && setns(their_space_, CLONE_NEWPID) == 0)
+    const LabNetwork::NamespaceGuard guard(network);
+    if (guard.is_entered() && setns(child_pid_namespace_fd_, CLONE_NEWPID) == 0)
       error = posix_spawn(&pid, arguments[0], &files, &attributes, arguments.data(), environ);
-    CHECK(setns(own_space_, CLONE_NEWPID) == 0);
+    CHECK(setns(own_pid_namespace_fd_, CLONE_NEWPID) == 0);
   }
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
@@ -114,14 +114,14 @@ Result<pid_t> Programs::spawn(const Network& network, const std::vector<std::str
   return pid;
 }
 
-Result<pid_t> Programs::start(const Network& network, const std::vector<std::string>& words,
-                              const std::string& log) {
+Result<pid_t> ChildProcesses::start(const LabNetwork& network, const std::vector<std::string>& words,
+                                    const std::string& log) {
   return spawn(network, words, log, -1);
 }
 
-Result<std::vector<std::string>> Programs::run_all(const Network& network,
-                                                   const std::vector<std::vector<std::string>>& commands,
-                                                   const std::string& log) {
+Result<std::vector<std::string>> ChildProcesses::run_commands(
+    const LabNetwork& network, const std::vector<std::vector<std::string>>& commands,
+    const std::string& log) {
   struct Running {
     Result<pid_t> pid;
     int output_fd;
@@ -148,14 +148,14 @@ Result<std::vector<std::string>> Programs::run_all(const Network& network,
   return outputs;
 }
 
-std::vector<Programs::End> Programs::take_ended() {
-  std::vector<End> ended;
+std::vector<ChildProcesses::ExitedProcess> ChildProcesses::reap_exited() {
+  std::vector<ExitedProcess> ended;
   int status = 0;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) ended.push_back({pid, how_it_ended(status)});
   return ended;
 }
 
-void Programs::kill(const std::vector<pid_t>& pids) {
+void ChildProcesses::kill(const std::vector<pid_t>& pids) {
   for (const pid_t pid : pids) ::kill(pid, SIGKILL);
   for (const pid_t pid : pids) waitpid(pid, nullptr, 0);
 }

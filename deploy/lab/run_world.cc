@@ -29,53 +29,54 @@ int refuse_world(const std::string& why) {
 }
 
 // While it exists, the signals that end the lab do so at once, and take all programs with it.
-class Impatience {
+class ScopedSignalUnblock {
  public:
-  Impatience() {
+  ScopedSignalUnblock() {
     sigemptyset(&ends_);
     for (const int signal : {SIGTERM, SIGINT}) sigaddset(&ends_, signal);
     pthread_sigmask(SIG_UNBLOCK, &ends_, nullptr);
   }
-  ~Impatience() { pthread_sigmask(SIG_BLOCK, &ends_, nullptr); }
-  Impatience(const Impatience&) = delete;
-  Impatience& operator=(const Impatience&) = delete;
+  ~ScopedSignalUnblock() { pthread_sigmask(SIG_BLOCK, &ends_, nullptr); }
+  ScopedSignalUnblock(const ScopedSignalUnblock&) = delete;
+  ScopedSignalUnblock& operator=(const ScopedSignalUnblock&) = delete;
 
  private:
   sigset_t ends_{};
 };
 
-Result<void> run(const Layout& layout, const Folders& folders) {
-  auto programs = Programs::create();
+Result<void> run(const LabLayout& layout, const LabPaths& folders) {
+  auto programs = ChildProcesses::create();
   if (!programs) return Failure(programs.error());
   if (auto prepared = prepare_state_folder(folders.state); !prepared) return prepared;
-  const Result<std::vector<Network>> networks = Network::create_all(layout.names);
+  const Result<std::vector<LabNetwork>> networks = LabNetwork::create_all(layout.names);
   if (!networks) return Failure(networks.error());
-  if (!std::all_of(networks->begin(), networks->end(), [](const Network& each) { return each.has_v6(); }))
+  if (!std::all_of(networks->begin(), networks->end(), [](const LabNetwork& each) { return each.has_v6(); }))
     return fail(ErrorCode::kUnavailable, ErrorSource::kOperator,
                 "a world needs IPv6, which is off on this machine");
-  Services services(layout, folders, *networks, **programs);
-  const auto tell_deaths = [&] {
-    const std::string deaths = services.take_deaths();
+  ServiceSupervisor services(layout, folders, *networks, **programs);
+  const auto report_exits = [&] {
+    const std::string deaths = services.collect_exit_reports();
     if (deaths.empty()) return;
     std::fprintf(stderr, "meridian-lab: %s\n", deaths.c_str());
-    if (const auto told = services.publish(); !told)
+    if (const auto told = services.write_world_json(); !told)
       std::fprintf(stderr, "meridian-lab: %s\n", told.error().context.c_str());
   };
-  World* running = nullptr;
-  Console console({[&](std::string_view line, int client) { return running->command(line, client); },
-                   [&](int client) { running->end_client(client); }, tell_deaths});
-  if (auto listening = console.listen(control_socket(folders.state)); !listening) return listening;
-  Router router(*networks, layout.port());
+  FaultInjector* running = nullptr;
+  CommandConsole console(
+      {[&](std::string_view line, int client) { return running->run_command(line, client); },
+       [&](int client) { running->on_client_disconnected(client); }, report_exits});
+  if (auto listening = console.listen(control_socket_path(folders.state)); !listening) return listening;
+  PacketRouter router(*networks, layout.port());
   const Result<SiteCertificates> certificates = SiteCertificates::create(layout, folders);
   if (!certificates) return Failure(certificates.error());
   if (auto written = write_at_script(layout, folders, *networks); !written) return written;
   {
-    const Impatience impatience;
-    if (auto begun = begin_world(layout, folders, router, services); !begun) return begun;
+    const ScopedSignalUnblock unblocked_signals;
+    if (auto begun = start_lab_services(layout, folders, router, services); !begun) return begun;
   }
-  World world(layout, router, services, *certificates);
+  FaultInjector world(layout, router, services, *certificates);
   running = &world;
-  std::printf("%s%sready\n", world_text(layout).c_str(), notes_text(layout).c_str());
+  std::printf("%s%sready\n", format_lab_summary(layout).c_str(), format_layout_notes(layout).c_str());
   std::fflush(stdout);
   console.run();
   return {};
@@ -83,23 +84,23 @@ Result<void> run(const Layout& layout, const Folders& folders) {
 
 }  // namespace
 
-int run_world(const Plan& plan) {
-  const Result<Layout> layout = load_layout(plan);
+int run_lab(const LabOptions& plan) {
+  const Result<LabLayout> layout = load_layout(plan);
   if (!layout) {
     std::fprintf(stderr, "%s\n", layout.error().context.c_str());
     return 2;
   }
   if (plan.only_checks) {
-    std::printf("%sthe file is valid\n", plan.fleet.empty() ? "" : notes_text(*layout).c_str());
+    std::printf("%sthe file is valid\n", plan.fleet.empty() ? "" : format_layout_notes(*layout).c_str());
     return 0;
   }
   std::error_code error;
   const fs::path own = fs::read_symlink("/proc/self/exe", error).parent_path();
-  const Folders folders{fs::absolute(plan.state, error).lexically_normal().string(),
-                        plan.programs.empty() ? own.string() : fs::absolute(plan.programs, error).string()};
+  const LabPaths folders{fs::absolute(plan.state, error).lexically_normal().string(),
+                         plan.programs.empty() ? own.string() : fs::absolute(plan.programs, error).string()};
   // Tokens and keys are among the files of a world.
   umask(077);
-  setenv("MERIDIAN_LOGIN", folders.login().c_str(), 1);
+  setenv("MERIDIAN_LOGIN", folders.login_file().c_str(), 1);
   const Result<void> done = run(*layout, folders);
   return done ? 0 : refuse_world(done.error().context);
 }

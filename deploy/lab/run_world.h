@@ -5,6 +5,6 @@
 namespace meridian::lab {
 
 // Runs a world until it is asked to end. Returns the exit status.
-int run_world(const Plan& plan);
+int run_lab(const LabOptions& plan);
 
 }  // namespace meridian::lab

@@ -11,26 +11,26 @@ namespace {
 
 constexpr std::int64_t kCertificateDay_ms = 86'400'000;
 // Keeps the certificate below kMostPemBytes, also with long names.
-constexpr std::size_t kMostCertificateNameBytes = 40'000;
+constexpr std::size_t kMaxCertificateNameBytes = 40'000;
 
 // The main host of each site comes first, in case not all names fit.
-std::vector<std::string> certificate_names(const Layout& layout) {
+std::vector<std::string> certificate_names(const LabLayout& layout) {
   std::vector<std::string> names = {std::string(kAnycastHost), "*." + std::string(kZone)};
   std::size_t bytes = 0;
   const auto add = [&](const std::string& name) {
-    if (bytes > kMostCertificateNameBytes || std::find(names.begin(), names.end(), name) != names.end())
+    if (bytes > kMaxCertificateNameBytes || std::find(names.begin(), names.end(), name) != names.end())
       return;
     bytes += name.size() + 4;
     names.push_back(name);
   };
   for (const Site& site : layout.sites) add(site.host);
-  for (const Alias& alias : layout.aliases) add(alias.host);
+  for (const CnameAlias& alias : layout.aliases) add(alias.host);
   return names;
 }
 
 }  // namespace
 
-Result<SiteCertificates> SiteCertificates::create(const Layout& layout, const Folders& folders) {
+Result<SiteCertificates> SiteCertificates::create(const LabLayout& layout, const LabPaths& folders) {
   SiteCertificates certificates(layout, folders);
   if (!layout.world.https) return certificates;
   if (auto issued = certificates.issue(); !issued) return Failure(issued.error());
@@ -42,26 +42,28 @@ Result<SiteCertificates> SiteCertificates::create(const Layout& layout, const Fo
 
 Result<void> SiteCertificates::issue() {
   const std::int64_t now_ms = system_clock().wall_ms();
-  const Validity valid{now_ms - 10 * kCertificateDay_ms, now_ms + 90 * kCertificateDay_ms};
-  const Result<SigningAuthority> ca = make_authority("meridian-lab", valid);
+  const ValidityPeriod valid{now_ms - 10 * kCertificateDay_ms, now_ms + 90 * kCertificateDay_ms};
+  const Result<SigningCa> ca = make_self_signed_ca("meridian-lab", valid);
   if (!ca) return Failure(ca.error());
   const Result<std::string> key = make_private_key();
   if (!key) return Failure(key.error());
   const Result<std::string> request = make_certificate_request(*key, "lab.test");
   if (!request) return Failure(request.error());
-  CertificatePurpose purpose{"lab.test", certificate_names(layout_), valid, true, false};
+  CertificateProfile purpose{"lab.test", certificate_names(layout_), valid, true, false};
   for (std::string* const pem : {&valid_, &expired_}) {
     Result<std::string> made = sign_certificate(*ca, *request, purpose);
     if (!made) return Failure(made.error());
     *pem = *std::move(made);
     purpose.validity.not_after_ms = now_ms - kCertificateDay_ms;
   }
-  if (auto written = write_file(folders_.site_ca(), ca->certificate); !written) return written;
-  return write_file(folders_.site_key(), *key);
+  if (auto written = replace_file_atomically(folders_.site_ca_file(), ca->certificate); !written)
+    return written;
+  return replace_file_atomically(folders_.site_key_file(), *key);
 }
 
 Result<void> SiteCertificates::install(std::size_t region, bool is_expired) const {
-  return write_file(folders_.site_certificate(layout_.names[region]), is_expired ? expired_ : valid_);
+  return replace_file_atomically(folders_.site_certificate_file(layout_.names[region]),
+                                 is_expired ? expired_ : valid_);
 }
 
 }  // namespace meridian::lab

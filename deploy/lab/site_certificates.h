@@ -12,17 +12,17 @@ class SiteCertificates {
  public:
   // Writes the CA, the key and each region's certificate. Writes nothing for a lab without HTTPS. The
   // arguments must outlive the object.
-  [[nodiscard]] static Result<SiteCertificates> create(const Layout& layout, const Folders& folders);
+  [[nodiscard]] static Result<SiteCertificates> create(const LabLayout& layout, const LabPaths& folders);
 
   // Replaces the file of a region. Its edges read the file at their next reload.
   [[nodiscard]] Result<void> install(std::size_t region, bool is_expired) const;
 
  private:
-  SiteCertificates(const Layout& layout, const Folders& folders) : layout_(layout), folders_(folders) {}
+  SiteCertificates(const LabLayout& layout, const LabPaths& folders) : layout_(layout), folders_(folders) {}
   [[nodiscard]] Result<void> issue();
 
-  const Layout& layout_;
-  const Folders& folders_;
+  const LabLayout& layout_;
+  const LabPaths& folders_;
   std::string valid_, expired_;  // PEM
 };
 

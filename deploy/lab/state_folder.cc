@@ -28,15 +28,16 @@ bool somebody_listens(const std::string& path) {
 
 }  // namespace
 
-std::string control_socket(const std::string& folder) { return folder + "/control"; }
+std::string control_socket_path(const std::string& folder) { return folder + "/control"; }
 
 Result<void> prepare_state_folder(const std::string& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return unusable(folder, "cannot be created: " + error.message());
-  if (somebody_listens(control_socket(folder)))
+  if (somebody_listens(control_socket_path(folder)))
     return unusable(folder, "is in use by a running lab; choose another folder with --state");
-  if (!std::filesystem::is_empty(folder, error) && !std::filesystem::is_socket(control_socket(folder), error))
+  if (!std::filesystem::is_empty(folder, error) &&
+      !std::filesystem::is_socket(control_socket_path(folder), error))
     return unusable(folder, "has files that no lab has made; choose an empty folder with --state");
   for (const std::filesystem::directory_entry& entry : std::filesystem::directory_iterator(folder, error)) {
     std::filesystem::remove_all(entry.path(), error);
@@ -46,7 +47,7 @@ Result<void> prepare_state_folder(const std::string& folder) {
   return {};
 }
 
-Result<void> write_file(const std::string& path, std::string_view text) {
+Result<void> replace_file_atomically(const std::string& path, std::string_view text) {
   const std::string fresh = path + ".new";
   std::ofstream file(fresh, std::ios::binary);
   file << text;

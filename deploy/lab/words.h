@@ -10,14 +10,14 @@
 namespace meridian::lab {
 
 // Takes the next word off the front of a line; "" at its end.
-inline std::string_view take_word(std::string_view& line) {
+inline std::string_view consume_word(std::string_view& line) {
   line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
   const std::string_view word = line.substr(0, line.find(' '));
   line.remove_prefix(word.size());
   return word;
 }
 
-inline Failure unexpected(std::string_view word, std::string_view expected) {
+inline Failure unexpected_word_error(std::string_view word, std::string_view expected) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
               "'" + std::string(word) + "': expected " + std::string(expected));
 }

@@ -12,22 +12,22 @@ using wire::JsonWriter;
 
 class WorldWriter {
  public:
-  WorldWriter(const Layout& layout, const std::function<pid_t(const Service&)>& pid_of, std::string& to)
+  WorldWriter(const LabLayout& layout, const std::function<pid_t(const Service&)>& pid_of, std::string& to)
       : layout_(layout), pid_of_(pid_of), json_(to) {}
 
   JsonWriter& json() { return json_; }
   JsonWriter& text(std::string_view key, std::string_view value) { return json_.key(key).string(value); }
 
   // Programs with the same keys; `port` of 0: a url of the control plane.
-  void services(std::string_view key, Job job, unsigned port, unsigned admin_port) {
+  void services(std::string_view key, ServiceRole job, unsigned port, unsigned admin_port) {
     json_.key(key).begin_array();
-    for (const Service* service : layout_.all(job)) {
+    for (const Service* service : layout_.find_services(job)) {
       json_.begin_object();
       text("name", service->name);
-      text("region", layout_.names[service->place]);
-      if (job == Job::kControl) {
+      text("region", layout_.names[service->network_index]);
+      if (job == ServiceRole::kControl) {
         text("url", service->url("https", port));
-      } else if (job == Job::kOrigin) {
+      } else if (job == ServiceRole::kOrigin) {
         origin(*service);
       } else {
         end_points(*service, port, admin_port);
@@ -38,14 +38,14 @@ class WorldWriter {
     json_.end_array();
   }
   void end_points(const Service& service, unsigned port, unsigned admin_port) {
-    text("address", service.at(port));
-    text("address_v6", "[" + service.v6() + "]:" + std::to_string(port));
-    if (admin_port != 0) text("admin", service.at(admin_port));
+    text("address", service.endpoint(port));
+    text("address_v6", "[" + service.ipv6() + "]:" + std::to_string(port));
+    if (admin_port != 0) text("admin", service.endpoint(admin_port));
   }
   void origin(const Service& service) {
-    const OriginRole& role = layout_.role_of(service);
+    const OriginRole& role = layout_.origin_role(service);
     end_points(service, kOriginPort, role.app ? 0 : kOriginAdminPort);
-    json_.key("backup").flag(role.is_backup).key("user").flag(role.app.has_value());
+    json_.key("backup").boolean(role.is_backup).key("user").boolean(role.app.has_value());
   }
   template <class Text>
   void texts(std::string_view key, const std::vector<Text>& values) {
@@ -66,13 +66,13 @@ class WorldWriter {
   }
   void edges(std::size_t place) {
     json_.key("edges").begin_array();
-    for (const Service* edge : layout_.all(Job::kEdge, place)) {
+    for (const Service* edge : layout_.find_services(ServiceRole::kEdge, place)) {
       json_.begin_object();
       text("name", edge->name);
       end_points(*edge, layout_.port(), kEdgeAdminPort);
-      if (!layout_.all(Job::kBird, place).empty()) {
-        text("anycast", anycast_of(*edge).v4);
-        text("anycast_v6", anycast_of(*edge).v6);
+      if (!layout_.find_services(ServiceRole::kBird, place).empty()) {
+        text("anycast", edge_anycast_addresses(*edge).v4);
+        text("anycast_v6", edge_anycast_addresses(*edge).v6);
       }
       json_.key("pid").integer(pid_of_(*edge));
       json_.end_object();
@@ -90,11 +90,11 @@ class WorldWriter {
     text("address", v4_address(place, kClientHost));
     text("address_v6", v6_address(place, kClientHost));
     json_.key("resolvers").begin_array();
-    for (const Service* resolver : layout_.all(Job::kResolver, place)) {
+    for (const Service* resolver : layout_.find_services(ServiceRole::kResolver, place)) {
       json_.begin_object();
       text("kind", resolver->kind);
-      text("address", resolver->v4());
-      text("address_v6", resolver->v6());
+      text("address", resolver->ipv4());
+      text("address_v6", resolver->ipv6());
       if (resolver->kind == "late") json_.key("min_ttl_s").integer(layout_.world.late_s);
       json_.end_object();
     }
@@ -102,7 +102,7 @@ class WorldWriter {
   }
 
  private:
-  const Layout& layout_;
+  const LabLayout& layout_;
   const std::function<pid_t(const Service&)>& pid_of_;
   JsonWriter json_;
 };
@@ -113,24 +113,24 @@ std::string listed(std::string_view what, const std::vector<const Service*>& ser
   std::string text = "; " + std::string(what);
   for (std::size_t i = 0; i < services.size(); ++i) {
     text += i == 0 ? " " : ", ";
-    text += (services[i]->kind.empty() ? services[i]->name : services[i]->kind) + " " + services[i]->v4();
+    text += (services[i]->kind.empty() ? services[i]->name : services[i]->kind) + " " + services[i]->ipv4();
   }
   return text;
 }
 
 }  // namespace
 
-std::string world_json(const Layout& layout, const Folders& folders,
-                       const std::function<std::string(std::size_t place)>& entrance_of,
-                       const std::function<pid_t(const Service&)>& pid_of) {
+std::string format_world_json(const LabLayout& layout, const LabPaths& folders,
+                              const std::function<std::string(std::size_t place)>& entrance_of,
+                              const std::function<pid_t(const Service&)>& pid_of) {
   std::string text;
   WorldWriter writer(layout, pid_of, text);
   writer.json().begin_object().key("format").number(1);
   writer.text("zone", kZone);
-  writer.text("login", folders.login());
-  writer.text("fleet", folders.fleet());
+  writer.text("login", folders.login_file());
+  writer.text("fleet", folders.fleet_config_file());
   writer.text("scheme", layout.scheme()).key("port").number(layout.port());
-  writer.text("ca", layout.world.https ? folders.site_ca() : "");
+  writer.text("ca", layout.world.https ? folders.site_ca_file() : "");
   writer.text("shield", layout.sites.front().shield);
   writer.texts("geo", layout.geo);
   writer.texts("notes", layout.notes);
@@ -147,16 +147,16 @@ std::string world_json(const Layout& layout, const Folders& folders,
   for (std::size_t place = 0; place < regions; ++place) {
     writer.json().begin_object();
     network(place);
-    writer.json().key("ipv4").flag(layout.families[place].v4 > 0);
-    writer.json().key("ipv6").flag(layout.families[place].v6 > 0);
+    writer.json().key("ipv4").boolean(layout.families[place].v4 > 0);
+    writer.json().key("ipv6").boolean(layout.families[place].v6 > 0);
     writer.texts("faults", possible_faults(layout, place));
     writer.edges(place);
     writer.json().end_object();
   }
   writer.json().end_array();
-  writer.services("control", Job::kControl, kControlPort, 0);
-  writer.services("name_servers", Job::kNameServer, kDnsPort, kNameServerAdminPort);
-  writer.services("origins", Job::kOrigin, kOriginPort, kOriginAdminPort);
+  writer.services("control", ServiceRole::kControl, kControlPort, 0);
+  writer.services("name_servers", ServiceRole::kNameServer, kDnsPort, kNameServerAdminPort);
+  writer.services("origins", ServiceRole::kOrigin, kOriginPort, kOriginAdminPort);
   writer.json().key("places").begin_array();
   for (std::size_t place = regions; place < layout.names.size(); ++place) {
     writer.json().begin_object();
@@ -168,25 +168,25 @@ std::string world_json(const Layout& layout, const Folders& folders,
   return text + "\n";
 }
 
-std::string notes_text(const Layout& layout) {
+std::string format_layout_notes(const LabLayout& layout) {
   std::string text;
   for (const std::string& note : layout.notes) text.append("note: ").append(note).append("\n");
   return text;
 }
 
-std::string world_text(const Layout& layout) {
+std::string format_lab_summary(const LabLayout& layout) {
   std::string text;
   const std::size_t regions = layout.world.regions.size();
   for (std::size_t place = 0; place < layout.names.size(); ++place) {
     text += (place < regions ? "region " : "place ") + layout.names[place] + ": ";
     if (place >= regions) text += "clients " + v4_address(place, kClientHost);
-    std::string services = listed("edges", layout.all(Job::kEdge, place)) +
-                           listed("control plane", layout.all(Job::kControl, place)) +
-                           listed("name server", layout.all(Job::kNameServer, place)) +
-                           listed("origin", layout.all(Job::kOrigin, place)) +
-                           listed("resolvers", layout.all(Job::kResolver, place)) +
-                           listed("BGP", layout.all(Job::kBird, place)) +
-                           listed("BGP", layout.all(Job::kRouter, place));
+    std::string services = listed("edges", layout.find_services(ServiceRole::kEdge, place)) +
+                           listed("control plane", layout.find_services(ServiceRole::kControl, place)) +
+                           listed("name server", layout.find_services(ServiceRole::kNameServer, place)) +
+                           listed("origin", layout.find_services(ServiceRole::kOrigin, place)) +
+                           listed("resolvers", layout.find_services(ServiceRole::kResolver, place)) +
+                           listed("BGP", layout.find_services(ServiceRole::kBird, place)) +
+                           listed("BGP", layout.find_services(ServiceRole::kRouter, place));
     if (place < regions) services.erase(0, 2);
     text += services + "\n";
   }

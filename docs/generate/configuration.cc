@@ -63,9 +63,10 @@ class PageVisitor {
   PageVisitor(std::string path, std::string_view edge_page) : path_(std::move(path)), edge_page_(edge_page) {}
 
   template <class Kind>
-  void param(std::string_view key, const typename Kind::Value& value, Kind kind, const Allowed& allowed,
-             std::string_view doc) {
-    row(key, expected_within(kind, allowed), allowed.required ? "required" : default_of(kind, value), doc);
+  void param(std::string_view key, const typename Kind::Value& value, Kind kind,
+             const ValueConstraints& allowed, std::string_view doc) {
+    row(key, describe_allowed_values(kind, allowed),
+        allowed.required ? "required" : format_default_value(kind, value), doc);
   }
   template <class Struct>
   void block(std::string_view key, Struct&, std::string_view doc) {
@@ -90,7 +91,7 @@ class PageVisitor {
   static void write(const std::string& path, std::string_view doc, std::string& page,
                     std::string_view edge_page = {}) {
     page += "\n## " + (path.empty() ? std::string("The file") : "`" + path + "`") + "\n\n";
-    page.append(linked(doc)).append("\n");
+    page.append(add_markdown_links(doc)).append("\n");
     const PageVisitor full = of<Struct>(path, {});
     const std::string name = path.substr(path.rfind('.') + 1);
     if (const auto link = link_to_edge_keys(edge_page, name, full.table_, full.sections_)) {
@@ -115,7 +116,7 @@ class PageVisitor {
         .append(is_key ? "` | " : " | ")
         .append(cell(allowed))
         .append(" | ");
-    table_.append(value).append(" | ").append(linked(cell(doc))).append(" |\n");
+    table_.append(value).append(" | ").append(add_markdown_links(cell(doc))).append(" |\n");
   }
   template <class Struct>
   void nested(std::string_view key, std::string_view what, std::string_view value, std::string_view doc,
@@ -147,7 +148,7 @@ std::string head_of(std::string_view program, std::string_view more) {
 
 }  // namespace
 
-std::string configuration_page() {
+std::string edge_config_page() {
   std::string page = head_of("meridian-edge",
                              "[full.yaml](../../config/examples/full.yaml) has every key with its default "
                              "value, as a file to start from.");
@@ -155,7 +156,7 @@ std::string configuration_page() {
   return page;
 }
 
-std::string fleet_page() {
+std::string fleet_config_page() {
   std::string page =
       "# Configuration of a fleet\n\n"
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "
@@ -167,11 +168,11 @@ std::string fleet_page() {
       "- Sizes: `4096`, `16KiB`, `256MiB`, `8GiB`.\n"
       "- Durations: `500ms`, `30s`, `5m`, `2h`, `1d`.\n"
       "- Yes and no: `true` or `false`, `on` or `off`, `yes` or `no`.\n";
-  PageVisitor::write<FleetConfig>("", "The keys at the top level.", page, configuration_page());
+  PageVisitor::write<FleetConfig>("", "The keys at the top level.", page, edge_config_page());
   return page;
 }
 
-std::string drill_page() {
+std::string drill_budget_page() {
   std::string page =
       "# Budget of a drill\n\n<!-- Made by meridian-docs from config/params/*.def. Edit those, then run "
       "meridian-docs --write. -->\n\nThe file limits the impact on users while `meridian drill` runs "
@@ -182,26 +183,26 @@ std::string drill_page() {
   return page;
 }
 
-std::string origin_page() {
+std::string origin_config_page() {
   std::string page = head_of("meridian-origin", "Most of these keys can be set with flags instead.");
   PageVisitor::write<OriginServerConfig>("", "The keys at the top level.", page);
   return page;
 }
 
-std::string control_page() {
+std::string control_config_page() {
   std::string page =
       head_of("meridian-control", "`--listen`, `--data` and `--node` are enough for one node.");
   PageVisitor::write<ControlConfig>("", "The keys at the top level.", page);
   return page;
 }
 
-std::string dns_page() {
+std::string dns_config_page() {
   std::string page = head_of("meridian-dns", "[operate/dns.md](../operate/dns.md) has an example.");
   PageVisitor::write<DnsConfig>("", "The keys at the top level.", page);
   return page;
 }
 
-std::string world_page() {
+std::string lab_world_config_page() {
   std::string page =
       "# A world for meridian-lab\n\n"
       "<!-- Made by meridian-docs from config/params/*.def. Edit those, then run meridian-docs --write. "

@@ -11,7 +11,7 @@ namespace meridian::docs {
 
 // The text of a default value in the reference pages.
 template <class Kind>
-std::string default_of(Kind kind, const typename Kind::Value& value) {
+std::string format_default_value(Kind kind, const typename Kind::Value& value) {
   if constexpr (requires { show(kind, value); }) {
     return "`" + show(kind, value) + "`";
   } else if constexpr (std::is_same_v<typename Kind::Value, std::string>) {

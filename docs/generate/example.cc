@@ -167,8 +167,8 @@ class ExampleVisitor {
       : path_(std::move(path)), indent_(std::move(indent)), text_(text) {}
 
   template <class Kind>
-  void param(std::string_view key, const typename Kind::Value& value, Kind kind, const Allowed& allowed,
-             std::string_view doc) {
+  void param(std::string_view key, const typename Kind::Value& value, Kind kind,
+             const ValueConstraints& allowed, std::string_view doc) {
     comment(doc);
     std::string shown = yaml_of(kind, value);
     const bool has_default = !shown.empty() || allowed.required;
@@ -232,7 +232,7 @@ class ExampleVisitor {
     const auto found = kSamples.find(below(key));
     return std::string(found == kSamples.end() ? "\"\"" : found->second);
   }
-  void comment(std::string_view doc) { text_ += wrapped(doc, indent_ + "# ", 100); }
+  void comment(std::string_view doc) { text_ += wrap_text(doc, indent_ + "# ", 100); }
   void line(const std::string& text) { text_ += indent_ + text + "\n"; }
 
   std::string path_;
@@ -243,7 +243,7 @@ class ExampleVisitor {
 
 }  // namespace
 
-std::string full_example() {
+std::string full_example_config() {
   std::string text =
       "# Every key of meridian-edge's configuration with its default; keys that have none are commented "
       "out.\n"

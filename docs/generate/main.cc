@@ -23,10 +23,10 @@ int main(int argc, char** argv) {
     return 2;
   }
   int differing = 0;
-  for (const meridian::docs::Page& page : meridian::docs::all_pages()) {
+  for (const meridian::docs::GeneratedPage& page : meridian::docs::generate_all_pages()) {
     const std::string path = std::string(argv[2]) + "/" + std::string(page.path);
     const std::string content = content_of(path);
-    const std::string wanted = page.merged_into(content);
+    const std::string wanted = page.merge_into_file(content);
     if (!wanted.empty() && content == wanted) continue;
     if (mode == "--write" && !wanted.empty() && std::ofstream(path, std::ios::binary) << wanted) {
       std::printf("wrote %s\n", path.c_str());

@@ -19,8 +19,8 @@
 namespace meridian::docs {
 namespace {
 
-using config::CommandText;
-using config::OptionText;
+using config::CommandDescription;
+using config::OptionDescription;
 
 // Text as roff reads it: what it would take for its own is escaped. Backquotes of our tables become bold.
 std::string roff(std::string_view text) {
@@ -87,13 +87,13 @@ void append_body(std::string_view body, std::string& page) {
   if (is_literal) page += ".fi\n.RE\n";
 }
 
-void append_options(const CommandText& command, bool is_below, std::string& page) {
-  for (const OptionText& option : command.options) {
+void append_options(const CommandDescription& command, bool is_below, std::string& page) {
+  for (const OptionDescription& option : command.options) {
     // Every command has it.
     if (is_below && option.names == "-h,--help") continue;
     page.append(".TP\n\\fB").append(roff(option.names)).append("\\fR");
     if (!option.value.empty() && !option.is_argument)
-      page.append(" \\fI").append(roff(option.names_a_file() ? "FILE" : option.value)).append("\\fR");
+      page.append(" \\fI").append(roff(option.expects_file_path() ? "FILE" : option.value)).append("\\fR");
     page.append("\n").append(roff(sentence(option.about)));
     if (option.is_required) page += " Required.";
     if (option.may_repeat) page += " May be given several times.";
@@ -101,8 +101,8 @@ void append_options(const CommandText& command, bool is_below, std::string& page
   }
 }
 
-void append_commands(const CommandText& command, const std::string& path, std::string& page) {
-  for (const CommandText& below : command.commands) {
+void append_commands(const CommandDescription& command, const std::string& path, std::string& page) {
+  for (const CommandDescription& below : command.commands) {
     const std::string name = path.empty() ? below.name : path + " " + below.name;
     // With options of its own, a command does something without one of those below it too.
     const bool is_alone = below.commands.empty() || below.options.size() > 1;
@@ -114,7 +114,7 @@ void append_commands(const CommandText& command, const std::string& path, std::s
   }
 }
 
-std::string command_page(const CommandText& program, std::string_view see_also) {
+std::string command_page(const CommandDescription& program, std::string_view see_also) {
   // "meridian: looks after ..." begins with the name already.
   std::string_view about = program.about;
   if (about.starts_with(program.name + ": ")) about.remove_prefix(program.name.size() + 2);
@@ -140,9 +140,10 @@ class ManualVisitor {
 
   template <class Kind>
   void param(std::string_view key, const typename Kind::Value& value, Kind kind,
-             const config::Allowed& allowed, std::string_view doc) {
-    const std::string value_text = allowed.required ? "required" : "default: " + default_of(kind, value);
-    row(key, config::expected_within(kind, allowed) + "; " + value_text, doc);
+             const config::ValueConstraints& allowed, std::string_view doc) {
+    const std::string value_text =
+        allowed.required ? "required" : "default: " + format_default_value(kind, value);
+    row(key, config::describe_allowed_values(kind, allowed) + "; " + value_text, doc);
   }
   template <class Struct>
   void block(std::string_view key, Struct&, std::string_view doc) {
@@ -207,7 +208,7 @@ std::string file_page(std::string_view name, std::string_view about, std::string
 
 }  // namespace
 
-std::vector<Page> manual_pages() {
+std::vector<GeneratedPage> manual_pages() {
   constexpr std::string_view kEdge = ".BR meridian\\-edge.yaml (5),\n.BR meridian\\-control (1)";
   constexpr std::string_view kOrigin = ".BR meridian\\-origin.yaml (5)";
   constexpr std::string_view kControl = ".BR meridian\\-control.yaml (5),\n.BR meridian (1)";
@@ -215,7 +216,7 @@ std::vector<Page> manual_pages() {
   constexpr std::string_view kLab = ".BR meridian\\-world.yaml (5),\n.BR meridian (1)";
   constexpr std::string_view kTool = ".BR meridian\\-control (1),\n.BR meridian\\-fleet.yaml (5)";
   return {
-      {"docs/man/meridian.1", command_page(cli::command_text(), kTool)},
+      {"docs/man/meridian.1", command_page(cli::describe_commands(), kTool)},
       {"docs/man/meridian-control.1", command_page(control::command_text(), kControl)},
       {"docs/man/meridian-dns.1", command_page(name_server::command_text(), kDns)},
       {"docs/man/meridian-edge.1", command_page(edge::command_text(), kEdge)},

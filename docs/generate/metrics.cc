@@ -16,12 +16,12 @@ std::string_view name_of(stats::MetricType type) {
   return "histogram";
 }
 
-std::string labels_of(const stats::MetricRow& row) {
+std::string labels_of(const stats::MetricDefinition& row) {
   std::string labels;
   const auto add = [&](std::string_view name) {
     labels.append(labels.empty() ? "`" : ", `").append(name).append("`");
   };
-  for (std::size_t i = 0; i < row.set_count; ++i) add(stats::label_row(row.sets[i]).name);
+  for (std::size_t i = 0; i < row.set_count; ++i) add(stats::label_set_definition(row.sets[i]).name);
   std::string_view names = row.label_names;
   while (!names.empty()) {
     const std::size_t comma = std::min(names.find(','), names.size());
@@ -31,9 +31,9 @@ std::string labels_of(const stats::MetricRow& row) {
   return labels;
 }
 
-void append_values(const stats::MetricRow& row, std::string& page) {
+void append_values(const stats::MetricDefinition& row, std::string& page) {
   for (std::size_t i = 0; i < row.set_count; ++i) {
-    const stats::LabelRow& set = stats::label_row(row.sets[i]);
+    const stats::LabelSetDefinition& set = stats::label_set_definition(row.sets[i]);
     page.append(" `").append(set.name).append("` is ");
     if (set.values.empty()) page += "a word of [reference/reasons.md](reasons.md).";
     for (std::size_t v = 0; v < set.values.size(); ++v) {
@@ -47,10 +47,10 @@ void append_values(const stats::MetricRow& row, std::string& page) {
 void append_program(std::string_view title, stats::Program program, std::string& page) {
   page.append("\n## ").append(title).append(
       "\n\n| metric | type | labels | meaning |\n| --- | --- | --- | --- |\n");
-  for (const stats::MetricRow& row : stats::metric_table()) {
+  for (const stats::MetricDefinition& row : stats::metric_table()) {
     if (row.program != program) continue;
     page.append("| `").append(row.name).append("` | ").append(name_of(row.type)).append(" | ");
-    page.append(labels_of(row)).append(" | ").append(linked(row.help));
+    page.append(labels_of(row)).append(" | ").append(add_markdown_links(row.help));
     append_values(row, page);
     page += " |\n";
   }

@@ -12,13 +12,13 @@ std::string request_steps_section() {
   std::string table = "| step | job | may refuse |\n| --- | --- | --- |\n";
   for (std::size_t i = 0; i < kCount; ++i) {
     const auto from = static_cast<Step>(i);
-    const edge::StepInfo& info = edge::info_of(from);
+    const edge::StepInfo& info = edge::step_info(from);
     std::string targets;
     for (std::size_t j = 0; j < kCount; ++j) {
       const auto to = static_cast<Step>(j);
       // Arrows to the error page and to the step itself would hide the main paths.
       if (edge::may_follow(from, to) && to != from && to != Step::kRefuse)
-        targets.append(targets.empty() ? "" : " & ").append(edge::info_of(to).name);
+        targets.append(targets.empty() ? "" : " & ").append(edge::step_info(to).name);
     }
     if (!targets.empty()) diagram.append("  ").append(info.name).append(" --> ").append(targets).append("\n");
     table.append("| `").append(info.name).append("` | ").append(info.description);

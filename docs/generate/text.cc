@@ -2,7 +2,7 @@
 
 namespace meridian::docs {
 
-std::string Page::merged_into(std::string_view file) const {
+std::string GeneratedPage::merge_into_file(std::string_view file) const {
   if (section.empty()) return text;
   const std::string opening = "<!-- begin " + std::string(section) + " -->\n";
   const std::size_t begin = file.find(opening);
@@ -11,23 +11,23 @@ std::string Page::merged_into(std::string_view file) const {
   return std::string(file.substr(0, begin)).append(opening).append(text).append(file.substr(end));
 }
 
-std::vector<Page> all_pages() {
-  std::vector<Page> pages = {{"docs/reference/configuration.md", configuration_page()},
-                             {"docs/reference/origin.md", origin_page()},
-                             {"docs/reference/control.md", control_page()},
-                             {"docs/reference/dns.md", dns_page()},
-                             {"docs/reference/fleet.md", fleet_page()},
-                             {"docs/reference/world.md", world_page()},
-                             {"docs/reference/drill.md", drill_page()},
-                             {"docs/reference/metrics.md", metrics_page()},
-                             {"docs/reference/reasons.md", reasons_page()},
-                             {"config/examples/full.yaml", full_example()},
-                             {"docs/architecture.md", request_steps_section(), "generated steps"}};
-  for (Page& page : manual_pages()) pages.push_back(std::move(page));
+std::vector<GeneratedPage> generate_all_pages() {
+  std::vector<GeneratedPage> pages = {{"docs/reference/configuration.md", edge_config_page()},
+                                      {"docs/reference/origin.md", origin_config_page()},
+                                      {"docs/reference/control.md", control_config_page()},
+                                      {"docs/reference/dns.md", dns_config_page()},
+                                      {"docs/reference/fleet.md", fleet_config_page()},
+                                      {"docs/reference/world.md", lab_world_config_page()},
+                                      {"docs/reference/drill.md", drill_budget_page()},
+                                      {"docs/reference/metrics.md", metrics_page()},
+                                      {"docs/reference/reasons.md", reasons_page()},
+                                      {"config/examples/full.yaml", full_example_config()},
+                                      {"docs/architecture.md", request_steps_section(), "generated steps"}};
+  for (GeneratedPage& page : manual_pages()) pages.push_back(std::move(page));
   return pages;
 }
 
-std::string linked(std::string_view text) {
+std::string add_markdown_links(std::string_view text) {
   constexpr std::string_view kEnd = ".md", kFolder = "docs/";
   constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-/";
   std::string out;
@@ -43,7 +43,7 @@ std::string linked(std::string_view text) {
   return out.append(text);
 }
 
-std::string wrapped(std::string_view text, std::string_view indent, std::size_t width) {
+std::string wrap_text(std::string_view text, std::string_view indent, std::size_t width) {
   std::string out(indent);
   std::size_t column = indent.size();
   while (!text.empty()) {

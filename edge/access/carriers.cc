@@ -8,7 +8,7 @@ void write_without_parameters(std::string_view target, std::span<const std::stri
                               std::string& to) {
   to.assign(target.substr(0, target.find('?')));
   char separator = '?';
-  each_query_parameter(target, [&](std::string_view name, std::string_view, std::string_view whole) {
+  for_each_query_parameter(target, [&](std::string_view name, std::string_view, std::string_view whole) {
     if (std::find(names.begin(), names.end(), name) != names.end()) return;
     to += std::exchange(separator, '&');
     to.append(whole);

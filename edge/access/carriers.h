@@ -12,34 +12,35 @@ namespace meridian::edge {
 
 // Calls take(name, value, whole) for each piece between separators.
 template <class Take>
-void each_pair(std::string_view text, char separator, const Take& take) {
+void for_each_pair(std::string_view text, char separator, const Take& callback) {
   for (std::size_t at = 0; at <= text.size();) {
     const std::size_t end = std::min(text.find(separator, at), text.size());
     const std::string_view whole = text.substr(at, end - at);
     const std::size_t equals = std::min(whole.find('='), whole.size());
-    take(whole.substr(0, equals), whole.substr(std::min(equals + 1, whole.size())), whole);
+    callback(whole.substr(0, equals), whole.substr(std::min(equals + 1, whole.size())), whole);
     at = end + 1;
   }
 }
 
 template <class Take>
-void each_query_parameter(std::string_view target, const Take& take) {
+void for_each_query_parameter(std::string_view target, const Take& callback) {
   if (const std::size_t mark = target.find('?'); mark != std::string_view::npos)
-    each_pair(target.substr(mark + 1), '&', take);
+    for_each_pair(target.substr(mark + 1), '&', callback);
 }
 
 template <class Take>
-void each_cookie(const http::FieldList& fields, const Take& take) {
+void for_each_cookie(const http::FieldList& fields, const Take& callback) {
   if (!fields.has(http::FieldId::kCookie)) return;
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kCookie) continue;
-    each_pair(field.value, ';', [&](std::string_view name, std::string_view value, std::string_view whole) {
-      // Some frameworks put a value with "=" or "/" in quotes.
-      value = http::trim(value);
-      if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
-        value = value.substr(1, value.size() - 2);
-      take(http::trim(name), value, http::trim(whole));
-    });
+    for_each_pair(field.value, ';',
+                  [&](std::string_view name, std::string_view value, std::string_view whole) {
+                    // Some frameworks put a value with "=" or "/" in quotes.
+                    value = http::trim(value);
+                    if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"'))
+                      value = value.substr(1, value.size() - 2);
+                    callback(http::trim(name), value, http::trim(whole));
+                  });
   }
 }
 

@@ -15,7 +15,7 @@ Result<std::string> text_of_file(const std::string& path, std::int64_t size) {
   const auto failed = [](std::string why) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator, std::move(why));
   };
-  if (size > static_cast<std::int64_t>(KeySource::kMostFileBytes))
+  if (size > static_cast<std::int64_t>(KeySource::kMaxFileBytes))
     return failed("the file has more than 16 MiB");
   std::FILE* const file = std::fopen(path.c_str(), "rbe");
   if (file == nullptr) return failed(std::generic_category().message(errno));
@@ -26,9 +26,10 @@ Result<std::string> text_of_file(const std::string& path, std::int64_t size) {
   return text;
 }
 
-bool is_same_place(const KeySource::Place& a, const KeySource::Place& b) {
+bool is_same_place(const KeySource::Location& a, const KeySource::Location& b) {
   return a.kind == b.kind && a.ca_file == b.ca_file && a.refresh_ms == b.refresh_ms &&
-         (a.reach && b.reach ? *a.reach == *b.reach : a.reach == b.reach);
+         (a.allowed_addresses && b.allowed_addresses ? *a.allowed_addresses == *b.allowed_addresses
+                                                     : a.allowed_addresses == b.allowed_addresses);
 }
 
 }  // namespace
@@ -38,9 +39,9 @@ std::shared_ptr<const KeySource::Content> KeySource::content() const {
   return content_;
 }
 
-std::string KeySource::problem() const {
+std::string KeySource::last_error() const {
   const MutexLock lock(mutex_);
-  return problem_;
+  return last_error_;
 }
 
 FileStamp KeySource::stamp() const {
@@ -49,14 +50,16 @@ FileStamp KeySource::stamp() const {
 }
 
 void KeySource::read_file() {
-  const FileStamp stamp = FileStamp::of(place_.name);
-  take(text_of_file(place_.name, stamp.size), false, stamp);
+  const FileStamp stamp = FileStamp::from_path(location_.name);
+  update_content(text_of_file(location_.name, stamp.size), false, stamp);
 }
 
-void KeySource::take_fetched(const Result<std::string>& text, bool may_keep) { take(text, may_keep, {}); }
+void KeySource::apply_fetch_result(const Result<std::string>& text, bool may_keep) {
+  update_content(text, may_keep, {});
+}
 
 bool KeySource::restore(const std::string& text) {
-  Result<std::shared_ptr<const Content>> made = content_of(text);
+  Result<std::shared_ptr<const Content>> made = parse_content(text);
   if (!made) return false;
   const MutexLock lock(mutex_);
   content_ = *std::move(made);
@@ -70,57 +73,57 @@ void KeySource::await_first_attempt(std::chrono::steady_clock::time_point end) c
   }
 }
 
-Result<std::shared_ptr<const KeySource::Content>> KeySource::content_of(const std::string& text) const {
+Result<std::shared_ptr<const KeySource::Content>> KeySource::parse_content(const std::string& text) const {
   Content made{random_u64() | 1U, sha256(text)};
   if (std::shared_ptr<const Content> now = content(); now && now->digest == made.digest) return now;
-  if (place_.kind == Kind::kUserFile) {
-    Result<Users> users = Users::read(text);
+  if (location_.kind == Kind::kUserFile) {
+    Result<HtpasswdUsers> users = HtpasswdUsers::read(text);
     if (!users) return Failure(users.error());
     made.users = *std::move(users);
   } else {
     Result<signing::Keys> keys =
-        place_.kind == Kind::kUrl ? signing::read_published_keys(text) : signing::read_keys(text);
+        location_.kind == Kind::kUrl ? signing::read_published_keys(text) : signing::read_keys(text);
     if (!keys) return Failure(keys.error());
     made.keys = *std::move(keys);
   }
   return std::make_shared<const Content>(std::move(made));
 }
 
-void KeySource::take(const Result<std::string>& text, bool may_keep, const FileStamp& stamp) {
-  Result<std::shared_ptr<const Content>> made = text ? content_of(*text) : Failure(text.error());
+void KeySource::update_content(const Result<std::string>& text, bool may_keep, const FileStamp& stamp) {
+  Result<std::shared_ptr<const Content>> made = text ? parse_content(*text) : Failure(text.error());
   const MutexLock lock(mutex_);
   stamp_ = stamp;
-  problem_ = made ? std::string() : place_.name + ": " + made.error().context;
+  last_error_ = made ? std::string() : location_.name + ": " + made.error().context;
   if (made || !may_keep) content_ = made.value_or(nullptr);
   version_.store(content_ ? content_->version : 0, std::memory_order_relaxed);
   was_attempted_ = true;
   attempted_.notify_all();
 }
 
-Result<std::shared_ptr<KeySource>> KeyBook::open(const KeySource::Place& place) {
+Result<std::shared_ptr<KeySource>> KeySourceRegistry::open(const KeySource::Location& place) {
   std::shared_ptr<KeySource> source;
   {
     const MutexLock lock(mutex_);
     for (auto [each, end] = sources_.equal_range(place.name); each != end && !source; ++each) {
       std::shared_ptr<KeySource> known = each->second.lock();
-      if (known && is_same_place(known->place(), place)) source = std::move(known);
+      if (known && is_same_place(known->location(), place)) source = std::move(known);
     }
   }
   const bool is_file = place.kind != KeySource::Kind::kUrl;
   if (source) {
-    if (is_file && FileStamp::of(place.name) != source->stamp()) source->read_file();
+    if (is_file && FileStamp::from_path(place.name) != source->stamp()) source->read_file();
     return source;
   }
   source = std::make_shared<KeySource>(place);
   if (is_file) source->read_file();
   if (is_file && source->version() == 0 && !accepts_bad_files_.load(std::memory_order_relaxed))
-    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, source->problem());
+    return fail(ErrorCode::kInvalid, ErrorSource::kOperator, source->last_error());
   const MutexLock lock(mutex_);
   sources_.emplace(place.name, source);
   return source;
 }
 
-std::vector<std::shared_ptr<KeySource>> KeyBook::all() {
+std::vector<std::shared_ptr<KeySource>> KeySourceRegistry::sources_in_use() {
   std::vector<std::shared_ptr<KeySource>> sources;
   const MutexLock lock(mutex_);
   std::erase_if(sources_, [](const auto& each) { return each.second.expired(); });

@@ -19,26 +19,27 @@ PasswordChecker::~PasswordChecker() {
   for (std::thread& thread : threads) thread.join();
 }
 
-PasswordChecker::Answer PasswordChecker::ask(Question question, const config::AccessConfig& limits,
-                                             EventLoop& loop, Done done) {
+PasswordChecker::SubmitResult PasswordChecker::submit_check(CheckRequest request,
+                                                            const config::AccessConfig& limits,
+                                                            EventLoop& loop, Done done) {
   const MutexLock lock(mutex_);
-  if (right_.find(question.name, kRememberBytes) != nullptr) return Answer::kRight;
+  if (verified_.find(request.name, kCacheBytes) != nullptr) return SubmitResult::kAlreadyVerified;
   auto job = std::find_if(jobs_.begin(), jobs_.end(),
-                          [&](const Job& each) { return each.question.name == question.name; });
+                          [&](const Job& each) { return each.request.name == request.name; });
   if (job == jobs_.end()) {
     const auto of_client = std::count_if(
-        jobs_.begin(), jobs_.end(), [&](const Job& each) { return each.question.client == question.client; });
+        jobs_.begin(), jobs_.end(), [&](const Job& each) { return each.request.client == request.client; });
     if (jobs_.size() >= limits.hash_queue || of_client >= std::max(limits.hash_queue / 4, 1U))
-      return Answer::kFull;
-    job = jobs_.insert(jobs_.end(), Job{std::move(question)});
-    most_running_ = limits.hash_threads;
-    if (threads_.size() < std::min<std::size_t>(most_running_, jobs_.size()))
+      return SubmitResult::kFull;
+    job = jobs_.insert(jobs_.end(), Job{std::move(request)});
+    max_running_ = limits.hash_threads;
+    if (threads_.size() < std::min<std::size_t>(max_running_, jobs_.size()))
       threads_.emplace_back([this] { run(); });
     changed_.notify_one();
   }
-  if (job->waiters.size() >= kMostWaiters) return Answer::kFull;
+  if (job->waiters.size() >= kMaxWaiters) return SubmitResult::kFull;
   job->waiters.push_back({&loop, std::move(done)});
-  return Answer::kLater;
+  return SubmitResult::kPending;
 }
 
 // Jobs begin in their order, so those that run stand first.
@@ -46,7 +47,7 @@ PasswordChecker::Job* PasswordChecker::await_job() {
   const MutexLock lock(mutex_);
   while (!is_ending_) {
     const auto job = std::find_if(jobs_.begin(), jobs_.end(), [](const Job& each) { return !each.is_begun; });
-    if (job != jobs_.end() && std::distance(jobs_.begin(), job) < most_running_) {
+    if (job != jobs_.end() && std::distance(jobs_.begin(), job) < max_running_) {
       job->is_begun = true;
       return &*job;
     }
@@ -57,12 +58,12 @@ PasswordChecker::Job* PasswordChecker::await_job() {
 
 void PasswordChecker::run() {
   while (Job* const job = await_job()) {
-    const Question& question = job->question;
-    const bool is_right = is_password_of(question.hash, question.password) && question.is_user;
+    const CheckRequest& request = job->request;
+    const bool is_right = verify_password(request.hash, request.password) && request.is_user;
     std::vector<Waiter> waiters;
     {
       const MutexLock lock(mutex_);
-      if (is_right) right_.add(question.name, {}, kRememberBytes);
+      if (is_right) verified_.add(request.name, {}, kCacheBytes);
       waiters.swap(job->waiters);
       jobs_.remove_if([job](const Job& each) { return &each == job; });
     }

@@ -23,7 +23,7 @@ class PasswordChecker {
   PasswordChecker(const PasswordChecker&) = delete;
   PasswordChecker& operator=(const PasswordChecker&) = delete;
 
-  struct Question {
+  struct CheckRequest {
     std::string name;  // as for VerifiedMemory
     std::string hash;
     std::string password;
@@ -31,13 +31,13 @@ class PasswordChecker {
     std::uint64_t client = 0;  // the same for all of its addresses
   };
   using Done = std::function<void(bool is_right)>;
-  enum class Answer : std::uint8_t {
-    kRight,  // as another worker was told before
-    kLater,  // `done` is called on the loop
+  enum class SubmitResult : std::uint8_t {
+    kAlreadyVerified,  // as another worker was told before
+    kPending,          // `done` is called on the loop
     kFull,
   };
-  Answer ask(Question question, const config::AccessConfig& limits, EventLoop& loop, Done done)
-      EXCLUDES(mutex_);
+  SubmitResult submit_check(CheckRequest request, const config::AccessConfig& limits, EventLoop& loop,
+                            Done done) EXCLUDES(mutex_);
 
  private:
   struct Waiter {
@@ -45,12 +45,12 @@ class PasswordChecker {
     Done done;
   };
   struct Job {
-    Question question;
+    CheckRequest request;
     std::vector<Waiter> waiters = {};
     bool is_begun = false;
   };
-  static constexpr std::size_t kMostWaiters = 4096;  // of one job
-  static constexpr std::uint64_t kRememberBytes = 4 * config::kMiB;
+  static constexpr std::size_t kMaxWaiters = 4096;  // of one job
+  static constexpr std::uint64_t kCacheBytes = 4 * config::kMiB;
 
   void run() EXCLUDES(mutex_);
   // nullptr: the checker ends.
@@ -60,8 +60,8 @@ class PasswordChecker {
   Mutex mutex_;
   CondVar changed_;
   std::list<Job> jobs_ GUARDED_BY(mutex_);
-  VerifiedMemory right_ GUARDED_BY(mutex_);
-  unsigned most_running_ GUARDED_BY(mutex_) = 1;
+  CredentialCache verified_ GUARDED_BY(mutex_);
+  unsigned max_running_ GUARDED_BY(mutex_) = 1;
   bool is_ending_ GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_ GUARDED_BY(mutex_);
 };

@@ -55,8 +55,8 @@ std::string apache_md5(const std::string& password, const std::string& salt) {
 
 }  // namespace
 
-Result<Users> Users::read(std::string_view text) {
-  Users read;
+Result<HtpasswdUsers> HtpasswdUsers::read(std::string_view text) {
+  HtpasswdUsers read;
   read.seed_ = hash_bytes(sha256(text));
   for (unsigned number = 1; !text.empty(); ++number) {
     std::string_view line = text.substr(0, text.find('\n'));
@@ -80,7 +80,7 @@ Result<Users> Users::read(std::string_view text) {
   return read;
 }
 
-Users::Entry Users::find(std::string_view name) const {
+HtpasswdUsers::Entry HtpasswdUsers::find(std::string_view name) const {
   if (users_.empty()) return {};
   const std::string& decoy = users_[hash_bytes(name, seed_) % users_.size()].second;
   const auto found =
@@ -90,7 +90,7 @@ Users::Entry Users::find(std::string_view name) const {
   return {found->second, true};
 }
 
-bool is_password_of(const std::string& hash, const std::string& password) {
+bool verify_password(const std::string& hash, const std::string& password) {
   if (password.find('\0') != std::string::npos) return false;
   if (hash.starts_with(kPlainSha1))
     return equals_in_constant_time(hash, std::string(kPlainSha1) + base64(sha1(password)));

@@ -11,10 +11,10 @@
 namespace meridian::edge {
 
 // The users of a file that htpasswd writes. Immutable; any thread.
-class Users {
+class HtpasswdUsers {
  public:
   // Lines of "name:hash", with comments behind "#". An error names the line, and shows nothing of it.
-  [[nodiscard]] static Result<Users> read(std::string_view text);
+  [[nodiscard]] static Result<HtpasswdUsers> read(std::string_view text);
 
   struct Entry {
     std::string_view hash;  // empty: there are no users
@@ -30,6 +30,6 @@ class Users {
 };
 
 // bcrypt, SHA-256 and SHA-512 crypt, yescrypt, Apache's MD5, SHA-1 and DES. Takes up to seconds of CPU.
-bool is_password_of(const std::string& hash, const std::string& password);
+bool verify_password(const std::string& hash, const std::string& password);
 
 }  // namespace meridian::edge

@@ -9,7 +9,7 @@ namespace meridian::edge {
 namespace {
 
 // Whether every server reads the path as it is written.
-bool has_one_reading(std::string_view path) {
+bool is_unambiguous_path(std::string_view path) {
   char before = '\0';
   for (const char c : path) {
     const bool is_simple = (c >= 'a' && c <= 'z') || http::is_digit(c) || c == '-' || c == '_';
@@ -79,32 +79,32 @@ bool tidy_path(std::string_view text, std::string& to) {
 
 }  // namespace
 
-bool PathReadings::add_tidied(std::string_view folded) {
+bool PathInterpretations::add_normalized(std::string_view folded) {
   std::string& text = texts_[count_];
   const bool is_clear = tidy_path(folded, text);
   if (text != readings_[0]) readings_[count_++] = text;
   return is_clear;
 }
 
-bool PathReadings::read(std::string_view path) {
+bool PathInterpretations::interpret(std::string_view path) {
   count_ = 1;
   readings_[0] = path;
-  if (has_one_reading(path)) return true;
+  if (is_unambiguous_path(path)) return true;
   fold_path(path, texts_[0]);
   const std::string_view once = readings_[0] = texts_[0];
-  if (!add_tidied(once)) return false;
+  if (!add_normalized(once)) return false;
   if (once.find(';') != std::string_view::npos) {
     // Tomcat drops parameters before it decodes, others afterwards.
     fold_path(strip_parameters(path, stripped_), folded_);
-    if (!add_tidied(folded_) || !add_tidied(strip_parameters(once, stripped_))) return false;
+    if (!add_normalized(folded_) || !add_normalized(strip_parameters(once, stripped_))) return false;
   }
   if (once.find('%') == std::string_view::npos) return true;
   // A proxy in front of the app may have decoded it already.
   fold_path(once, folded_);
-  return add_tidied(folded_) && add_tidied(strip_parameters(folded_, stripped_));
+  return add_normalized(folded_) && add_normalized(strip_parameters(folded_, stripped_));
 }
 
-std::string_view PathReadings::shortest() const {
+std::string_view PathInterpretations::shortest() const {
   std::string_view shortest = readings_[0];
   for (const std::string_view reading : all()) {
     if (reading.size() < shortest.size()) shortest = reading;
@@ -112,7 +112,7 @@ std::string_view PathReadings::shortest() const {
   return shortest;
 }
 
-bool resolves_uniformly(std::string_view path) {
+bool dot_segments_are_unambiguous(std::string_view path) {
   return path.find_first_of("%;\\") == std::string_view::npos && path.find("//") == std::string_view::npos &&
          path.find("...") == std::string_view::npos;
 }
@@ -124,9 +124,9 @@ std::string_view without_path_info(std::string_view reading, std::span<const std
   };
   if (std::any_of(patterns.begin(), patterns.end(), names_whole)) return reading;
   // Bounds the work for a path of thousands of segments.
-  constexpr int kMostSegments = 32;
+  constexpr int kMaxSegments = 32;
   std::size_t end = reading.find('/', 1);
-  for (int i = 0; i < kMostSegments && end != std::string_view::npos; ++i, end = reading.find('/', end + 1)) {
+  for (int i = 0; i < kMaxSegments && end != std::string_view::npos; ++i, end = reading.find('/', end + 1)) {
     const std::string_view part = reading.substr(0, end);
     const auto names_part = [&](const std::string& pattern) { return http::matches_pattern(pattern, part); };
     if (std::any_of(patterns.begin(), patterns.end(), names_part)) return part;
@@ -134,7 +134,7 @@ std::string_view without_path_info(std::string_view reading, std::span<const std
   return reading;
 }
 
-std::vector<std::string> readings_of_pattern(std::string_view pattern) {
+std::vector<std::string> normalized_patterns(std::string_view pattern) {
   std::string folded;
   std::string tidied;
   fold_path(pattern, folded);
@@ -145,8 +145,8 @@ std::vector<std::string> readings_of_pattern(std::string_view pattern) {
   return patterns;
 }
 
-std::vector<std::string> patterns_to_protect(std::string_view pattern) {
-  std::vector<std::string> patterns = readings_of_pattern(pattern);
+std::vector<std::string> patterns_with_subpaths(std::string_view pattern) {
+  std::vector<std::string> patterns = normalized_patterns(pattern);
   if (patterns.front() != "/" && !patterns.front().ends_with('*'))
     patterns.push_back(patterns.front() + "/*");
   return patterns;

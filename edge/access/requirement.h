@@ -13,7 +13,7 @@
 namespace meridian::edge {
 
 // One `require` of a site or a rule, with its keys. Immutable.
-struct Requirement {
+struct AccessRequirement {
   config::RequireConfig config;
   // Each is set where the configuration has its key.
   std::shared_ptr<KeySource> signature_keys = {};
@@ -22,12 +22,12 @@ struct Requirement {
   std::vector<std::string> excepted_readings = {};
 
   // An exception holds only for a path that matches as it is written, and however an app may read it.
-  bool excepts(std::string_view path, const PathReadings& readings) const;
+  bool is_path_exempt(std::string_view path, const PathInterpretations& readings) const;
 };
 
 // `reach`: the addresses from which keys may be fetched; nullptr: any.
-[[nodiscard]] Result<Requirement> make_requirement(const config::RequireConfig& config,
-                                                   const std::shared_ptr<const AddressRules>& reach,
-                                                   KeyBook& book);
+[[nodiscard]] Result<AccessRequirement> make_requirement(
+    const config::RequireConfig& config, const std::shared_ptr<const OutboundAddressRules>& allowed_addresses,
+    KeySourceRegistry& registry);
 
 }  // namespace meridian::edge

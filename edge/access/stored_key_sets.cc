@@ -12,34 +12,34 @@ namespace {
 
 constexpr std::string_view kKeySetEnding = ".key-set";
 // A set from further in the future would count for too long.
-constexpr std::int64_t kMostClockStepMs = 60'000;
+constexpr std::int64_t kMaxClockStepMs = 60'000;
 
 }  // namespace
 
 // Keys that came by another authority are not those of this source.
-std::string StoredKeySets::file_of(const KeySource::Place& place) const {
+std::string StoredKeySets::file_path_for(const KeySource::Location& place) const {
   return folder_ + "/" + sha256_hex(place.name + "\n" + place.ca_file).append(kKeySetEnding);
 }
 
 // The first line has the second of the fetch.
-std::optional<StoredKeySets::Stored> StoredKeySets::read_file(const std::string& file,
-                                                              std::int64_t now_ms) const {
-  const std::string text = read_private_file(file, 2 * kMostBytes).value_or(std::nullopt).value_or("");
+std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read_file(const std::string& file,
+                                                                    std::int64_t now_ms) const {
+  const std::string text = read_private_file(file, 2 * kMaxBytes).value_or(std::nullopt).value_or("");
   const std::size_t line_end = text.find('\n');
-  const std::optional<std::int64_t> fetched_s = signing::from_seconds(text.substr(0, line_end));
-  if (line_end == std::string::npos || !fetched_s || *fetched_s > (now_ms + kMostClockStepMs) / 1000)
+  const std::optional<std::int64_t> fetched_s = signing::parse_unix_seconds(text.substr(0, line_end));
+  if (line_end == std::string::npos || !fetched_s || *fetched_s > (now_ms + kMaxClockStepMs) / 1000)
     return std::nullopt;
   const std::int64_t left_ms = std::min(*fetched_s * 1000 + keep_ms_ - now_ms, keep_ms_);
   if (left_ms <= 0) return std::nullopt;
-  return Stored{text.substr(line_end + 1), left_ms};
+  return StoredKeySet{text.substr(line_end + 1), left_ms};
 }
 
-std::optional<StoredKeySets::Stored> StoredKeySets::read(const KeySource::Place& place,
-                                                         std::int64_t now_ms) const {
-  return folder_.empty() ? std::nullopt : read_file(file_of(place), now_ms);
+std::optional<StoredKeySets::StoredKeySet> StoredKeySets::read(const KeySource::Location& place,
+                                                               std::int64_t now_ms) const {
+  return folder_.empty() ? std::nullopt : read_file(file_path_for(place), now_ms);
 }
 
-Result<void> StoredKeySets::write(const KeySource::Place& place, std::string_view text,
+Result<void> StoredKeySets::write(const KeySource::Location& place, std::string_view text,
                                   std::int64_t now_ms) const {
   if (folder_.empty()) return {};
   std::error_code error;
@@ -50,7 +50,7 @@ Result<void> StoredKeySets::write(const KeySource::Place& place, std::string_vie
     std::error_code ignored;
     if (file.ends_with(kKeySetEnding) && !read_file(file, now_ms)) std::filesystem::remove(file, ignored);
   }
-  return write_private_file(file_of(place), std::to_string(now_ms / 1000).append("\n").append(text));
+  return write_private_file(file_path_for(place), std::to_string(now_ms / 1000).append("\n").append(text));
 }
 
 }  // namespace meridian::edge

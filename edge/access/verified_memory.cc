@@ -11,27 +11,28 @@ std::size_t footprint_of(const wire::Json& json) {
 }
 
 // The texts of the patterns come from the name, so its size bounds theirs.
-std::size_t footprint_of(std::string_view name, const Verified& verified) {
+std::size_t footprint_of(std::string_view name, const VerifiedCredential& verified) {
   constexpr std::size_t kOfTable = 96;
   const std::size_t patterns = verified.grant.urls.size() * sizeof(signing::UrlPattern);
-  return kOfTable + sizeof(Verified) + name.size() + (patterns == 0 ? 0 : patterns + name.size()) +
+  return kOfTable + sizeof(VerifiedCredential) + name.size() + (patterns == 0 ? 0 : patterns + name.size()) +
          (verified.claims ? footprint_of(*verified.claims) : 0);
 }
 
 }  // namespace
 
-const Verified* VerifiedMemory::find(std::string_view name, std::uint64_t most_bytes) {
+const VerifiedCredential* CredentialCache::find(std::string_view name, std::uint64_t max_bytes) {
   if (const auto found = young_.find(name); found != young_.end()) return &found->second;
   const auto found = old_.find(name);
   if (found == old_.end()) return nullptr;
-  Verified verified = std::move(found->second);
+  VerifiedCredential verified = std::move(found->second);
   old_.erase(found);
-  return &add(name, std::move(verified), most_bytes);
+  return &add(name, std::move(verified), max_bytes);
 }
 
-const Verified& VerifiedMemory::add(std::string_view name, Verified verified, std::uint64_t most_bytes) {
+const VerifiedCredential& CredentialCache::add(std::string_view name, VerifiedCredential verified,
+                                               std::uint64_t max_bytes) {
   const std::size_t bytes = footprint_of(name, verified);
-  if (young_bytes_ + bytes > most_bytes / 2) {
+  if (young_bytes_ + bytes > max_bytes / 2) {
     if (!old_.empty()) ++overflows_;
     old_.clear();
     old_.swap(young_);

@@ -17,8 +17,8 @@
 namespace meridian::edge {
 
 // The facts that a signature, token or password has proved. Each request checks anew if they suffice.
-struct Verified {
-  signing::Grant grant = {};
+struct VerifiedCredential {
+  signing::AccessGrant grant = {};
   std::shared_ptr<const wire::Json> claims = {};
 };
 
@@ -26,13 +26,13 @@ struct Verified {
 // version of the keys included. Names are compared whole. There are two generations: when the younger one has
 // half of the memory, the older one is dropped with all entries that were not used since. One thread at a
 // time.
-class VerifiedMemory {
+class CredentialCache {
  public:
   // nullptr: not known. Valid until the next call.
-  const Verified* find(std::string_view name, std::uint64_t most_bytes);
-  const Verified& add(std::string_view name, Verified verified, std::uint64_t most_bytes);
+  const VerifiedCredential* find(std::string_view name, std::uint64_t max_bytes);
+  const VerifiedCredential& add(std::string_view name, VerifiedCredential verified, std::uint64_t max_bytes);
   // How often the memory has been full since the last call.
-  unsigned take_overflows() { return std::exchange(overflows_, 0); }
+  unsigned take_eviction_count() { return std::exchange(overflows_, 0); }
 
  private:
   struct Hash {
@@ -41,7 +41,7 @@ class VerifiedMemory {
     std::size_t operator()(std::string_view name) const { return hash_bytes(name, seed); }
     std::uint64_t seed;
   };
-  using Generation = std::unordered_map<std::string, Verified, Hash, std::equal_to<>>;
+  using Generation = std::unordered_map<std::string, VerifiedCredential, Hash, std::equal_to<>>;
 
   Generation young_;
   Generation old_;

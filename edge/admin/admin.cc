@@ -32,20 +32,20 @@ std::string config_version_json(const config::EdgeConfig& config) {
 
 }  // namespace
 
-Admin::Admin(EventLoop& loop, Server& server, ListenSocket socket)
+AdminApi::AdminApi(EventLoop& loop, Server& server, ListenSocket socket)
     : server_(server),
       pages_(
           loop, std::move(socket), server.registry(),
-          [this](const http::RequestHead& head) { return answer(head); }, server.admin_tls()) {}
+          [this](const http::RequestHead& head) { return handle_request(head); }, server.admin_tls()) {}
 
-Result<std::unique_ptr<Admin>> Admin::open(EventLoop& loop, Server& server, ListenSocket socket) {
-  auto admin = std::unique_ptr<Admin>(new Admin(loop, server, std::move(socket)));
+Result<std::unique_ptr<AdminApi>> AdminApi::open(EventLoop& loop, Server& server, ListenSocket socket) {
+  auto admin = std::unique_ptr<AdminApi>(new AdminApi(loop, server, std::move(socket)));
   if (auto token = admin->reload_token(); !token) return Failure(token.error());
   server.set_admin_port(admin->address().port());
   return admin;
 }
 
-Result<void> Admin::reload_token() {
+Result<void> AdminApi::reload_token() {
   const std::string& path = server_.config().admin.token_file;
   std::string token;
   if (!path.empty()) {
@@ -61,21 +61,22 @@ Result<void> Admin::reload_token() {
   return {};
 }
 
-bool Admin::authorized(const http::FieldList& fields) const {
+bool AdminApi::authorized(const http::FieldList& fields) const {
   return !token_.empty() &&
          equals_in_constant_time(http::bearer_token(fields.value(http::FieldId::kAuthorization)), token_);
 }
 
-http::Page Admin::answer(const http::RequestHead& head) {
+http::Page AdminApi::handle_request(const http::RequestHead& head) {
   const std::string_view path = head.path.substr(0, head.path.find('?'));
   const bool reads = head.method == http::Method::kGet || head.method == http::Method::kHead;
   if (path == "/metrics" || path == "/healthz" || path == "/readyz" || path == "/certificates") {
-    if (!reads) return http::with_allow(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
+    if (!reads)
+      return http::method_not_allowed(problem(405, "this path allows only GET and HEAD"), "GET, HEAD");
     if (path == "/metrics") return {.is_metrics = true};
     if (path == "/certificates")
-      return {200, "application/json", server_.managed_certificates().status(system_clock().wall_ms())};
+      return {200, "application/json", server_.managed_certificates().status_json(system_clock().wall_ms())};
     if (path == "/healthz") return {200, "application/json", "{\"status\":\"alive\"}\n"};
-    const bool is_waiting = server_.fleet().is_waiting();
+    const bool is_waiting = server_.fleet().awaits_first_config();
     const bool ready = !server_.draining() && !is_waiting;
     const std::string_view status = ready                ? "ready"
                                     : server_.draining() ? "draining"
@@ -91,16 +92,16 @@ http::Page Admin::answer(const http::RequestHead& head) {
     http::append_field(refused.fields, "WWW-Authenticate", "Bearer realm=\"meridian\"");
     return refused;
   }
-  return answer_command(head, path);
+  return handle_command(head, path);
 }
 
-http::Page Admin::answer_command(const http::RequestHead& head, std::string_view path) {
+http::Page AdminApi::handle_command(const http::RequestHead& head, std::string_view path) {
   const auto wants = [&](http::Method method) { return head.method == method; };
   const auto body = [](std::string_view json) {
     return http::Page{200, "application/json", wire::indented_json(json) + "\n"};
   };
   const auto wrong_method = [](std::string_view allowed) {
-    return http::with_allow(
+    return http::method_not_allowed(
         problem(405, "this path does not allow this method; the header Allow lists those that it does"),
         allowed);
   };

@@ -11,23 +11,23 @@ namespace meridian::edge {
 
 // The operators' listener, on the main thread's loop: /metrics, /healthz and /readyz need no authentication;
 // commands need a bearer token. Workers never wait for it.
-class Admin {
+class AdminApi {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<Admin>> open(EventLoop& loop, Server& server,
-                                                           ListenSocket socket);
-  Admin(const Admin&) = delete;
-  Admin& operator=(const Admin&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<AdminApi>> open(EventLoop& loop, Server& server,
+                                                              ListenSocket socket);
+  AdminApi(const AdminApi&) = delete;
+  AdminApi& operator=(const AdminApi&) = delete;
   const SocketAddress& address() const { return pages_.address(); }
   const ListenSocket& socket() const { return pages_.socket(); }
   // Leaves the socket to the successor. Otherwise this process would report the edge as draining.
-  void hand_over() { pages_.hand_over(); }
+  void hand_over_socket() { pages_.stop_and_drain(); }
   // Reads the token's file again.
   [[nodiscard]] Result<void> reload_token();
 
  private:
-  Admin(EventLoop& loop, Server& server, ListenSocket socket);
-  http::Page answer(const http::RequestHead& head);
-  http::Page answer_command(const http::RequestHead& head, std::string_view path);
+  AdminApi(EventLoop& loop, Server& server, ListenSocket socket);
+  http::Page handle_request(const http::RequestHead& head);
+  http::Page handle_command(const http::RequestHead& head, std::string_view path);
   bool authorized(const http::FieldList& fields) const;
 
   Server& server_;

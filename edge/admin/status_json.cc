@@ -29,7 +29,7 @@ void write_down_origins(const SiteTable& sites, wire::JsonWriter& json) {
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
     if (!sites.at(i).config.health_check && !sites.at(i).rules) continue;
-    for (const upstream::TargetState& target : sites.outcomes().origin_states(sites.at(i))) {
+    for (const upstream::TargetState& target : sites.effective_sites().origin_states(sites.at(i))) {
       if (target.health != upstream::TargetState::Health::kDown) continue;
       json.begin_object();
       json.key("down_s").integer(target.down_ms / 1000);
@@ -56,13 +56,13 @@ void write_tier_counts(const TierStats& stats, wire::JsonWriter& json) {
 void write_certificate_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
   const std::int64_t now_ms = system_clock().wall_ms();
-  for (const Listening& entry : *server.listeners().current()) {
+  for (const BoundListener& entry : *server.listeners().current()) {
     const auto [file, validity] = entry.first_expiry();
     if (validity.not_after_ms == 0) continue;
     json.begin_object();
     json.key("left_s").integer((validity.not_after_ms - now_ms) / 1000);
     json.key("listener").string(entry.sockets->front().address().to_string());
-    const std::string warning = certificate_warning(entry.wanted, file, validity, now_ms);
+    const std::string warning = certificate_warning(entry.configured_address, file, validity, now_ms);
     if (!warning.empty()) json.key("warning").string(warning);
     json.end_object();
   }
@@ -80,7 +80,8 @@ void write_certificate_status(const Server& server, wire::JsonWriter& json) {
 // Names that cannot be looked up.
 void write_failing_names(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
-  for (const NameLookups::Failing& each : server.lookups().failing(system_clock().mono_ms())) {
+  for (const DnsFailureTracker::FailingName& each :
+       server.dns_failures().failing_names(system_clock().mono_ms())) {
     json.begin_object();
     json.key("name").string(each.name);
     if (each.out_of_date_ms) json.key("out_of_date_s").integer(*each.out_of_date_ms / 1000);
@@ -96,19 +97,19 @@ void write_link_status(const Server& server, wire::JsonWriter& json) {
     json.null();
     return;
   }
-  const LinkStatus link = server.control()->status();
+  const ControlLinkStatus link = server.control()->status();
   json.begin_object();
   json.key("applied_seq").number(link.durable.seq);
-  json.key("distrusts_stored").flag(link.distrusts);
+  json.key("distrusts_stored").boolean(link.distrusts_cache);
   json.key("epoch").number(link.epoch);
-  json.key("keeps_journal").flag(link.owns);
+  json.key("keeps_journal").boolean(link.owns_journal);
   json.key("lag").number(link.seen - std::min(link.seen, link.durable.seq));
   json.key("link").string(!link.has_servers ? "none" : link.is_up ? "up" : "down");
   if (link.has_servers) json.key("server").string(link.server);
   if (link.silent_ms >= 0)
     json.key("silent_s").raw(wire::json_double(static_cast<double>(link.silent_ms) / 1000));
-  if (!link.trouble.empty()) json.key("trouble").string(link.trouble);
-  if (link.has_servers && !link.is_up) json.key("why").string(link.why_not);
+  if (!link.journal_error.empty()) json.key("trouble").string(link.journal_error);
+  if (link.has_servers && !link.is_up) json.key("why").string(link.down_reason);
   json.end_object();
 }
 
@@ -119,7 +120,7 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
     return;
   }
   json.begin_object().key("addresses").begin_array();
-  for (const Announcer::Announced& each : server.announcer().announced()) {
+  for (const RouteAnnouncer::AnnouncedAddress& each : server.announcer().announced_addresses()) {
     json.begin_object();
     json.key("address").string(each.address.ip());
     json.key("network").string(each.network.to_string());
@@ -128,21 +129,21 @@ void write_announce_status(const Server& server, wire::JsonWriter& json) {
     json.end_object();
   }
   json.end_array();
-  if (!server.announcer().trouble().empty()) json.key("trouble").string(server.announcer().trouble());
+  if (!server.announcer().last_error().empty()) json.key("trouble").string(server.announcer().last_error());
   json.end_object();
 }
 
 // The geolocation databases.
 void write_geo_status(const Server& server, wire::JsonWriter& json) {
   json.begin_array();
-  for (const geo::Keeper::File& file : server.geo().files()) {
+  for (const geo::DatabaseReloader::WatchedFile& file : server.geo().files()) {
     const bool in_use = file.database.layer != nullptr;
     json.begin_object();
     if (in_use) json.key("built_s").integer(file.database.built_s);
     json.key("file").string(file.path);
-    json.key("in_use").flag(in_use);
+    json.key("in_use").boolean(in_use);
     if (in_use) json.key("networks").number(file.database.networks);
-    if (!file.trouble.empty()) json.key("trouble").string(file.trouble);
+    if (!file.load_error.empty()) json.key("trouble").string(file.load_error);
     if (in_use) json.key("type").string(file.database.type);
     json.end_object();
   }
@@ -155,7 +156,7 @@ void write_fleet_status(const Server& server, wire::JsonWriter& json) {
     json.null();
     return;
   }
-  const FleetStatus fleet = server.fleet().status();
+  const FleetConfigStatus fleet = server.fleet().status();
   json.begin_object();
   json.key("digest").string(fleet.digest);
   if (fleet.refused) {
@@ -185,7 +186,7 @@ std::string readiness_json(const Server& server, std::string_view status) {
   json.key("status").string(status);
   json.key("tiers").raw(tiers_json(server.cache()));
   json.key("waits_for_restart").begin_array();
-  for (const std::string& setting : server.waits_for_restart()) json.string(setting);
+  for (const std::string& setting : server.keys_needing_restart()) json.string(setting);
   json.end_array().end_object();
   return text;
 }
@@ -195,14 +196,15 @@ std::string origins_json(const SiteTable& sites) {
   wire::JsonWriter json(text);
   json.begin_array();
   for (std::size_t i = 0; i < sites.size(); ++i) {
-    for (const upstream::TargetState& target : sites.outcomes().origin_states(sites.at(i))) {
+    for (const upstream::TargetState& target : sites.effective_sites().origin_states(sites.at(i))) {
       json.begin_object();
       json.key("breaker").string(breaker_name(target.breaker));
-      json.key("ejected").flag(target.ejected);
+      json.key("ejected").boolean(target.ejected);
       json.key("failures").number(target.failures);
       json.key("health").string(upstream::name_of(target.health));
       json.key("requests").number(target.requests);
-      if (target.most_per_s > 0) json.key("requests_per_s").raw(wire::json_double(target.most_per_s));
+      if (target.max_requests_per_s > 0)
+        json.key("requests_per_s").raw(wire::json_double(target.max_requests_per_s));
       json.key("retries").number(target.retries);
       json.key("running").number(target.running);
       json.key("share").raw(wire::json_double(std::round(target.share * 100) / 100));
@@ -223,15 +225,15 @@ std::string tiers_json(const CacheStack& cache) {
   json.begin_array();
   write_tier_counts(cache.ram().stats(), json.begin_object());
   json.key("tier").string("ram").end_object();
-  if (const memcached::ServerPool* pool = cache.cold().memcached()) {
+  if (const memcached::ServerPool* pool = cache.cold_tiers().memcached()) {
     write_tier_counts(pool->stats(), json.begin_object());
     json.key("tier").string("memcached");
-    const std::string trouble = pool->trouble(system_clock().mono_ms());
+    const std::string trouble = pool->connection_limit_warnings(system_clock().mono_ms());
     if (!trouble.empty()) json.key("trouble").string(trouble);
     json.end_object();
   }
-  if (const SsdKeeper* keeper = cache.ssd()) {
-    const SsdTier* ssd = cache.cold().ssd();
+  if (const SsdTierController* keeper = cache.ssd()) {
+    const SsdTier* ssd = cache.cold_tiers().ssd();
     write_tier_counts(ssd != nullptr ? ssd->stats() : TierStats(), json.begin_object());
     json.key("state").string(keeper->state());
     json.key("tier").string("ssd").end_object();
@@ -241,12 +243,12 @@ std::string tiers_json(const CacheStack& cache) {
 }
 
 std::string miss_ratio_json(const MissRatioCurve& sampled, const TierStats& tier) {
-  constexpr double kLeast = 1.0 / 16, kMost = 64, kStep = 1.4142135623730951;
+  constexpr double kMin = 1.0 / 16, kMax = 64, kStep = 1.4142135623730951;
   std::vector<std::uint64_t> sizes;
-  for (double times = kLeast; times < kMost * 1.001; times *= kStep) {
+  for (double times = kMin; times < kMax * 1.001; times *= kStep) {
     sizes.push_back(static_cast<std::uint64_t>(times * static_cast<double>(tier.capacity_bytes)));
   }
-  const MissRatioCurve::Curve curve = sampled.at(sizes);
+  const MissRatioCurve::Curve curve = sampled.evaluate_at(sizes);
   std::string text;
   wire::JsonWriter json(text);
   json.begin_object();

@@ -20,7 +20,7 @@ AddressLease::~AddressLease() {
   thread_.join();
 }
 
-void AddressLease::use(std::vector<Leased> leased) {
+void AddressLease::set_addresses(std::vector<LeasedAddresses> leased) {
   MutexLock lock(mutex_);
   leased_ = std::move(leased);
 }
@@ -34,7 +34,7 @@ void AddressLease::make_permanent() {
 // Returns true if each worker has run since the last call.
 bool AddressLease::poll_workers() {
   bool all_run = true;
-  for (Watched& each : watched_) {
+  for (WorkerLiveness& each : watched_) {
     const std::uint64_t progress = each.worker.progress();
     const bool has_progressed = std::exchange(each.progress, progress) != progress;
     if (each.has_answered->exchange(false))
@@ -47,10 +47,11 @@ bool AddressLease::poll_workers() {
 
 // Without `restores` a missing address stays away: a successor or another program has removed it.
 Result<void> AddressLease::renew(unsigned lifetime_s, bool restores) {
-  for (const Leased& leased : leased_) {
+  for (const LeasedAddresses& leased : leased_) {
     if (leased.addresses.empty()) continue;
     const Result<std::vector<DeviceAddress>> present =
-        restores ? Result<std::vector<DeviceAddress>>(leased.addresses) : addresses_of(leased.device);
+        restores ? Result<std::vector<DeviceAddress>>(leased.addresses)
+                 : list_device_addresses(leased.device);
     if (!present) return Failure(present.error());
     for (const DeviceAddress& address : leased.addresses) {
       if (std::find(present->begin(), present->end(), address) == present->end()) continue;

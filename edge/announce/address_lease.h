@@ -29,7 +29,7 @@ class AddressLease {
     // loop does not count as a hang. Called on the lease's thread.
     std::function<std::uint64_t()> progress;
   };
-  struct Leased {
+  struct LeasedAddresses {
     unsigned device;  // its index
     std::vector<DeviceAddress> addresses;
   };
@@ -42,12 +42,12 @@ class AddressLease {
   AddressLease& operator=(const AddressLease&) = delete;
 
   // No other address is renewed after this call.
-  void use(std::vector<Leased> leased) EXCLUDES(mutex_);
+  void set_addresses(std::vector<LeasedAddresses> leased) EXCLUDES(mutex_);
   // Ends the renewals and makes the addresses permanent, as a successor of an older release renews nothing.
   void make_permanent() EXCLUDES(mutex_);
 
  private:
-  struct Watched {
+  struct WorkerLiveness {
     Worker worker;
     std::uint64_t progress = 0;
     std::shared_ptr<std::atomic<bool>> has_answered = std::make_shared<std::atomic<bool>>(true);
@@ -57,11 +57,11 @@ class AddressLease {
   [[nodiscard]] Result<void> renew(unsigned lifetime_s, bool restores) REQUIRES(mutex_);
 
   const Say say_;
-  std::vector<Watched> watched_;  // only the thread uses it
+  std::vector<WorkerLiveness> watched_;  // only the thread uses it
   // Guards the addresses. Held during a renewal, so that none brings back an address that was withdrawn.
   Mutex mutex_;
   CondVar wake_;
-  std::vector<Leased> leased_ GUARDED_BY(mutex_);
+  std::vector<LeasedAddresses> leased_ GUARDED_BY(mutex_);
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

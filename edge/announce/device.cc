@@ -21,19 +21,19 @@ constexpr char kTun[] = "/dev/net/tun";
 
 Failure cannot_make(const std::string& name, int error) {
   const std::string what = "cannot make the network device " + name + ": ";
-  const auto tell = [&](const std::string& why) {
+  const auto make_error = [&](const std::string& why) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator, what + why);
   };
   if (error == EPERM)
-    return tell(
+    return make_error(
         "the edge needs the capability CAP_NET_ADMIN; give it by AmbientCapabilities=CAP_NET_ADMIN (systemd) "
         "or "
         "--cap-add NET_ADMIN (containers)");
   if (error == EBUSY)
-    return tell(
+    return make_error(
         "the device exists already, and another edge of this machine may use it; set `announce.device` to "
         "another name");
-  return tell(std::strerror(error));
+  return make_error(std::strerror(error));
 }
 
 Failure cannot_open(const std::string& name, int error) {
@@ -81,10 +81,10 @@ class FlagSocket {
 
 }  // namespace
 
-Result<Device> Device::open(const std::string& name, Sharing sharing) {
+Result<TunDevice> TunDevice::open(const std::string& name, Sharing sharing) {
   const int fd = ::open(kTun, O_RDWR | O_CLOEXEC | O_NONBLOCK);
   if (fd < 0) return cannot_open(name, errno);
-  Device device(fd, name);
+  TunDevice device(fd, name);
   ifreq request = request_for(name);
   // Each process of an upgrade has a queue of its own. IFF_TUN_EXCL does not fit into the field's sign.
   const unsigned flags =
@@ -98,13 +98,13 @@ Result<Device> Device::open(const std::string& name, Sharing sharing) {
   return device;
 }
 
-Device::Device(Device&& other) noexcept
+TunDevice::TunDevice(TunDevice&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)),
       name_(std::move(other.name_)),
       index_(other.index_),
       lifetime_s_(other.lifetime_s_) {}
 
-Device& Device::operator=(Device&& other) noexcept {
+TunDevice& TunDevice::operator=(TunDevice&& other) noexcept {
   std::swap(fd_, other.fd_);
   std::swap(name_, other.name_);
   std::swap(index_, other.index_);
@@ -112,18 +112,18 @@ Device& Device::operator=(Device&& other) noexcept {
   return *this;
 }
 
-Device::~Device() {
+TunDevice::~TunDevice() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-Result<void> Device::bring_up() {
+Result<void> TunDevice::bring_up() {
   const FlagSocket flags(name_);
   if (flags.is_up() || flags.bring_up()) return {};
   return cannot_make(name_, errno);
 }
 
-Result<void> Device::add(const std::vector<DeviceAddress>& wanted) {
-  auto found = addresses_of(index_);
+Result<void> TunDevice::add_addresses(const std::vector<DeviceAddress>& wanted) {
+  auto found = list_device_addresses(index_);
   if (!found) return Failure(found.error());
   for (const DeviceAddress& each : wanted) {
     if (std::find(found->begin(), found->end(), each) != found->end()) continue;
@@ -137,8 +137,8 @@ Result<void> Device::add(const std::vector<DeviceAddress>& wanted) {
   return {};
 }
 
-Result<void> Device::keep_only(const std::vector<DeviceAddress>& wanted) {
-  auto found = addresses_of(index_);
+Result<void> TunDevice::remove_other_addresses(const std::vector<DeviceAddress>& wanted) {
+  auto found = list_device_addresses(index_);
   if (!found) return Failure(found.error());
   bool has_removed = false;
   for (const DeviceAddress& each : *found) {
@@ -147,12 +147,12 @@ Result<void> Device::keep_only(const std::vector<DeviceAddress>& wanted) {
     has_removed = true;
   }
   // With the first address of an IPv4 network the kernel removes the others of that network too.
-  return has_removed ? add(wanted) : Result<void>();
+  return has_removed ? add_addresses(wanted) : Result<void>();
 }
 
-std::vector<DeviceAddress> Device::addresses() const {
+std::vector<DeviceAddress> TunDevice::addresses() const {
   if (!FlagSocket(name_).is_up()) return {};
-  return addresses_of(index_).value_or(std::vector<DeviceAddress>());
+  return list_device_addresses(index_).value_or(std::vector<DeviceAddress>());
 }
 
 }  // namespace meridian::edge

@@ -11,28 +11,28 @@ namespace meridian::edge {
 // A network device (TUN) that exists to have addresses. No packet passes through it: packets for its
 // addresses are delivered to this machine. The kernel removes it, and BIRD withdraws its routes, when the
 // last process that has it open closes it or dies. Owns a descriptor.
-class Device {
+class TunDevice {
  public:
   // During an upgrade two processes of an edge have the device open, so that there is no moment without it.
   enum class Sharing : std::uint8_t { kAlone, kWithPredecessor };
   // Needs CAP_NET_ADMIN and /dev/net/tun.
-  [[nodiscard]] static Result<Device> open(const std::string& name, Sharing sharing);
-  Device(Device&& other) noexcept;
-  Device& operator=(Device&& other) noexcept;
-  ~Device();
+  [[nodiscard]] static Result<TunDevice> open(const std::string& name, Sharing sharing);
+  TunDevice(TunDevice&& other) noexcept;
+  TunDevice& operator=(TunDevice&& other) noexcept;
+  ~TunDevice();
 
   unsigned index() const { return index_; }
   // Addresses that are added from now on expire after this time.
   void set_lifetime(unsigned seconds) { lifetime_s_ = seconds; }
   // Adds those that are missing.
-  [[nodiscard]] Result<void> add(const std::vector<DeviceAddress>& wanted);
+  [[nodiscard]] Result<void> add_addresses(const std::vector<DeviceAddress>& wanted);
   // Removes all others.
-  [[nodiscard]] Result<void> keep_only(const std::vector<DeviceAddress>& wanted);
+  [[nodiscard]] Result<void> remove_other_addresses(const std::vector<DeviceAddress>& wanted);
   // The kernel's current list, which other programs may have changed. Empty if the device is gone or down.
   std::vector<DeviceAddress> addresses() const;
 
  private:
-  Device(int fd, std::string name) : fd_(fd), name_(std::move(name)) {}
+  TunDevice(int fd, std::string name) : fd_(fd), name_(std::move(name)) {}
   [[nodiscard]] Result<void> bring_up();
 
   int fd_;

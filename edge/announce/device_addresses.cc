@@ -17,12 +17,12 @@ namespace meridian::edge {
 namespace {
 
 // A question about one address: the header, the kind of address, and at most three attributes with 16 bytes.
-struct Question {
+struct NetlinkRequest {
   nlmsghdr header{};
   ifaddrmsg about{};
   char attributes[64] = {};
 
-  Question(unsigned short type, unsigned short flags) {
+  NetlinkRequest(unsigned short type, unsigned short flags) {
     header.nlmsg_len = NLMSG_LENGTH(sizeof about);
     header.nlmsg_type = type;
     header.nlmsg_flags = static_cast<unsigned short>(NLM_F_REQUEST | flags);
@@ -37,21 +37,21 @@ struct Question {
     header.nlmsg_len += RTA_ALIGN(attribute.rta_len);
   }
 };
-static_assert(offsetof(Question, attributes) == NLMSG_LENGTH(sizeof(ifaddrmsg)));
+static_assert(offsetof(NetlinkRequest, attributes) == NLMSG_LENGTH(sizeof(ifaddrmsg)));
 
-class Kernel {
+class NetlinkSocket {
  public:
-  Kernel() : fd_(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)) {}
-  ~Kernel() {
+  NetlinkSocket() : fd_(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE)) {}
+  ~NetlinkSocket() {
     if (fd_ >= 0) ::close(fd_);
   }
-  Kernel(const Kernel&) = delete;
-  Kernel& operator=(const Kernel&) = delete;
+  NetlinkSocket(const NetlinkSocket&) = delete;
+  NetlinkSocket& operator=(const NetlinkSocket&) = delete;
 
   // Calls `take` with each message of the answer. Returns the error number, 0 for none.
-  int ask(const Question& question, const std::function<void(const nlmsghdr&)>& take) {
+  int send_request(const NetlinkRequest& request, const std::function<void(const nlmsghdr&)>& take) {
     if (fd_ < 0) return errno;
-    if (::send(fd_, &question, question.header.nlmsg_len, 0) < 0) return errno;
+    if (::send(fd_, &request, request.header.nlmsg_len, 0) < 0) return errno;
     for (;;) {
       alignas(nlmsghdr) char bytes[32768];
       const ssize_t size = ::recv(fd_, bytes, sizeof bytes, 0);
@@ -83,37 +83,37 @@ SocketAddress address_from(int family, const void* bytes) {
     sockaddr_in6 v6{};
     v6.sin6_family = AF_INET6;
     std::memcpy(&v6.sin6_addr, bytes, sizeof v6.sin6_addr);
-    return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+    return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
   }
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   std::memcpy(&v4.sin_addr, bytes, sizeof v4.sin_addr);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
 int change(unsigned short type, unsigned short flags, unsigned device, const DeviceAddress& changed,
            unsigned lifetime_s) {
-  Question question(type, static_cast<unsigned short>(NLM_F_ACK | flags));
-  question.about.ifa_family = static_cast<unsigned char>(changed.address.family());
-  question.about.ifa_prefixlen = static_cast<unsigned char>(changed.bits);
-  question.about.ifa_index = device;
+  NetlinkRequest request(type, static_cast<unsigned short>(NLM_F_ACK | flags));
+  request.about.ifa_family = static_cast<unsigned char>(changed.address.family());
+  request.about.ifa_prefixlen = static_cast<unsigned char>(changed.bits);
+  request.about.ifa_index = device;
   const std::uint32_t more_flags = IFA_F_NOPREFIXROUTE | IFA_F_NODAD;
-  question.add(IFA_LOCAL, bytes_of(changed.address), changed.address.family() == AF_INET6 ? 16 : 4);
-  question.add(IFA_FLAGS, &more_flags, sizeof more_flags);
+  request.add(IFA_LOCAL, bytes_of(changed.address), changed.address.family() == AF_INET6 ? 16 : 4);
+  request.add(IFA_FLAGS, &more_flags, sizeof more_flags);
   if (lifetime_s != kPermanent) {
     ifa_cacheinfo lifetimes{};
     lifetimes.ifa_prefered = lifetimes.ifa_valid = lifetime_s;
-    question.add(IFA_CACHEINFO, &lifetimes, sizeof lifetimes);
+    request.add(IFA_CACHEINFO, &lifetimes, sizeof lifetimes);
   }
-  return Kernel().ask(question, [](const nlmsghdr&) {});
+  return NetlinkSocket().send_request(request, [](const nlmsghdr&) {});
 }
 
 }  // namespace
 
-Result<std::vector<DeviceAddress>> addresses_of(unsigned device) {
+Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device) {
   std::vector<DeviceAddress> found;
-  Question question(RTM_GETADDR, NLM_F_DUMP);
-  const int error = Kernel().ask(question, [&](const nlmsghdr& message) {
+  NetlinkRequest request(RTM_GETADDR, NLM_F_DUMP);
+  const int error = NetlinkSocket().send_request(request, [&](const nlmsghdr& message) {
     if (message.nlmsg_type != RTM_NEWADDR) return;
     const auto* const about = static_cast<const ifaddrmsg*>(NLMSG_DATA(&message));
     if (about->ifa_index != device || about->ifa_scope != RT_SCOPE_UNIVERSE) return;

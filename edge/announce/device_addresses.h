@@ -20,7 +20,7 @@ inline constexpr unsigned kPermanent = 0xffff'ffff;
 
 // The addresses of a network device, by rtnetlink(7). Each call is one question to the kernel, which answers
 // at once. `device` is the device's index.
-[[nodiscard]] Result<std::vector<DeviceAddress>> addresses_of(unsigned device);
+[[nodiscard]] Result<std::vector<DeviceAddress>> list_device_addresses(unsigned device);
 // The machine gets no route to the rest of the address's network: that would take its own traffic there from
 // other devices. Adding an address again sets its lifetime anew.
 [[nodiscard]] Result<void> add_address(unsigned device, const DeviceAddress& added, unsigned lifetime_s);

@@ -8,39 +8,41 @@
 
 namespace meridian::edge {
 
-FleetNews NewsFollower::news() const {
+FleetAnnounceState AnnounceStateTracker::current_state() const {
   MutexLock lock(mutex_);
-  return news_;
+  return state_;
 }
 
-void NewsFollower::on_members(std::uint64_t, const Members& members, bool) {
+void AnnounceStateTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
   edges_.clear();
   dead_.clear();
   draining_ = steering::DrainingRegions();
   for (const auto& [name, text] : members) {
     if (name != "edges" && name != "verdicts" && name != "drains") continue;
-    const Result<wire::Json> json = wire::Json::parse(text, member_limits());
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
     if (!json) continue;
     for (const wire::Json& record : json->items()) {
-      name == "edges"      ? take_edge(record)
-      : name == "verdicts" ? take_verdict(record)
-                           : draining_.take_drain(record);
+      name == "edges"      ? apply_edge_record(record)
+      : name == "verdicts" ? apply_verdict(record)
+                           : draining_.apply_drain_record(record);
     }
   }
-  look();
+  recompute_state();
 }
 
-void NewsFollower::on_change(const wire::Event& delta) {
+void AnnounceStateTracker::on_delta(const wire::Event& delta) {
   const bool is_drain = delta.kind == wire::kRegionDrainKind;
   if (delta.kind != "edge" && delta.kind != "verdict" && !is_drain) return;
-  const Result<wire::Json> json = wire::Json::parse(delta.body, member_limits());
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
-  is_drain ? draining_.take_drain(*json) : delta.kind == "edge" ? take_edge(*json) : take_verdict(*json);
-  look();
+  is_drain               ? draining_.apply_drain_record(*json)
+  : delta.kind == "edge" ? apply_edge_record(*json)
+                         : apply_verdict(*json);
+  recompute_state();
 }
 
-void NewsFollower::take_edge(const wire::Json& record) {
-  wire::FollowedEdge edge = wire::read_followed_edge(record);
+void AnnounceStateTracker::apply_edge_record(const wire::Json& record) {
+  wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
   if (edge.is_removed) {
     edges_.erase(edge.name);
     return;
@@ -49,7 +51,7 @@ void NewsFollower::take_edge(const wire::Json& record) {
   edges_.insert_or_assign(std::move(name), std::move(edge));
 }
 
-void NewsFollower::take_verdict(const wire::Json& record) {
+void AnnounceStateTracker::apply_verdict(const wire::Json& record) {
   const Result<wire::Verdict> verdict = wire::parse_verdict(record);
   if (!verdict) return;
   if (verdict->state == wire::RegionState::kDead) {
@@ -59,11 +61,11 @@ void NewsFollower::take_verdict(const wire::Json& record) {
   }
 }
 
-void NewsFollower::look() {
-  FleetNews now;
+void AnnounceStateTracker::recompute_state() {
+  FleetAnnounceState now;
   now.dead = dead_;
   const auto self = edges_.find(self_);
-  now.region_drains = draining_.by_operators().contains(
+  now.region_drains = draining_.drained_by_operators().contains(
       self == edges_.end() || self->second.region.empty() ? region_ : self->second.region);
   for (const auto& [name, edge] : edges_) {
     if (name == self_) now.is_drained = edge.is_draining;
@@ -72,8 +74,8 @@ void NewsFollower::look() {
   }
   {
     MutexLock lock(mutex_);
-    if (now == news_) return;
-    news_ = std::move(now);
+    if (now == state_) return;
+    state_ = std::move(now);
   }
   changed_();
 }

@@ -7,9 +7,9 @@
 namespace meridian::edge {
 namespace {
 
-using config::Preference;
+using config::RoutePreference;
 
-bool is_at(std::string_view url, const SocketAddress& address) {
+bool url_has_address(std::string_view url, const SocketAddress& address) {
   const std::size_t mark = url.find("://");
   if (mark == std::string_view::npos) return false;
   std::string_view authority = url.substr(mark + 3), host, port;
@@ -21,8 +21,8 @@ bool is_at(std::string_view url, const SocketAddress& address) {
 }
 
 // Why this edge must not announce an address of a dead region; empty: it may.
-std::string refusal(const config::EdgeConfig& config, const FleetNews& news, const std::string& region,
-                    const SocketAddress& address) {
+std::string takeover_refusal_reason(const config::EdgeConfig& config, const FleetAnnounceState& fleet,
+                                    const std::string& region, const SocketAddress& address) {
   const std::string ip = address.ip();
   const auto& networks = config.announce->networks;
   if (std::none_of(networks.begin(), networks.end(),
@@ -35,9 +35,10 @@ std::string refusal(const config::EdgeConfig& config, const FleetNews& news, con
     return "this edge has no listener for " + ip + "; `listen` needs an address such as " +
            (address.family() == AF_INET6 ? "\"[::]:443\"" : "\":443\"");
   // This edge would get the questions itself, and answer them in place of the dead region.
-  const auto probed = news.probed.find(region);
-  if (probed != news.probed.end() && std::any_of(probed->second.begin(), probed->second.end(),
-                                                 [&](const std::string& url) { return is_at(url, address); }))
+  const auto probed = fleet.probed.find(region);
+  if (probed != fleet.probed.end() &&
+      std::any_of(probed->second.begin(), probed->second.end(),
+                  [&](const std::string& url) { return url_has_address(url, address); }))
     return "the region's edges are probed at " + ip +
            "; give them addresses of their own by `meridian edge set EDGE --address URL`";
   return {};
@@ -45,28 +46,30 @@ std::string refusal(const config::EdgeConfig& config, const FleetNews& news, con
 
 }  // namespace
 
-Wishes wishes_of(const config::EdgeConfig& config, const FleetNews& news) {
-  Wishes wishes;
-  if (!config.announce) return wishes;
-  const Preference own = news.is_drained || news.region_drains ? Preference::kLow : Preference::kNormal;
-  for (const SocketAddress& address : config.announce->addresses) wishes.all.push_back({address, own});
+DesiredAnnouncements compute_announcements(const config::EdgeConfig& config,
+                                           const FleetAnnounceState& fleet) {
+  DesiredAnnouncements desired;
+  if (!config.announce) return desired;
+  const RoutePreference own =
+      fleet.is_drained || fleet.region_drains ? RoutePreference::kLow : RoutePreference::kNormal;
+  for (const SocketAddress& address : config.announce->addresses) desired.all.push_back({address, own});
   // Earlier verdicts do not count without `health`. For a drained edge the others of its region stand in;
   // when the whole region drains there is nobody else.
-  if (!config.health || news.is_drained) return wishes;
+  if (!config.health || fleet.is_drained) return desired;
   for (const auto& [region, addresses] : config.stands_in_for) {
-    if (!news.dead.contains(region)) continue;
+    if (!fleet.dead.contains(region)) continue;
     for (const SocketAddress& address : addresses) {
-      const auto is_it = [&](const Wish& wish) { return wish.address == address; };
-      if (std::any_of(wishes.all.begin(), wishes.all.end(), is_it)) continue;
-      if (const std::string why = refusal(config, news, region, address); !why.empty()) {
-        wishes.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);
+      const auto is_it = [&](const DesiredAnnouncement& entry) { return entry.address == address; };
+      if (std::any_of(desired.all.begin(), desired.all.end(), is_it)) continue;
+      if (const std::string why = takeover_refusal_reason(config, fleet, region, address); !why.empty()) {
+        desired.refused.emplace_back("cannot stand in for region ").append(region).append(": ").append(why);
         continue;
       }
       // If the region is not dead after all, routers prefer it.
-      wishes.all.push_back({address, Preference::kLow});
+      desired.all.push_back({address, RoutePreference::kLow});
     }
   }
-  return wishes;
+  return desired;
 }
 
 }  // namespace meridian::edge

@@ -20,10 +20,10 @@ std::string describe_representation(const http::FieldList& fields) {
 }
 
 PrefixDigest digest_of_prefix(const Object& object, std::uint64_t bytes) {
-  RunningHash hash;
+  IncrementalHash hash;
   std::uint64_t hashed = 0;
   for (std::size_t i = 0; i < object.piece_count() && hashed < bytes; ++i) {
-    const Slice piece = object.piece(i);
+    const SharedBytes piece = object.piece(i);
     const std::string_view part = piece.view().substr(0, bytes - hashed);
     hash.add(part);
     hashed += part.size();
@@ -33,10 +33,11 @@ PrefixDigest digest_of_prefix(const Object& object, std::uint64_t bytes) {
 
 }  // namespace
 
-std::optional<BodyIdentity> BodyIdentity::of(int status, std::string_view block,
-                                             std::optional<std::uint64_t> length, std::int64_t now_s) {
+std::optional<BodyIdentity> BodyIdentity::from_response(int status, std::string_view block,
+                                                        std::optional<std::uint64_t> length,
+                                                        std::int64_t now_s) {
   http::FieldList fields;
-  http::parse_block(block, fields);
+  http::parse_header_block(block, fields);
   BodyIdentity identity;
   identity.status_ = status;
   identity.validator_ = strong_validator(fields, now_s);
@@ -53,26 +54,26 @@ std::optional<BodyIdentity> BodyIdentity::of(int status, std::string_view block,
   return identity;
 }
 
-std::optional<BodyIdentity> BodyIdentity::of(const FillHead& head, std::int64_t now_s) {
-  return of(head.status, head.block, head.length, now_s);
+std::optional<BodyIdentity> BodyIdentity::from_response(const FillHead& head, std::int64_t now_s) {
+  return from_response(head.status, head.block, head.length, now_s);
 }
 
-std::optional<BodyIdentity> BodyIdentity::of(const Object& object, std::string_view via_name,
-                                             std::int64_t now_s) {
+std::optional<BodyIdentity> BodyIdentity::from_response(const Object& object, std::string_view via_name,
+                                                        std::int64_t now_s) {
   std::string text;
-  std::optional<BodyIdentity> identity =
-      of(object.meta().status, whole_head(object, via_name, text), object.body_size(), now_s);
-  if (identity) identity->add_prefix(object, object.body_size());
+  std::optional<BodyIdentity> identity = from_response(
+      object.meta().status, restore_full_head(object, via_name, text), object.body_size(), now_s);
+  if (identity) identity->add_prefix_digest(object, object.body_size());
   return identity;
 }
 
-void BodyIdentity::add(const PrefixDigest& digest) {
+void BodyIdentity::add_digest(const PrefixDigest& digest) {
   const auto at = std::lower_bound(digests_.begin(), digests_.end(), digest);
   if (at == digests_.end() || *at != digest) digests_.insert(at, digest);
 }
 
-void BodyIdentity::add_prefix(const Object& object, std::uint64_t bytes) {
-  if (validator_.empty()) add(digest_of_prefix(object, bytes));
+void BodyIdentity::add_prefix_digest(const Object& object, std::uint64_t bytes) {
+  if (validator_.empty()) add_digest(digest_of_prefix(object, bytes));
 }
 
 bool BodyIdentity::has_same_fields(const http::FieldList& fields, std::int64_t now_s) const {
@@ -81,12 +82,12 @@ bool BodyIdentity::has_same_fields(const http::FieldList& fields, std::int64_t n
 }
 
 bool BodyIdentity::matches(const Object& object, std::string_view via_name, std::int64_t now_s) const {
-  if (is_packed(object.meta()) || object.meta().status != status_ ||
+  if (is_stored_compressed(object.meta()) || object.meta().status != status_ ||
       object.body_size() != length_.value_or(object.body_size()))
     return false;
   std::string text;
   http::FieldList fields;
-  http::parse_block(whole_head(object, via_name, text), fields);
+  http::parse_header_block(restore_full_head(object, via_name, text), fields);
   if (!has_same_fields(fields, now_s)) return false;
   if (!validator_.empty()) return true;
   return object.detached_body() == nullptr &&
@@ -95,10 +96,10 @@ bool BodyIdentity::matches(const Object& object, std::string_view via_name, std:
          });
 }
 
-std::optional<std::uint64_t> BodyIdentity::match(const FillHead& head, std::uint64_t offset,
-                                                 std::int64_t now_s) const {
+std::optional<std::uint64_t> BodyIdentity::match_refetched_head(const FillHead& head, std::uint64_t offset,
+                                                                std::int64_t now_s) const {
   http::FieldList fields;
-  http::parse_block(head.block, fields);
+  http::parse_header_block(head.block, fields);
   if (!has_same_fields(fields, now_s)) return std::nullopt;
   if (head.status == 206) {
     const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));

@@ -18,8 +18,9 @@ class BodyIdentity {
  public:
   // These return nullopt for a 206 that has no validator or no complete length. `via_name` is the edge's name
   // in stored heads.
-  static std::optional<BodyIdentity> of(const FillHead& head, std::int64_t now_s);
-  static std::optional<BodyIdentity> of(const Object& object, std::string_view via_name, std::int64_t now_s);
+  static std::optional<BodyIdentity> from_response(const FillHead& head, std::int64_t now_s);
+  static std::optional<BodyIdentity> from_response(const Object& object, std::string_view via_name,
+                                                   std::int64_t now_s);
 
   // Empty if the body has no strong validator.
   const std::string& validator() const { return validator_; }
@@ -30,10 +31,10 @@ class BodyIdentity {
   std::optional<std::uint64_t> part_length() const { return part_length_; }
 
   // Another source must match every digest that was added.
-  void add(const PrefixDigest& digest);
+  void add_digest(const PrefixDigest& digest);
   // Adds the digest of the first `bytes` of the object that this identity describes, unless there is a
   // validator.
-  void add_prefix(const Object& object, std::uint64_t bytes);
+  void add_prefix_digest(const Object& object, std::uint64_t bytes);
   // In ascending order of length.
   const std::vector<PrefixDigest>& digests() const { return digests_; }
 
@@ -41,11 +42,12 @@ class BodyIdentity {
   bool matches(const Object& object, std::string_view via_name, std::int64_t now_s) const;
   // Checks the answer to a request for the bytes from `offset` on. Returns the offset at which its body
   // starts, or nullopt for another representation. The caller must still verify digests().
-  std::optional<std::uint64_t> match(const FillHead& head, std::uint64_t offset, std::int64_t now_s) const;
+  std::optional<std::uint64_t> match_refetched_head(const FillHead& head, std::uint64_t offset,
+                                                    std::int64_t now_s) const;
 
  private:
-  static std::optional<BodyIdentity> of(int status, std::string_view block,
-                                        std::optional<std::uint64_t> length, std::int64_t now_s);
+  static std::optional<BodyIdentity> from_response(int status, std::string_view block,
+                                                   std::optional<std::uint64_t> length, std::int64_t now_s);
   bool has_same_fields(const http::FieldList& fields, std::int64_t now_s) const;
 
   int status_ = 0;  // 200 for a 206

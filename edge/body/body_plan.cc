@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-void BodyPlan::select_parts(std::vector<Part> parts, std::string suffix) {
+void BodyRangeCursor::select_parts(std::vector<Part> parts, std::string suffix) {
   CHECK(!parts.empty());
   parts_ = std::move(parts);
   suffix_ = std::move(suffix);
@@ -14,8 +14,9 @@ void BodyPlan::select_parts(std::vector<Part> parts, std::string suffix) {
 }
 
 // Returns the earliest position within `max_bytes` of output before the current one, and its distance.
-std::pair<BodyPlan::Position, std::uint64_t> BodyPlan::look_back(std::uint64_t max_bytes) const {
-  if (is_whole()) {
+std::pair<BodyRangeCursor::Position, std::uint64_t> BodyRangeCursor::find_rewind_position(
+    std::uint64_t max_bytes) const {
+  if (is_whole_body()) {
     const std::uint64_t bytes = std::min(max_bytes, position_.offset);
     return {{0, position_.offset - bytes}, bytes};
   }
@@ -36,9 +37,9 @@ std::pair<BodyPlan::Position, std::uint64_t> BodyPlan::look_back(std::uint64_t m
   return found;
 }
 
-void BodyPlan::rewind(std::uint64_t bytes) {
+void BodyRangeCursor::rewind(std::uint64_t bytes) {
   if (bytes == 0) return;
-  const auto [position, distance] = look_back(bytes);
+  const auto [position, distance] = find_rewind_position(bytes);
   CHECK(distance == bytes);
   position_ = position;
 }

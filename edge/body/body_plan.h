@@ -13,7 +13,7 @@ namespace meridian::edge {
 
 // The bytes of a body that a response contains, and the position reached in them: the whole body, one range,
 // or the parts of multipart/byteranges with the text between them (RFC 9110 section 14.6).
-class BodyPlan {
+class BodyRangeCursor {
  public:
   struct Part {
     std::string prefix;  // the text before the part
@@ -24,32 +24,38 @@ class BodyPlan {
   void select_range(std::uint64_t begin, std::uint64_t end) { select_parts({{{}, begin, end}}, {}); }
   void select_parts(std::vector<Part> parts, std::string suffix);
   void reset() {
-    if (!is_whole()) *this = BodyPlan();
+    if (!is_whole_body()) *this = BodyRangeCursor();
     position_ = {};
   }
 
-  bool is_whole() const { return parts_.empty(); }
+  bool is_whole_body() const { return parts_.empty(); }
   bool is_multipart() const { return parts_.size() > 1; }
   bool is_done() const { return position_.is_done; }
   // Returns the rest of the current part. The plan must not be done.
-  Span wanted() const { return {position_.offset, is_whole() ? UINT64_MAX : parts_[position_.part].end}; }
+  ByteSpan remaining_range() const {
+    return {position_.offset, is_whole_body() ? UINT64_MAX : parts_[position_.part].end};
+  }
   bool is_last_part() const { return position_.part + 1 >= parts_.size(); }
 
   // Consumes a piece that starts at wanted().begin, and calls emit(Slice) for its wanted bytes and for the
   // text around them.
   template <class Emit>
-  [[gnu::always_inline]] void advance(Slice&& piece, Emit&& emit) {
-    if (!is_whole()) return advance_in_part(std::move(piece), emit);
+  [[gnu::always_inline]] void advance(SharedBytes&& piece, Emit&& emit) {
+    if (!is_whole_body()) return advance_in_part(std::move(piece), emit);
     position_.offset += piece.size;
     emit(std::move(piece));
   }
   // Marks the end of a whole body.
-  void end_whole() { position_.is_done = true; }
+  void mark_end_of_body() { position_.is_done = true; }
 
   // Returns how many of the last `max_bytes` emitted bytes can be emitted again. The result is smaller if
   // the position would lie inside a text.
-  std::uint64_t rewindable(std::uint64_t max_bytes) const { return look_back(max_bytes).second; }
-  std::uint64_t offset_after_rewind(std::uint64_t bytes) const { return look_back(bytes).first.offset; }
+  std::uint64_t rewindable_bytes(std::uint64_t max_bytes) const {
+    return find_rewind_position(max_bytes).second;
+  }
+  std::uint64_t offset_after_rewind(std::uint64_t bytes) const {
+    return find_rewind_position(bytes).first.offset;
+  }
   // `bytes` must be a result of rewindable().
   void rewind(std::uint64_t bytes);
 
@@ -61,8 +67,8 @@ class BodyPlan {
     bool is_done = false;
   };
   template <class Emit>
-  void advance_in_part(Slice&& piece, Emit&& emit);
-  std::pair<Position, std::uint64_t> look_back(std::uint64_t max_bytes) const;
+  void advance_in_part(SharedBytes&& piece, Emit&& emit);
+  std::pair<Position, std::uint64_t> find_rewind_position(std::uint64_t max_bytes) const;
 
   std::vector<Part> parts_;
   std::string suffix_;
@@ -70,10 +76,10 @@ class BodyPlan {
 };
 
 template <class Emit>
-void BodyPlan::advance_in_part(Slice&& piece, Emit&& emit) {
+void BodyRangeCursor::advance_in_part(SharedBytes&& piece, Emit&& emit) {
   const Part& part = parts_[position_.part];
   if (!std::exchange(position_.is_after_prefix, true) && !part.prefix.empty())
-    emit(Slice::copy_of(part.prefix));
+    emit(SharedBytes::copy_of(part.prefix));
   if (piece.size > part.end - position_.offset) piece.size = part.end - position_.offset;
   position_.offset += piece.size;
   emit(std::move(piece));
@@ -83,7 +89,7 @@ void BodyPlan::advance_in_part(Slice&& piece, Emit&& emit) {
     return;
   }
   position_.is_done = true;
-  if (!suffix_.empty()) emit(Slice::copy_of(suffix_));
+  if (!suffix_.empty()) emit(SharedBytes::copy_of(suffix_));
 }
 
 }  // namespace meridian::edge

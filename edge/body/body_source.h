@@ -35,14 +35,14 @@ struct BodyRead {
   // The position of the piece in the body. A source derives it from its own storage and never copies it from
   // the request, so that the reader can detect a wrong piece.
   std::uint64_t offset = 0;
-  Slice bytes = {};
+  SharedBytes bytes = {};
   bool is_caught_up = false;  // the next read would return kPending, and the same wake-up follows
 
   static BodyRead pending() { return {}; }
   static BodyRead end(std::uint64_t length) { return {Status::kEnd, false, length}; }
   static BodyRead failed() { return {Status::kFailed}; }
   // Returns the part of `block`, which starts at `block_offset` of the body, that `wanted` asks for.
-  static BodyRead from_block(Slice block, std::uint64_t block_offset, const ReadRequest& wanted) {
+  static BodyRead from_block(SharedBytes block, std::uint64_t block_offset, const ReadRequest& wanted) {
     const std::uint64_t skip =
         std::min<std::uint64_t>(wanted.offset - std::min(wanted.offset, block_offset), block.size);
     block.data += skip;
@@ -70,7 +70,7 @@ struct QueueLimits {
 };
 
 // A client that has stopped reading.
-struct Stall {
+struct ClientStall {
   std::int64_t duration_ms = 0;
   std::size_t queued_bytes = 0;
   bool is_finished = false;  // the whole response is queued
@@ -82,7 +82,7 @@ struct Stall {
 };
 
 // The result of BodySource::release(), as an instruction for the reader.
-enum class Release : std::uint8_t {
+enum class ReleaseAction : std::uint8_t {
   kKeep,    // the source keeps its memory; the queue stays as it is
   kRewind,  // the reader takes the queued bytes back, and reads them again later
   kCopy,    // the source cannot repeat bytes, so the reader copies the queued ones
@@ -111,7 +111,7 @@ class BodySource {
   virtual BodyRead read(const ReadRequest& wanted) = 0;
   virtual QueueLimits limits() const = 0;
   // Frees the memory that is held for a stalled client, if its bytes can be obtained again.
-  virtual Release release(const Stall& stall) = 0;
+  virtual ReleaseAction release(const ClientStall& stall) = 0;
   // Returns the trailer field lines. They are valid from the end of the body until the next call.
   virtual std::string_view trailers() const { return {}; }
   // Returns the cause of a failure, for the access log.

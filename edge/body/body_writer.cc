@@ -17,17 +17,17 @@ BodyWriter::Progress BodyWriter::write() {
   if (state_ != State::kWriting || is_paused_) return Progress::kWaiting;
   const std::size_t max_piece_bytes = length_ ? SIZE_MAX : QueueLimits::kChunkedBytes;
   QueueLimits limits = source_->limits();
-  while (!plan_.is_done()) {
+  while (!range_cursor_.is_done()) {
     const std::size_t limit_bytes = std::min(limits.read_bytes, max_piece_bytes);
-    const bool has_room = exchange_->queued_bytes() <= limit_bytes;
-    const Span wanted = plan_.wanted();
-    BodyRead piece =
-        source_->read({wanted.begin, wanted.end, has_room ? max_piece_bytes : 0, plan_.is_last_part()});
+    const bool has_capacity = exchange_->queued_bytes() <= limit_bytes;
+    const ByteSpan wanted = range_cursor_.remaining_range();
+    BodyRead piece = source_->read(
+        {wanted.begin, wanted.end, has_capacity ? max_piece_bytes : 0, range_cursor_.is_last_part()});
     if (piece.status == BodyRead::Status::kPending)
-      return has_room ? Progress::kWaiting : wait_for_queue(limit_bytes);
+      return has_capacity ? Progress::kWaiting : wait_for_queue(limit_bytes);
     const bool is_caught_up = piece.is_caught_up;
-    if (!accept(std::move(piece))) return Progress::kAborted;
-    if (plan_.is_done()) break;
+    if (!write_piece(std::move(piece))) return Progress::kAborted;
+    if (range_cursor_.is_done()) break;
     if (is_caught_up) return Progress::kWaiting;
     limits = source_->limits();
   }
@@ -38,30 +38,32 @@ BodyWriter::Progress BodyWriter::write() {
 }
 
 // Returns false if the response was aborted.
-[[gnu::always_inline]] inline bool BodyWriter::accept(BodyRead&& piece) {
+[[gnu::always_inline]] inline bool BodyWriter::write_piece(BodyRead&& piece) {
   if (piece.status == BodyRead::Status::kFailed) return abort(source_->error());
-  const std::uint64_t expected = plan_.wanted().begin;
+  const std::uint64_t expected = range_cursor_.remaining_range().begin;
   if (piece.status == BodyRead::Status::kEnd)
-    return piece.offset == expected ? accept_end()
+    return piece.offset == expected ? handle_end_of_body()
                                     : abort("the body ends before the offset that the response needs");
   if (piece.offset != expected || piece.bytes.size == 0) [[unlikely]]
     return abort_misplaced(piece);
   if (length_ && piece.end_offset() > *length_) [[unlikely]]
     return abort("the body is longer than its announced length");
-  plan_.advance(std::move(piece.bytes), [this](Slice&& bytes) { exchange_->send_body(std::move(bytes)); });
-  return !piece.is_last || !plan_.is_whole() || accept_end();
+  range_cursor_.advance(std::move(piece.bytes),
+                        [this](SharedBytes&& bytes) { exchange_->send_body(std::move(bytes)); });
+  return !piece.is_last || !range_cursor_.is_whole_body() || handle_end_of_body();
 }
 
-bool BodyWriter::accept_end() {
-  if (!plan_.is_whole() || (length_ && plan_.wanted().begin != *length_)) [[unlikely]]
+bool BodyWriter::handle_end_of_body() {
+  if (!range_cursor_.is_whole_body() || (length_ && range_cursor_.remaining_range().begin != *length_))
+      [[unlikely]]
     return abort("the body is shorter than its announced length");
-  plan_.end_whole();
+  range_cursor_.mark_end_of_body();
   return true;
 }
 
 BodyWriter::Progress BodyWriter::wait_for_queue(std::size_t limit_bytes) {
   // A long queue is refilled in large steps.
-  exchange_->wait_for_room(std::min(limit_bytes, http::Exchange::kHighWater / 4));
+  exchange_->notify_when_drained_to(std::min(limit_bytes, http::Exchange::kHighWater / 4));
   return Progress::kWaiting;
 }
 
@@ -69,7 +71,7 @@ bool BodyWriter::abort_misplaced(const BodyRead& piece) {
   BUG_COUNT();
   return abort("internal error: the source returned " + std::to_string(piece.bytes.size) +
                " bytes at offset " + std::to_string(piece.offset) + " for offset " +
-               std::to_string(plan_.wanted().begin));
+               std::to_string(range_cursor_.remaining_range().begin));
 }
 
 // Only a reset tells the client that the announced body is incomplete.
@@ -83,14 +85,17 @@ bool BodyWriter::abort(std::string_view error) {
 bool BodyWriter::on_stalled(std::int64_t duration_ms) {
   if (state_ != State::kWriting && state_ != State::kComplete) return true;
   const std::size_t queued = exchange_->queued_bytes();
-  const std::uint64_t rewindable = length_ ? plan_.rewindable(queued - std::min(queued, kCommittedBytes)) : 0;
-  const Release release = source_->release({duration_ms, queued, state_ == State::kComplete,
-                                            plan_.is_multipart(), plan_.offset_after_rewind(rewindable)});
-  if (release == Release::kFail) return abort(source_->error());
-  if (release == Release::kKeep) return true;
+  const std::uint64_t rewindable =
+      length_ ? range_cursor_.rewindable_bytes(queued - std::min(queued, kCommittedBytes)) : 0;
+  const ReleaseAction release =
+      source_->release({duration_ms, queued, state_ == State::kComplete, range_cursor_.is_multipart(),
+                        range_cursor_.offset_after_rewind(rewindable)});
+  if (release == ReleaseAction::kFail) return abort(source_->error());
+  if (release == ReleaseAction::kKeep) return true;
   if (!std::exchange(is_paused_, true)) counters_.add(stats::kStalled);
-  const std::size_t taken = exchange_->take_back(release == Release::kRewind ? rewindable : 0);
-  plan_.rewind(taken);
+  const std::size_t taken =
+      exchange_->withdraw_body_bytes(release == ReleaseAction::kRewind ? rewindable : 0);
+  range_cursor_.rewind(taken);
   if (taken > 0) state_ = State::kWriting;
   return true;
 }

@@ -16,10 +16,10 @@ namespace meridian::edge {
 // and checks the offset of every piece: a misplaced piece aborts the response and counts as a bug.
 class BodyWriter {
  public:
-  explicit BodyWriter(stats::Sheet& counters) : counters_(counters) {}
+  explicit BodyWriter(stats::ThreadCounters& counters) : counters_(counters) {}
 
   // Select ranges here before start().
-  BodyPlan& plan() { return plan_; }
+  BodyRangeCursor& range_cursor() { return range_cursor_; }
   // Call this after the head is sent. `length` is the length of the source's body if the head has a
   // Content-Length.
   void start(http::Exchange& exchange, BodySource& source, std::optional<std::uint64_t> length) {
@@ -43,24 +43,24 @@ class BodyWriter {
 
   const std::string& error() const { return error_; }
   void reset() {
-    plan_.reset();
+    range_cursor_.reset();
     state_ = State::kIdle;
     is_paused_ = false;
   }
 
  private:
   enum class State : std::uint8_t { kIdle, kWriting, kComplete, kAborted };
-  bool accept(BodyRead&& piece);
-  bool accept_end();
+  bool write_piece(BodyRead&& piece);
+  bool handle_end_of_body();
   Progress wait_for_queue(std::size_t limit_bytes);
   [[gnu::cold]] bool abort(std::string_view error);
   [[gnu::cold]] bool abort_misplaced(const BodyRead& piece);
 
-  stats::Sheet& counters_;
+  stats::ThreadCounters& counters_;
   http::Exchange* exchange_ = nullptr;
   BodySource* source_ = nullptr;
   std::optional<std::uint64_t> length_;
-  BodyPlan plan_;
+  BodyRangeCursor range_cursor_;
   State state_ = State::kIdle;
   bool is_paused_ = false;  // memory was released, and the client has read nothing since
   std::string error_;

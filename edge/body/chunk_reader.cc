@@ -4,9 +4,9 @@
 
 namespace meridian::edge {
 
-BodyRead ChunkReader::read(const SsdLarge& body, const ReadRequest& wanted) {
+BodyRead SsdChunkReader::read(const SsdChunkedObject& body, const ReadRequest& wanted) {
   if (wanted.is_poll()) return BodyRead::pending();
-  if (!has(body, wanted.offset)) start(body, wanted.offset / body.chunk_bytes);
+  if (!has_chunk_at(body, wanted.offset)) start(body, wanted.offset / body.chunk_bytes);
   if (state_ != State::kDone) return BodyRead::pending();
   if (chunk_.data == nullptr) {
     clear();
@@ -15,18 +15,18 @@ BodyRead ChunkReader::read(const SsdLarge& body, const ReadRequest& wanted) {
   const std::uint64_t chunk_offset = index_ * body.chunk_bytes;
   BodyRead read = BodyRead::from_block(chunk_, chunk_offset, wanted);
   // Other reads wait for the tier's buffers, so a small piece must not pin a whole buffer in the queue.
-  if (read.bytes.size <= chunk_.size / 4) read.bytes = Slice::copy_of(read.bytes.view());
+  if (read.bytes.size <= chunk_.size / 4) read.bytes = SharedBytes::copy_of(read.bytes.view());
   const bool is_final = wanted.is_last_range && read.end_offset() == wanted.end;
   if (is_final || read.end_offset() == chunk_offset + chunk_.size) clear();
   return read;
 }
 
-void ChunkReader::start(const SsdLarge& body, std::uint64_t index) {
+void SsdChunkReader::start(const SsdChunkedObject& body, std::uint64_t index) {
   clear();
   index_ = index;
   state_ = State::kStarting;
   // A chunk that is still in the write buffer arrives inside the call.
-  SsdRead read = store_.read_body(body, index, [this](Slice chunk) {
+  SsdReadHandle read = store_.read_body(body, index, [this](SharedBytes chunk) {
     chunk_ = std::move(chunk);
     if (std::exchange(state_, State::kDone) == State::kReading) listener_.on_body_ready();
   });
@@ -35,7 +35,7 @@ void ChunkReader::start(const SsdLarge& body, std::uint64_t index) {
   read_ = std::move(read);
 }
 
-void ChunkReader::cancel() {
+void SsdChunkReader::cancel() {
   state_ = State::kIdle;
   read_ = {};
   chunk_ = {};

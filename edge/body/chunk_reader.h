@@ -10,18 +10,18 @@ namespace meridian::edge {
 
 // Reads a body from the SSD tier, one chunk at a time. Holds at most one chunk, and uses it only for reads
 // whose offset lies in it.
-class ChunkReader {
+class SsdChunkReader {
  public:
   static constexpr std::string_view kError = "a part of the body could not be read from the disk";
 
-  ChunkReader(Store& store, BodyListener& listener) : store_(store), listener_(listener) {}
-  ChunkReader(const ChunkReader&) = delete;
-  ChunkReader& operator=(const ChunkReader&) = delete;
+  SsdChunkReader(Store& store, BodyListener& listener) : store_(store), listener_(listener) {}
+  SsdChunkReader(const SsdChunkReader&) = delete;
+  SsdChunkReader& operator=(const SsdChunkReader&) = delete;
 
   // Returns kFailed if the tier has lost the chunk or is too busy to read it.
-  BodyRead read(const SsdLarge& body, const ReadRequest& wanted);
+  BodyRead read(const SsdChunkedObject& body, const ReadRequest& wanted);
   // Returns true if the chunk with this byte has been read or is being read.
-  bool has(const SsdLarge& body, std::uint64_t offset) const {
+  bool has_chunk_at(const SsdChunkedObject& body, std::uint64_t offset) const {
     return state_ != State::kIdle && index_ == offset / body.chunk_bytes;
   }
   // Frees the chunk, or cancels its read.
@@ -31,15 +31,15 @@ class ChunkReader {
 
  private:
   enum class State : std::uint8_t { kIdle, kStarting, kReading, kDone };
-  void start(const SsdLarge& body, std::uint64_t index);
+  void start(const SsdChunkedObject& body, std::uint64_t index);
   void cancel();
 
   Store& store_;
   BodyListener& listener_;
   State state_ = State::kIdle;
   std::uint64_t index_ = 0;
-  SsdRead read_;
-  Slice chunk_;  // empty in kDone: the read has failed
+  SsdReadHandle read_;
+  SharedBytes chunk_;  // empty in kDone: the read has failed
 };
 
 }  // namespace meridian::edge

@@ -10,7 +10,7 @@ namespace {
 
 std::string without_digests(std::string_view trailers) {
   http::FieldList fields;
-  http::parse_block(trailers, fields);
+  http::parse_header_block(trailers, fields);
   std::string others;
   for (const http::Field& field : fields) {
     if (!is_digest_field(field)) http::append_field(others, field.name, field.value);
@@ -26,12 +26,12 @@ BodyRead EncodingSource::read(const ReadRequest& wanted) {
     // The trailers arrive with this request's own end of input, even if another request was ahead.
     if (has_all_output_) return has_all_input_ ? BodyRead::end(output_bytes_) : BodyRead::pending();
     if (wanted.is_poll()) return BodyRead::pending();
-    if (!form_->has(output_pieces_)) break;
+    if (!variant_->has_piece(output_pieces_)) break;
     BodyRead piece = take_output();
     if (!piece.has_data() || piece.bytes.size > 0) return piece;
   }
   if (has_input_to_encode() && !std::exchange(is_encoding_, true))
-    context_.loop().at_end_of_turn(callback(&EncodingSource::encode));
+    context_.loop().at_end_of_iteration(guarded_callback(&EncodingSource::encode));
   return BodyRead::pending();
 }
 
@@ -62,7 +62,7 @@ bool EncodingSource::read_input(bool is_poll) {
 }
 
 BodyRead EncodingSource::take_output() {
-  StreamedForm::Piece piece = form_->take(output_pieces_++);
+  StreamingVariant::Piece piece = variant_->read_piece(output_pieces_++);
   if (!piece.coded) {
     error_ = "there was no memory to compress the body";
     return BodyRead::failed();
@@ -72,22 +72,22 @@ BodyRead EncodingSource::take_output() {
   const std::uint64_t offset = std::exchange(output_bytes_, output_bytes_ + piece.coded->size);
   has_all_output_ = piece.is_last;
   if (has_all_output_)
-    context_.sheet().add_n(stats::kCompressionSaved,
-                           encoded_bytes_ - std::min(encoded_bytes_, output_bytes_));
+    context_.counters().add_n(stats::kCompressionSaved,
+                              encoded_bytes_ - std::min(encoded_bytes_, output_bytes_));
   return {BodyRead::Status::kData, has_all_output_ && has_all_input_, offset, *std::move(piece.coded)};
 }
 
 void EncodingSource::encode() {
   // Another request that shares the form may have made the piece since this call was scheduled.
-  if (has_all_output_ || form_->has(output_pieces_) || !has_input_to_encode()) return wake();
-  if (!form_->is_making()) {
+  if (has_all_output_ || variant_->has_piece(output_pieces_) || !has_input_to_encode()) return wake();
+  if (!variant_->is_compressing()) {
     const std::uint64_t pending_bytes = input_bytes_ - pending_offset_;
     std::string plain;
     plain.reserve(std::min<std::uint64_t>(pending_bytes, kPieceBytes));
-    for (const Slice& part : pending_) plain.append(part.view().substr(0, kPieceBytes - plain.size()));
-    form_->make(std::move(plain), has_all_input_ && pending_bytes <= kPieceBytes);
+    for (const SharedBytes& part : pending_) plain.append(part.view().substr(0, kPieceBytes - plain.size()));
+    variant_->compress_next_piece(std::move(plain), has_all_input_ && pending_bytes <= kPieceBytes);
   }
-  form_->await(callback(&EncodingSource::wake));
+  variant_->wait_for_piece(guarded_callback(&EncodingSource::wake));
 }
 
 void EncodingSource::wake() {
@@ -95,7 +95,7 @@ void EncodingSource::wake() {
   listener_.on_body_ready();
 }
 
-std::function<void()> EncodingSource::callback(void (EncodingSource::*function)()) {
+std::function<void()> EncodingSource::guarded_callback(void (EncodingSource::*function)()) {
   return [this, function, alive = std::weak_ptr<bool>(alive_)] {
     if (!alive.expired()) (this->*function)();
   };
@@ -106,20 +106,20 @@ void EncodingSource::discard_encoded_input() {
   while (pending_offset_ < encoded_bytes_ && next != pending_.end()) {
     const std::size_t bytes = std::min<std::uint64_t>(encoded_bytes_ - pending_offset_, next->size);
     pending_offset_ += bytes;
-    *next = next->sub(bytes, next->size - bytes);
+    *next = next->subrange(bytes, next->size - bytes);
     if (next->size == 0) ++next;
   }
   pending_.erase(pending_.begin(), next);
 }
 
-Release EncodingSource::release(const Stall& stall) {
-  if (has_all_input_) return Release::kKeep;
-  Stall of_input = stall;
+ReleaseAction EncodingSource::release(const ClientStall& stall) {
+  if (has_all_input_) return ReleaseAction::kKeep;
+  ClientStall of_input = stall;
   of_input.resume_offset = input_bytes_;
-  const Release release = input_.release(of_input);
-  if (release == Release::kKeep || release == Release::kFail) return release;
-  for (Slice& piece : pending_) piece = Slice::copy_of(piece.view());
-  return Release::kCopy;
+  const ReleaseAction release = input_.release(of_input);
+  if (release == ReleaseAction::kKeep || release == ReleaseAction::kFail) return release;
+  for (SharedBytes& piece : pending_) piece = SharedBytes::copy_of(piece.view());
+  return ReleaseAction::kCopy;
 }
 
 }  // namespace meridian::edge

@@ -25,12 +25,12 @@ class EncodingSource final : public BodySource {
 
   // Other requests may share `form`.
   EncodingSource(LoopContext& context, BodyListener& listener, BodySource& input,
-                 std::shared_ptr<StreamedForm> form)
-      : context_(context), listener_(listener), input_(input), form_(std::move(form)) {}
+                 std::shared_ptr<StreamingVariant> variant)
+      : context_(context), listener_(listener), input_(input), variant_(std::move(variant)) {}
 
   BodyRead read(const ReadRequest& wanted) override;
   QueueLimits limits() const override { return {QueueLimits::kChunkedBytes}; }
-  Release release(const Stall& stall) override;
+  ReleaseAction release(const ClientStall& stall) override;
   std::string_view trailers() const override { return trailers_; }
   std::string error() const override { return error_.empty() ? input_.error() : error_; }
 
@@ -40,15 +40,15 @@ class EncodingSource final : public BodySource {
   bool has_input_to_encode() const { return !pending_.empty() || has_all_input_; }
   void encode();
   void discard_encoded_input();
-  std::function<void()> callback(void (EncodingSource::*function)());
+  std::function<void()> guarded_callback(void (EncodingSource::*function)());
   void wake();
 
   LoopContext& context_;
   BodyListener& listener_;
   BodySource& input_;
-  const std::shared_ptr<StreamedForm> form_;
+  const std::shared_ptr<StreamingVariant> variant_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::vector<Slice> pending_;  // input that no output piece covers yet
+  std::vector<SharedBytes> pending_;  // input that no output piece covers yet
   std::uint64_t pending_offset_ = 0;
   std::uint64_t input_bytes_ = 0;
   std::uint64_t encoded_bytes_ = 0;  // of input; exceeds input_bytes_ if another request is ahead

@@ -8,9 +8,9 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
   if (failure_ != Failure::kNone) return BodyRead::failed();
   if (wanted.offset < base_) return fail(Failure::kDropped);
   fill_.seek(wanted.offset - base_);
-  Slice piece;
-  const FanoutBuffer::Progress progress = fill_.read(&piece, wanted.is_poll() ? 0 : 1);
-  if (progress.is_in_backing) return read_backing(wanted);
+  SharedBytes piece;
+  const FanoutBuffer::ReadResult progress = fill_.read(&piece, wanted.is_poll() ? 0 : 1);
+  if (progress.is_in_backing) return read_from_ssd(wanted);
   chunks_.clear();
   if (progress.pieces > 0) {
     const std::uint64_t offset = base_ + fill_.offset() - piece.size;
@@ -22,14 +22,14 @@ BodyRead FillSource::read(const ReadRequest& wanted) {
   return fail(progress.is_dropped ? Failure::kDropped : Failure::kBroken);
 }
 
-BodyRead FillSource::read_backing(const ReadRequest& wanted) {
+BodyRead FillSource::read_from_ssd(const ReadRequest& wanted) {
   const Ref<const RefCounted> backing = fill_.fill().body().backing();
   // The producer, on another thread, may have given up the disk just now.
   if (!backing) return read(wanted);
   ReadRequest in_fill = wanted;
   in_fill.offset -= base_;
   in_fill.end -= base_;
-  BodyRead piece = chunks_.read(static_cast<const DetachedBody&>(*backing).large(), in_fill);
+  BodyRead piece = chunks_.read(static_cast<const DetachedBody&>(*backing).ssd_object(), in_fill);
   piece.offset += base_;
   return piece.status == BodyRead::Status::kFailed ? fail(Failure::kDisk) : piece;
 }
@@ -46,15 +46,15 @@ QueueLimits FillSource::limits() const {
   return {is_small ? QueueLimits::kCopyBytes : QueueLimits::kPrivateBytes};
 }
 
-Release FillSource::release(const Stall& stall) {
+ReleaseAction FillSource::release(const ClientStall& stall) {
   if (fill_.fill().body().backing()) {
     // A running read is cancelled too: it may be waiting for the buffers that this client's queue pins.
     chunks_.clear();
-    return Release::kRewind;
+    return ReleaseAction::kRewind;
   }
-  if (!fill_.drop_if_blocking(stall.is_long())) return Release::kKeep;
+  if (!fill_.drop_if_blocking(stall.is_long())) return ReleaseAction::kKeep;
   failure_ = Failure::kDropped;
-  return Release::kRewind;
+  return ReleaseAction::kRewind;
 }
 
 std::string_view FillSource::trailers() const {
@@ -64,7 +64,7 @@ std::string_view FillSource::trailers() const {
 
 std::string FillSource::error() const {
   if (failure_ == Failure::kBroken) return fill_.fill().error().context;
-  if (failure_ == Failure::kDisk) return std::string(ChunkReader::kError);
+  if (failure_ == Failure::kDisk) return std::string(SsdChunkReader::kError);
   return "the client was too slow for a shared fetch, and the edge cannot identify the response to fetch the "
          "rest";
 }

@@ -22,7 +22,7 @@ class FillSource final : public BodySource {
 
   BodyRead read(const ReadRequest& wanted) override;
   QueueLimits limits() const override;
-  Release release(const Stall& stall) override;
+  ReleaseAction release(const ClientStall& stall) override;
   std::string_view trailers() const override;
   std::string error() const override;
 
@@ -35,12 +35,12 @@ class FillSource final : public BodySource {
   Failure failure() const { return failure_; }
 
  private:
-  BodyRead read_backing(const ReadRequest& wanted);
+  BodyRead read_from_ssd(const ReadRequest& wanted);
   BodyRead fail(Failure failure);
 
   FillSubscription& fill_;
   const std::uint64_t base_;
-  ChunkReader chunks_;
+  SsdChunkReader chunks_;
   Failure failure_ = Failure::kNone;
 };
 

@@ -9,7 +9,7 @@ BodyRead MemorySource::read(const ReadRequest& wanted) {
     piece_ = 0;
     piece_offset_ = base_;
   }
-  Slice piece = object_->piece(piece_);
+  SharedBytes piece = object_->piece(piece_);
   while (piece_offset_ + piece.size <= wanted.offset) {
     piece_offset_ += piece.size;
     piece = object_->piece(++piece_);

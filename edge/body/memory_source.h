@@ -19,7 +19,7 @@ class MemorySource final : public BodySource {
   BodyRead read(const ReadRequest& wanted) override;
   // The queue only refers to the object, so a long queue costs no memory and saves system calls.
   QueueLimits limits() const override { return {std::size_t{1} << 20U}; }
-  Release release(const Stall&) override { return Release::kKeep; }
+  ReleaseAction release(const ClientStall&) override { return ReleaseAction::kKeep; }
 
   const Ref<const Object>& object() const { return object_; }
   bool contains(std::uint64_t offset) const { return offset >= base_ && offset < end(); }

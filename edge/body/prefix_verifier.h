@@ -30,7 +30,7 @@ class PrefixVerifier {
 
   const std::vector<PrefixDigest> digests_;
   std::size_t next_digest_ = 0;
-  RunningHash hash_;
+  IncrementalHash hash_;
   std::uint64_t hashed_bytes_ = 0;
   BodyRead held_;
   bool has_mismatch_ = false;

@@ -11,10 +11,11 @@ constexpr std::uint64_t kRestAlignmentBytes = std::uint64_t{4} << 20U;
 
 }  // namespace
 
-RestFinder::RestFinder(const SourceContext& context)
+ReplacementSourceFinder::ReplacementSourceFinder(const BodySourceContext& context)
     : context_(context), retry_timer_(context.loop.loop(), [this] { context_.listener.on_body_ready(); }) {}
 
-RestFinder::Found RestFinder::find(const BodyIdentity& identity, const ReadRequest& wanted) {
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::find(const BodyIdentity& identity,
+                                                                  const ReadRequest& wanted) {
   if (phase_ == Phase::kIdle) {
     if (wanted.is_poll() || retry_timer_.armed()) return {};
     context_.rest.restart_lookup();
@@ -27,29 +28,29 @@ RestFinder::Found RestFinder::find(const BodyIdentity& identity, const ReadReque
     if (*stored && identity.matches(**stored, context_.loop.name(), context_.loop.now_s()) &&
         is_readable(**stored, is_partial)) {
       phase_ = Phase::kIdle;
-      return {Found::Kind::kObject, *std::move(stored), is_partial};
+      return {FindResult::Kind::kObject, *std::move(stored), is_partial};
     }
     fetch(identity, wanted.offset);
   }
   return check_fetch(identity, wanted.offset);
 }
 
-bool RestFinder::is_readable(const Object& object, bool& is_partial) const {
+bool ReplacementSourceFinder::is_readable(const Object& object, bool& is_partial) const {
   if (object.detached_body() == nullptr) return true;
   const Store& store = context_.loop.store();
   is_partial = !store.has_body(object);
-  return is_partial ? context_.slices.can_fetch(object) : !store.disk_hangs();
+  return is_partial ? context_.slices.can_fetch(object) : !store.is_disk_stalled();
 }
 
-void RestFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
+void ReplacementSourceFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
   if (retry_until_ms_ == 0) {
     const std::optional<config::SsdConfig>& ssd = context_.rest.config().cache.ssd;
     retry_until_ms_ = context_.loop.loop().now_ms() + (ssd ? *ssd : config::SsdConfig()).stall_timeout_ms;
   }
-  RestSupplier::Fetch fetch;
+  RemainderSupplier::FetchParams fetch;
   fetch.validator = identity.validator();
   fetch.is_range = identity.allows_ranges();
-  fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share();
+  fetch.is_shared = !must_fetch_alone_ && context_.rest.may_share_fetch();
   if (fetch.is_range) {
     fetch.skip = fetch.is_shared ? offset % kRestAlignmentBytes : 0;
     fetch.begin = offset - fetch.skip;
@@ -59,7 +60,8 @@ void RestFinder::fetch(const BodyIdentity& identity, std::uint64_t offset) {
   context_.rest.subscribe(fetch);
 }
 
-RestFinder::Found RestFinder::check_fetch(const BodyIdentity& identity, std::uint64_t offset) {
+ReplacementSourceFinder::FindResult ReplacementSourceFinder::check_fetch(const BodyIdentity& identity,
+                                                                         std::uint64_t offset) {
   FillSubscription& fill = context_.fill;
   const Fill::Result result = fill.view().result;
   if (result == Fill::Result::kPending) return {};
@@ -71,15 +73,15 @@ RestFinder::Found RestFinder::check_fetch(const BodyIdentity& identity, std::uin
   }
   phase_ = Phase::kIdle;
   if (result == Fill::Result::kFailed)
-    return {schedule_retry() ? Found::Kind::kPending : Found::Kind::kFailed};
-  const auto base = identity.match(fill.fill().head(), fetch_begin_, context_.loop.now_s());
-  if (!base) return {Found::Kind::kFailed};
+    return {schedule_retry() ? FindResult::Kind::kPending : FindResult::Kind::kFailed};
+  const auto base = identity.match_refetched_head(fill.fill().head(), fetch_begin_, context_.loop.now_s());
+  if (!base) return {FindResult::Kind::kFailed};
   retry_until_ms_ = 0;
-  return {Found::Kind::kFill, {}, false, *base};
+  return {FindResult::Kind::kFill, {}, false, *base};
 }
 
 // An origin without a free connection may have one soon, and this client has already waited anyway.
-bool RestFinder::schedule_retry() {
+bool ReplacementSourceFinder::schedule_retry() {
   const ErrorCode code = context_.fill.fill().error().code;
   const bool is_temporary = code == ErrorCode::kRefused || code == ErrorCode::kUnavailable;
   if (!is_temporary || context_.loop.loop().now_ms() >= retry_until_ms_) return false;
@@ -88,7 +90,7 @@ bool RestFinder::schedule_retry() {
   return true;
 }
 
-std::string RestFinder::error() const {
+std::string ReplacementSourceFinder::error() const {
   const Fill& fill = context_.fill.fill();
   return fill.view().result == Fill::Result::kFailed ? fill.error().context : std::string(kMismatch);
 }

@@ -16,7 +16,7 @@
 namespace meridian::edge {
 
 // Repeats the lookup and the fetch of a request whose response has already started.
-class RestSupplier {
+class RemainderSupplier {
  public:
   virtual const config::EdgeConfig& config() const = 0;
   // Returns the key of the request's response if it has no variants.
@@ -29,8 +29,8 @@ class RestSupplier {
   virtual std::optional<Ref<const Object>> find_stored() = 0;
 
   // Returns true if the request may share a fetch of the rest with other requests.
-  virtual bool may_share() const = 0;
-  struct Fetch {
+  virtual bool may_share_fetch() const = 0;
+  struct FetchParams {
     std::string_view validator;
     bool is_range = false;    // ask for the bytes from `begin` on, with If-Range
     std::uint64_t begin = 0;  // 0 unless is_range
@@ -38,27 +38,27 @@ class RestSupplier {
     bool is_shared = false;
   };
   // Subscribes the request to a running or new fetch.
-  virtual void subscribe(const Fetch& fetch) = 0;
+  virtual void subscribe(const FetchParams& fetch) = 0;
 
  protected:
-  ~RestSupplier() = default;
+  ~RemainderSupplier() = default;
 };
 
 // The objects that the body sources of one request use. All of them outlive the sources.
-struct SourceContext {
+struct BodySourceContext {
   LoopContext& loop;
   BodyListener& listener;
   FillSubscription& fill;  // progress of its fill must wake `listener`
   SliceSupplier& slices;
-  RestSupplier& rest;
+  RemainderSupplier& rest;
 };
 
 // Finds a new source for a body whose first source is gone: a stored copy, or else a new fetch.
-class RestFinder {
+class ReplacementSourceFinder {
  public:
-  explicit RestFinder(const SourceContext& context);
+  explicit ReplacementSourceFinder(const BodySourceContext& context);
 
-  struct Found {
+  struct FindResult {
     enum class Kind : std::uint8_t { kPending, kObject, kFill, kFailed };
     Kind kind = Kind::kPending;
     Ref<const Object> object = {};  // kObject
@@ -66,7 +66,7 @@ class RestFinder {
     std::uint64_t base = 0;         // kFill: the offset at which the subscribed fill starts
   };
   // Continues the search for the bytes from `wanted.offset` on. A poll does not start a search.
-  Found find(const BodyIdentity& identity, const ReadRequest& wanted);
+  FindResult find(const BodyIdentity& identity, const ReadRequest& wanted);
   // Returns the cause of kFailed.
   std::string error() const;
   static constexpr std::string_view kMismatch = "the origin's second response does not match the first";
@@ -75,10 +75,10 @@ class RestFinder {
   enum class Phase : std::uint8_t { kIdle, kLookup, kFetch };
   bool is_readable(const Object& object, bool& is_partial) const;
   void fetch(const BodyIdentity& identity, std::uint64_t offset);
-  Found check_fetch(const BodyIdentity& identity, std::uint64_t offset);
+  FindResult check_fetch(const BodyIdentity& identity, std::uint64_t offset);
   bool schedule_retry();
 
-  const SourceContext context_;
+  const BodySourceContext context_;
   Phase phase_ = Phase::kIdle;
   std::uint64_t fetch_begin_ = 0;
   bool must_fetch_alone_ = false;

@@ -18,14 +18,15 @@ constexpr std::int64_t kStableTtlS = 60;
 Ref<const Object> object_of_fill(Fill& fill, std::string_view key, std::string_view via_name) {
   const FillHead& head = fill.head();
   ObjectMeta meta = head.meta;
-  const std::string packed = pack_head(head.block, head.own, via_name, meta);
+  const std::string packed = encode_stored_head(head.block, head.edge_fields, via_name, meta);
   const Ref<const RefCounted> backing = fill.body().backing();
   if (!backing) return Object::make_large(key, meta, packed, fill.body().retained_pieces());
-  SsdLarge large = static_cast<const DetachedBody&>(*backing).large();
+  SsdChunkedObject large = static_cast<const DetachedBody&>(*backing).ssd_object();
   const std::uint64_t length = fill.body().size();
   large.length = length;
-  return Object::make_detached(key, meta, packed, length,
-                               DetachedBody::of(std::make_shared<const SsdLarge>(std::move(large))));
+  return Object::make_detached(
+      key, meta, packed, length,
+      DetachedBody::create(std::make_shared<const SsdChunkedObject>(std::move(large))));
 }
 
 }  // namespace
@@ -63,7 +64,7 @@ void ResumingSource::reset() {
 
 BodyRead ResumingSource::read(const ReadRequest& wanted) {
   BodyRead piece = resumption_ ? read_resumed(wanted) : current_->read(wanted);
-  if (piece.status == BodyRead::Status::kFailed && replace_failed(wanted.offset)) piece = read(wanted);
+  if (piece.status == BodyRead::Status::kFailed && replace_failed_source(wanted.offset)) piece = read(wanted);
   return piece;
 }
 
@@ -87,16 +88,16 @@ BodyRead ResumingSource::read_resumed(const ReadRequest& wanted) {
 BodyRead ResumingSource::read_replacement(const ReadRequest& wanted) {
   Resumption& resumption = *resumption_;
   if (current_ == nullptr) {
-    RestFinder::Found found = resumption.finder.find(resumption.identity, wanted);
+    ReplacementSourceFinder::FindResult found = resumption.finder.find(resumption.identity, wanted);
     switch (found.kind) {
-      case RestFinder::Found::Kind::kPending:
+      case ReplacementSourceFinder::FindResult::Kind::kPending:
         return BodyRead::pending();
-      case RestFinder::Found::Kind::kFailed:
+      case ReplacementSourceFinder::FindResult::Kind::kFailed:
         return fail_resumed(resumption.finder.error());
-      case RestFinder::Found::Kind::kObject:
+      case ReplacementSourceFinder::FindResult::Kind::kObject:
         open(std::move(found.object), found.is_partial ? Kind::kPartial : Kind::kComplete);
         break;
-      case RestFinder::Found::Kind::kFill:
+      case ReplacementSourceFinder::FindResult::Kind::kFill:
         current_ =
             &source_.emplace<FillSource>(context_.loop.store(), context_.listener, context_.fill, found.base);
         if (resumption.identity.validator().empty())
@@ -106,7 +107,7 @@ BodyRead ResumingSource::read_replacement(const ReadRequest& wanted) {
   }
   if (!resumption.verifier) return current_->read(wanted);
   BodyRead piece = resumption.verifier->read(*current_, wanted);
-  return resumption.verifier->has_mismatch() ? fail_resumed(RestFinder::kMismatch) : piece;
+  return resumption.verifier->has_mismatch() ? fail_resumed(ReplacementSourceFinder::kMismatch) : piece;
 }
 
 BodyRead ResumingSource::fail_resumed(std::string_view cause) {
@@ -118,7 +119,7 @@ BodyRead ResumingSource::fail_resumed(std::string_view cause) {
 // --- failures
 
 // Returns true if the read can be repeated with another source.
-bool ResumingSource::replace_failed(std::uint64_t offset) {
+bool ResumingSource::replace_failed_source(std::uint64_t offset) {
   if (!error_.empty()) return false;
   if (const SsdSource* const ssd = std::get_if<SsdSource>(&source_))
     return replace_lost_chunk(ssd->object(), offset + (resumption_ ? resumption_->shift : 0));
@@ -132,7 +133,7 @@ bool ResumingSource::replace_failed(std::uint64_t offset) {
 bool ResumingSource::leave_dropped_fill() {
   if (!resumption_) {
     std::optional<BodyIdentity> identity =
-        BodyIdentity::of(context_.fill.fill().head(), context_.loop.now_s());
+        BodyIdentity::from_response(context_.fill.fill().head(), context_.loop.now_s());
     if (!identity || (identity->validator().empty() && !context_.fill.digest())) return false;
     resumption_ = std::make_unique<Resumption>(context_, *std::move(identity));
   }
@@ -141,11 +142,11 @@ bool ResumingSource::leave_dropped_fill() {
     // The client may have bytes from each source, so each source adds its digest. A source that has matched a
     // digest of the whole body needs none.
     if (const std::optional<PrefixDigest>& digest = context_.fill.digest())
-      identity.add(*digest);
+      identity.add_digest(*digest);
     else if (identity.digests().back().bytes < resumption_->length || !resumption_->verifier->is_verified())
       return false;
   }
-  context_.loop.sheet().add(stats::kLeftBehind);
+  context_.loop.counters().add(stats::kLeftBehind);
   close();
   return true;
 }
@@ -154,7 +155,7 @@ bool ResumingSource::leave_dropped_fill() {
 bool ResumingSource::switch_to_partial_object() {
   const FillHead& head = context_.fill.fill().head();
   const std::int64_t now_s = context_.loop.now_s();
-  std::optional<BodyIdentity> identity = BodyIdentity::of(head, now_s);
+  std::optional<BodyIdentity> identity = BodyIdentity::from_response(head, now_s);
   if (!identity || !identity->allows_ranges() || !identity->part_length()) return false;
   const std::string key = head.variant.empty() ? context_.rest.entry_key() : head.variant;
   Ref<const Object> object = context_.loop.store().find(hash_of_key(key), key);
@@ -176,21 +177,21 @@ bool ResumingSource::replace_lost_chunk(Ref<const Object> object, std::uint64_t 
   // A busy disk has lost nothing. But Store::has_body() only samples a large body, so an object that really
   // lacks this chunk must be removed, or it would cut the next response too.
   Store& store = context_.loop.store();
-  if (!store.has_chunk_at(*object, offset)) store.remove_if(*object);
+  if (!store.has_chunk_at(*object, offset)) store.remove_if_current(*object);
   return false;
 }
 
 // --- stalled clients
 
-Release ResumingSource::release(const Stall& stall) {
-  if (current_ == nullptr) return Release::kKeep;
+ReleaseAction ResumingSource::release(const ClientStall& stall) {
+  if (current_ == nullptr) return ReleaseAction::kKeep;
   if (std::holds_alternative<FillSource>(source_) && !resumption_) switch_to_fill_result();
   if (const MemorySource* const memory = std::get_if<MemorySource>(&source_))
     return release_object(*memory->object(), stall);
-  const Release release = current_->release(stall);
+  const ReleaseAction release = current_->release(stall);
   const FillSource* const fill = std::get_if<FillSource>(&source_);
   const bool is_dropped = fill != nullptr && fill->failure() == FillSource::Failure::kDropped;
-  return is_dropped && !leave_dropped_fill() ? Release::kKeep : release;
+  return is_dropped && !leave_dropped_fill() ? ReleaseAction::kKeep : release;
 }
 
 // The buffer of a complete fill stays in memory only for its remaining readers. An object can be released.
@@ -207,53 +208,54 @@ void ResumingSource::switch_to_fill_result() {
   open(std::move(object), Kind::kComplete);
 }
 
-Release ResumingSource::release_object(const Object& object, const Stall& stall) {
-  if (object.body_size() <= QueueLimits::kCopyBytes || context_.loop.store().holds(object))
-    return Release::kKeep;
+ReleaseAction ResumingSource::release_object(const Object& object, const ClientStall& stall) {
+  if (object.body_size() <= QueueLimits::kCopyBytes || context_.loop.store().holds_instance(object))
+    return ReleaseAction::kKeep;
   if (stall.is_finished && stall.queued_bytes <= QueueLimits::kCopyBytes) {
     close();
-    return Release::kCopy;
+    return ReleaseAction::kCopy;
   }
   if (is_edge_made_) {
-    if (hold(object)) return Release::kKeep;
+    if (charge_to_budget(object)) return ReleaseAction::kKeep;
     error_ = "the client stopped reading, and there was no memory to hold its response";
-    return Release::kFail;
+    return ReleaseAction::kFail;
   }
   std::optional<BodyIdentity> identity =
-      BodyIdentity::of(object, context_.loop.name(), context_.loop.now_s());
-  if (!identity || !can_read_again(object, *identity, stall)) return Release::kKeep;
+      BodyIdentity::from_response(object, context_.loop.name(), context_.loop.now_s());
+  if (!identity || !can_read_again(object, *identity, stall)) return ReleaseAction::kKeep;
   // The digest of the whole body would reveal a changed body only after most of it has been sent.
-  identity->add_prefix(object, stall.resume_offset);
+  identity->add_prefix_digest(object, stall.resume_offset);
   if (resumption_)
     resumption_->identity = *std::move(identity);
   else
     resumption_ = std::make_unique<Resumption>(context_, *std::move(identity));
   close();
-  return Release::kRewind;
+  return ReleaseAction::kRewind;
 }
 
 // Decides about an object that RAM has evicted or replaced. A replaced body exists nowhere else, so it is
 // held as long as the budget allows.
-bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& identity, const Stall& stall) {
+bool ResumingSource::can_read_again(const Object& object, const BodyIdentity& identity,
+                                    const ClientStall& stall) {
   Store& store = context_.loop.store();
   const std::int64_t now_s = context_.loop.now_s();
   // Without a validator, each range would need its own fetch of the whole body.
   const bool is_hard_to_fetch =
       stall.has_several_ranges || is_unrepeatable_encoding(StoredFields(object, context_.loop.name()).get());
-  if (identity.validator().empty() && is_hard_to_fetch && hold(object)) return false;
+  if (identity.validator().empty() && is_hard_to_fetch && charge_to_budget(object)) return false;
   const std::uint64_t hash = object.key_hash();
   if (const Ref<const Object> stored = store.find(hash, object.key()))
-    return identity.matches(*stored, context_.loop.name(), now_s) || !hold(object);
-  const bool is_stable = times_of(object.meta()).ttl_at(now_s) >= kStableTtlS;
-  return stall.is_long() || (is_stable && store.may_recall(hash));
+    return identity.matches(*stored, context_.loop.name(), now_s) || !charge_to_budget(object);
+  const bool is_stable = stored_times(object.meta()).ttl_at(now_s) >= kStableTtlS;
+  return stall.is_long() || (is_stable && store.may_be_in_cold_tier(hash));
 }
 
 // Charges the object to the budget for slow readers. Returns false if that budget is exhausted.
-bool ResumingSource::hold(const Object& object) {
+bool ResumingSource::charge_to_budget(const Object& object) {
   if (!budget_) {
     budget_.emplace(context_.loop.fill_bytes(),
                     context_.rest.config().cache.fill_bytes / SlowReaderBudget::kShare);
-    budget_->hold(object.body_size());
+    budget_->set_held_bytes(object.body_size());
   }
   return !budget_->is_exhausted();
 }

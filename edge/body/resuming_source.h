@@ -24,7 +24,7 @@ namespace meridian::edge {
 // after reset(), and allocates nothing until a source is replaced.
 class ResumingSource final : public BodySource {
  public:
-  explicit ResumingSource(const SourceContext& context) : context_(context) {}
+  explicit ResumingSource(const BodySourceContext& context) : context_(context) {}
 
   enum class Kind : std::uint8_t {
     kComplete,
@@ -39,7 +39,7 @@ class ResumingSource final : public BodySource {
   QueueLimits limits() const override {
     return current_ != nullptr ? current_->limits() : QueueLimits{QueueLimits::kPrivateBytes};
   }
-  Release release(const Stall& stall) override;
+  ReleaseAction release(const ClientStall& stall) override;
   std::string_view trailers() const override;
   std::string error() const override;
 
@@ -55,29 +55,29 @@ class ResumingSource final : public BodySource {
  private:
   // The state of a body that has lost its first source.
   struct Resumption {
-    Resumption(const SourceContext& context, BodyIdentity first)
+    Resumption(const BodySourceContext& context, BodyIdentity first)
         : identity(std::move(first)), finder(context) {}
     BodyIdentity identity;
     // The response's body is `length` bytes at `shift` of the whole representation, which later sources hold.
     const std::uint64_t shift = identity.part_offset();
     const std::uint64_t length = identity.part_length().value_or(UINT64_MAX);
-    RestFinder finder;
+    ReplacementSourceFinder finder;
     std::optional<PrefixVerifier> verifier;
   };
 
   BodyRead read_resumed(const ReadRequest& wanted);
   BodyRead read_replacement(const ReadRequest& wanted);
-  bool replace_failed(std::uint64_t offset);
+  bool replace_failed_source(std::uint64_t offset);
   bool leave_dropped_fill();
   bool switch_to_partial_object();
   bool replace_lost_chunk(Ref<const Object> object, std::uint64_t offset);
   void switch_to_fill_result();
-  Release release_object(const Object& object, const Stall& stall);
-  bool can_read_again(const Object& object, const BodyIdentity& identity, const Stall& stall);
-  bool hold(const Object& object);
+  ReleaseAction release_object(const Object& object, const ClientStall& stall);
+  bool can_read_again(const Object& object, const BodyIdentity& identity, const ClientStall& stall);
+  bool charge_to_budget(const Object& object);
   BodyRead fail_resumed(std::string_view cause);
 
-  const SourceContext context_;
+  const BodySourceContext context_;
   std::variant<std::monostate, MemorySource, SsdSource, FillSource, SliceSource> source_;
   BodySource* current_ = nullptr;  // the member of source_
   bool is_edge_made_ = false;

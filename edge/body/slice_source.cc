@@ -6,7 +6,7 @@ namespace meridian::edge {
 
 bool needs_own_fetch(const FillSubscription& fill) {
   if (fill.is_leader()) return false;
-  const Fill::View view = fill.view();
+  const Fill::Status view = fill.view();
   // The fetch may have failed between the lookup and the subscription.
   const bool joined_too_late =
       view.result == Fill::Result::kShared && view.body == BodyState::kBroken && fill.offset() == 0;
@@ -33,11 +33,11 @@ BodyRead SliceSource::read(const ReadRequest& wanted) {
 
 std::optional<BodyRead> SliceSource::read_stored(const ReadRequest& wanted) {
   Store& store = context_.store();
-  const SsdLarge& large = Store::large_of(*object_);
+  const SsdChunkedObject& large = Store::ssd_object_of(*object_);
   if (ram_slice_ && !ram_slice_->contains(wanted.offset)) ram_slice_.reset();
-  if (!ram_slice_ && !chunks_.has(large, wanted.offset)) {
+  if (!ram_slice_ && !chunks_.has_chunk_at(large, wanted.offset)) {
     chunks_.clear();
-    const Span slice = supplier_.grid(*object_).around(wanted.offset);
+    const ByteSpan slice = supplier_.slice_grid(*object_).slice_containing(wanted.offset);
     Ref<const Object> in_ram = store.find_slice(*object_, slice.begin);
     const bool is_lost = lost_offset_ / large.chunk_bytes == wanted.offset / large.chunk_bytes;
     if (in_ram && wanted.offset < slice.begin + in_ram->body_size())
@@ -58,10 +58,10 @@ std::optional<BodyRead> SliceSource::read_fetched(const ReadRequest& wanted) {
   if (result == Fill::Result::kPending) return BodyRead::pending();
   if (result == Fill::Result::kFailed) return fail();
   if (needs_own_fetch(fill_)) {
-    supplier_.leave_shared();
+    supplier_.leave_shared_fetch();
     return std::nullopt;
   }
-  const Span slice = supplier_.subscribed();
+  const ByteSpan slice = supplier_.subscribed_range();
   if (wanted.offset < slice.begin + fill_.offset() || wanted.offset >= slice.end) {
     fill_.leave();
     return std::nullopt;
@@ -71,8 +71,8 @@ std::optional<BodyRead> SliceSource::read_fetched(const ReadRequest& wanted) {
     return BodyRead::pending();
   }
   fill_.seek(wanted.offset - slice.begin);
-  Slice piece;
-  const FanoutBuffer::Progress progress = fill_.read(&piece, 1);
+  SharedBytes piece;
+  const FanoutBuffer::ReadResult progress = fill_.read(&piece, 1);
   if (progress.pieces > 0) {
     const std::uint64_t end = slice.begin + fill_.offset();
     if (end >= slice.end || (wanted.is_last_range && end >= wanted.end)) fill_.leave();
@@ -80,20 +80,20 @@ std::optional<BodyRead> SliceSource::read_fetched(const ReadRequest& wanted) {
   }
   if (progress.state == BodyState::kStreaming) return BodyRead::pending();
   if (!progress.is_dropped) return fail();
-  supplier_.leave_shared();
+  supplier_.leave_shared_fetch();
   return std::nullopt;
 }
 
 // The next slice is fetched while the client reads this one, which hides the origin's latency.
-void SliceSource::prefetch_after(const Span& slice, const ReadRequest& wanted) {
+void SliceSource::prefetch_after(const ByteSpan& slice, const ReadRequest& wanted) {
   if (slice.end >= wanted.end || std::exchange(prefetched_offset_, slice.end) == slice.end) return;
-  const Span next = supplier_.grid(*object_).around(slice.end);
-  if (!context_.store().has_of_slice(*object_, next.begin, {slice.end, std::min(next.end, wanted.end)}))
+  const ByteSpan next = supplier_.slice_grid(*object_).slice_containing(slice.end);
+  if (!context_.store().has_slice_range(*object_, next.begin, {slice.end, std::min(next.end, wanted.end)}))
     supplier_.prefetch(object_, next);
 }
 
 BodyRead SliceSource::fail() {
-  context_.sheet().add(stats::kSliceCuts);
+  context_.counters().add(stats::kSliceCuts);
   error_ = fill_.fill().error().context;
   return BodyRead::failed();
 }
@@ -104,15 +104,16 @@ QueueLimits SliceSource::limits() const {
   return {is_private ? QueueLimits::kPrivateBytes : QueueLimits::kSharedBytes, 0};
 }
 
-Release SliceSource::release(const Stall&) {
+ReleaseAction SliceSource::release(const ClientStall&) {
   if (fill_.is_subscribed()) {
     const bool is_pending = fill_.view().result == Fill::Result::kPending;
-    if (is_pending ? !supplier_.will_store(*object_) : !fill_.fill().head().stored) return Release::kKeep;
+    if (is_pending ? !supplier_.will_store(*object_) : !fill_.fill().head().stored)
+      return ReleaseAction::kKeep;
     fill_.leave();
   }
   ram_slice_.reset();
   chunks_.clear();
-  return Release::kRewind;
+  return ReleaseAction::kRewind;
 }
 
 }  // namespace meridian::edge

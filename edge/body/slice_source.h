@@ -19,17 +19,17 @@ class SliceSupplier {
  public:
   // Returns true if the missing parts of this object, whose body is detached, can be fetched as slices.
   virtual bool can_fetch(const Object& object) const = 0;
-  virtual SliceGrid grid(const Object& object) const = 0;
+  virtual SliceGrid slice_grid(const Object& object) const = 0;
   // Returns true if a slice that this request fetches is expected to be stored.
   virtual bool will_store(const Object& object) const = 0;
   // Subscribes the request to a fetch that includes the first byte of `wanted`.
-  virtual void subscribe(const Ref<const Object>& object, const Span& wanted) = 0;
+  virtual void subscribe(const Ref<const Object>& object, const ByteSpan& wanted) = 0;
   // Returns the bytes that the fetch of the last subscribe() brings.
-  virtual Span subscribed() const = 0;
+  virtual ByteSpan subscribed_range() const = 0;
   // Leaves the fetch. The next subscribe() for the same slice starts a fetch that is not shared.
-  virtual void leave_shared() = 0;
+  virtual void leave_shared_fetch() = 0;
   // Starts a fetch of the slice without a subscription, if its result can be shared.
-  virtual void prefetch(const Ref<const Object>& object, const Span& slice) = 0;
+  virtual void prefetch(const Ref<const Object>& object, const ByteSpan& slice) = 0;
 
  protected:
   ~SliceSupplier() = default;
@@ -55,14 +55,14 @@ class SliceSource final : public BodySource {
 
   BodyRead read(const ReadRequest& wanted) override;
   QueueLimits limits() const override;
-  Release release(const Stall& stall) override;
+  ReleaseAction release(const ClientStall& stall) override;
   std::string error() const override { return error_; }
 
  private:
   // These return nullopt if the bytes must come from elsewhere.
   std::optional<BodyRead> read_fetched(const ReadRequest& wanted);
   std::optional<BodyRead> read_stored(const ReadRequest& wanted);
-  void prefetch_after(const Span& slice, const ReadRequest& wanted);
+  void prefetch_after(const ByteSpan& slice, const ReadRequest& wanted);
   BodyRead fail();
 
   LoopContext& context_;
@@ -70,7 +70,7 @@ class SliceSource final : public BodySource {
   FillSubscription& fill_;
   const Ref<const Object> object_;
   std::optional<MemorySource> ram_slice_;
-  ChunkReader chunks_;
+  SsdChunkReader chunks_;
   std::uint64_t lost_offset_;
   std::uint64_t prefetched_offset_ = UINT64_MAX;
   std::string error_;

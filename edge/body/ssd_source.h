@@ -16,23 +16,23 @@ class SsdSource final : public BodySource {
 
   BodyRead read(const ReadRequest& wanted) override {
     if (wanted.offset >= object_->body_size()) return BodyRead::end(object_->body_size());
-    BodyRead read = chunks_.read(Store::large_of(*object_), wanted);
+    BodyRead read = chunks_.read(Store::ssd_object_of(*object_), wanted);
     read.is_last = read.has_data() && read.end_offset() == object_->body_size();
     return read;
   }
   // The response stays open until the queue is empty, so that a stall can still free the tier's buffers.
   QueueLimits limits() const override { return {QueueLimits::kSharedBytes, 0}; }
-  Release release(const Stall&) override {
+  ReleaseAction release(const ClientStall&) override {
     chunks_.clear();
-    return Release::kRewind;
+    return ReleaseAction::kRewind;
   }
-  std::string error() const override { return std::string(ChunkReader::kError); }
+  std::string error() const override { return std::string(SsdChunkReader::kError); }
 
   const Ref<const Object>& object() const { return object_; }
 
  private:
   const Ref<const Object> object_;
-  ChunkReader chunks_;
+  SsdChunkReader chunks_;
 };
 
 }  // namespace meridian::edge

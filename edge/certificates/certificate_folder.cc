@@ -33,7 +33,7 @@ Result<std::unique_ptr<CertificateFolder>> CertificateFolder::open(const std::st
   std::error_code error;
   if (std::filesystem::create_directories(path, error)) {
     std::filesystem::permissions(path, std::filesystem::perms::owner_all, error);
-    sync_folder(path + "/..");
+    sync_directory(path + "/..");
   }
   const int lock = error ? -1 : ::open((path + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (lock >= 0) return std::unique_ptr<CertificateFolder>(new CertificateFolder(path, lock));
@@ -44,15 +44,15 @@ Result<std::unique_ptr<CertificateFolder>> CertificateFolder::open(const std::st
 
 CertificateFolder::~CertificateFolder() { ::close(lock_); }
 
-bool CertificateFolder::try_to_own() {
-  if (!owns_ && !has_let_go_) owns_ = ::flock(lock_, LOCK_EX | LOCK_NB) == 0;
-  return owns_;
+bool CertificateFolder::try_lock() {
+  if (!holds_lock_ && !has_released_lock_) holds_lock_ = ::flock(lock_, LOCK_EX | LOCK_NB) == 0;
+  return holds_lock_;
 }
 
-void CertificateFolder::let_go() {
+void CertificateFolder::release_lock() {
   ::flock(lock_, LOCK_UN);
-  owns_ = false;
-  has_let_go_ = true;
+  holds_lock_ = false;
+  has_released_lock_ = true;
 }
 
 bool CertificateFolder::has_changed() const {
@@ -61,7 +61,7 @@ bool CertificateFolder::has_changed() const {
 }
 
 std::vector<acme::Record> CertificateFolder::read_all(
-    const std::function<void(const std::string&)>& complain) {
+    const std::function<void(const std::string&)>& log_error) {
   std::error_code error;
   read_at_ = std::filesystem::last_write_time(path_, error);
   std::vector<acme::Record> records;
@@ -71,20 +71,20 @@ std::vector<acme::Record> CertificateFolder::read_all(
     if (Result<acme::Record> record = read_record(each->path())) {
       records.push_back(*std::move(record));
     } else {
-      complain("skipping a stored certificate that cannot be read: " + record.error().context);
+      log_error("skipping a stored certificate that cannot be read: " + record.error().context);
     }
   }
-  if (error) complain("cannot read " + path_.string() + ": " + error.message());
+  if (error) log_error("cannot read " + path_.string() + ": " + error.message());
   return records;
 }
 
 Result<void> CertificateFolder::write(const acme::Record& record) {
-  return write_file(file_of_host(record.name), wire::object_of(record) + "\n");
+  return write_file(file_of_host(record.name), wire::to_json_object(record) + "\n");
 }
 
 void CertificateFolder::remove(std::string_view name) {
   std::error_code error;
-  if (owns_) std::filesystem::remove(path_ / file_of_host(name), error);
+  if (holds_lock_) std::filesystem::remove(path_ / file_of_host(name), error);
 }
 
 Result<std::optional<std::string>> CertificateFolder::read_file(std::string_view file) const {
@@ -92,7 +92,7 @@ Result<std::optional<std::string>> CertificateFolder::read_file(std::string_view
 }
 
 Result<void> CertificateFolder::write_file(std::string_view file, std::string_view text) {
-  if (!owns_)
+  if (!holds_lock_)
     return fail(ErrorCode::kRefused, ErrorSource::kEdge, "another process writes " + path_.string());
   return write_private_file(path_ / file, text);
 }

@@ -25,14 +25,14 @@ class CertificateFolder {
   CertificateFolder& operator=(const CertificateFolder&) = delete;
 
   // Returns owns(). Never succeeds after let_go().
-  bool try_to_own();
-  bool owns() const { return owns_; }
-  void let_go();
+  bool try_lock();
+  bool holds_lock() const { return holds_lock_; }
+  void release_lock();
   // Whether a file was written since read_all() began.
   bool has_changed() const;
 
   // Leaves out the files that cannot be read, and reports each.
-  std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& complain);
+  std::vector<acme::Record> read_all(const std::function<void(const std::string&)>& log_error);
   [[nodiscard]] Result<void> write(const acme::Record& record);
   void remove(std::string_view name);
 
@@ -45,8 +45,8 @@ class CertificateFolder {
 
   const std::filesystem::path path_;
   const int lock_;
-  bool owns_ = false;
-  bool has_let_go_ = false;
+  bool holds_lock_ = false;
+  bool has_released_lock_ = false;
   std::filesystem::file_time_type read_at_;
 };
 

@@ -19,20 +19,20 @@ class CertificateSource {
     EventLoop& loop;
     Resolver& resolver;
     CertificateFolder& folder;
-    HeldCertificates& held;
+    ManagedCertificates& held;
     std::function<void(const std::string&)> say;
   };
   // How often a process asks whether another one has released the folder.
-  static constexpr std::int64_t kLockPauseMs = 200;
+  static constexpr std::int64_t kLockPollMs = 200;
 
   virtual ~CertificateSource() = default;
   // `settings`: nullptr: the configuration has no `acme`. `prefers_tls`: no listener speaks plain HTTP.
-  virtual void use(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) = 0;
+  virtual void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) = 0;
   // Orders a certificate for a host that the app has allowed. Calls `refused`, perhaps inside, if none will
   // come.
-  virtual void demand(const std::string& host, std::function<void()> refused) = 0;
+  virtual void order_on_demand(const std::string& host, std::function<void()> refused) = 0;
   // Another process takes over the folder.
-  virtual void let_go() = 0;
+  virtual void release_folder() = 0;
 };
 
 }  // namespace meridian::edge

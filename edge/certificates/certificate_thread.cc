@@ -26,14 +26,15 @@ std::shared_ptr<const acme::Settings> settings_of(const config::EdgeConfig& conf
   regions.reserve(config.fleet_regions.size());
   for (const auto& [region, country] : config.fleet_regions) regions.push_back(region);
   acme::Settings settings = config::acme_settings(*config.acme, config.sites, regions);
-  std::erase_if(settings.names, [&store](const std::string& name) { return store.file_covers(name); });
+  std::erase_if(settings.names,
+                [&store](const std::string& name) { return store.has_file_certificate_for(name); });
   return std::make_shared<const acme::Settings>(std::move(settings));
 }
 
 }  // namespace
 
 CertificateThread::~CertificateThread() {
-  held_.store().set_demand(nullptr);
+  certificates_.store().set_on_demand_hook(nullptr);
   if (!thread_.joinable()) return;
   running_->loop->stop();
   thread_.join();
@@ -44,11 +45,11 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   std::shared_ptr<TlsClientContext> nodes = is_of_fleet ? control->identity_tls() : nullptr;
   const bool is_needed = is_of_fleet ? nodes != nullptr && config.control : config.acme.has_value();
   if (running_ != nullptr || !is_needed || !has_listener(config, true)) return {};
-  if (is_of_fleet && config.acme && !config.has_foreign_sites)
+  if (is_of_fleet && config.acme && !config.has_fleet_sites)
     say_(
         "`acme` in this file has no effect: put it into the fleet's configuration, because the control plane "
         "orders the certificates");
-  auto running = std::make_unique<Running>();
+  auto running = std::make_unique<ThreadState>();
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   running->loop = *std::move(loop);
@@ -58,7 +59,7 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   running->resolver = Resolver::create(*running->loop, names);
   if (is_of_fleet)
     running->allowed =
-        std::make_unique<probe::AllowedResolver>(*running->resolver, config::origin_rules(config));
+        std::make_unique<probe::FilteringResolver>(*running->resolver, config::origin_address_rules(config));
   const std::string path =
       is_of_fleet ? config.control->data_folder + "/certificates" : config.acme->data_folder;
   auto folder = CertificateFolder::open(path);
@@ -67,27 +68,27 @@ Result<void> CertificateThread::prepare(const config::EdgeConfig& config, const 
   if (!folder) return Failure(folder.error());
   running->folder = *std::move(folder);
   const CertificateSource::Parts parts{*running->loop, is_of_fleet ? *running->allowed : *running->resolver,
-                                       *running->folder, held_, say_};
+                                       *running->folder, certificates_, say_};
   if (is_of_fleet) {
     auto servers = ControlServers::create(*running->loop, *running->resolver, config.control->servers,
                                           std::to_string(system_random().u64()), std::move(nodes));
     if (!servers) return Failure(servers.error());
-    running->source = std::make_unique<FleetOrders>(parts, *config.control, *std::move(servers));
+    running->source = std::make_unique<FleetCertificateSource>(parts, *config.control, *std::move(servers));
   } else {
-    auto orders = OwnOrders::open(parts, counts_);
+    auto orders = LocalCertificateSource::open(parts, counts_);
     if (!orders) return Failure(orders.error());
     running->source = *std::move(orders);
     own_folder_ = path;
   }
-  running->gate = std::make_unique<DemandGate>(parts, *running->source);
+  running->gate = std::make_unique<OnDemandAuthorizer>(parts, *running->source);
   running_ = std::move(running);
   thread_ = std::thread([&own = *running_->loop] { own.run(); });
   return {};
 }
 
-void CertificateThread::use(const config::EdgeConfig& config) {
-  list_ends_ = ListEnds(config);
-  for (const std::string& warning : list_ends_.warnings(system_clock().wall_ms())) say_(warning);
+void CertificateThread::apply_config(const config::EdgeConfig& config) {
+  crl_expiry_ = CrlExpiry(config);
+  for (const std::string& warning : crl_expiry_.warnings(system_clock().wall_ms())) say_(warning);
   has_acme_ = config.acme && has_listener(config, true);
   if (has_acme_ && running_ == nullptr)
     say_(
@@ -95,37 +96,38 @@ void CertificateThread::use(const config::EdgeConfig& config) {
         "`control.join_token`");
   if (running_ == nullptr) return;
   const std::shared_ptr<const acme::Settings> settings =
-      has_acme_ ? settings_of(config, held_.store()) : nullptr;
-  held_.use(settings);
-  Running* const running = running_.get();
+      has_acme_ ? settings_of(config, certificates_.store()) : nullptr;
+  certificates_.set_settings(settings);
+  ThreadState* const running = running_.get();
   running->loop->post([running, settings, prefers_tls = !has_listener(config, false)] {
-    running->source->use(settings, prefers_tls);
+    running->source->apply_settings(settings, prefers_tls);
   });
-  if (settings == nullptr) return held_.store().set_demand(nullptr);
-  held_.store().set_demand([running, settings](const std::string& host) {
-    if (!DemandGate::may_come(host, *settings)) return false;
-    running->loop->post([running, settings, host] { running->gate->take(host, *settings); });
+  if (settings == nullptr) return certificates_.store().set_on_demand_hook(nullptr);
+  certificates_.store().set_on_demand_hook([running, settings](const std::string& host) {
+    if (!OnDemandAuthorizer::may_get_certificate(host, *settings)) return false;
+    running->loop->post(
+        [running, settings, host] { running->gate->handle_waiting_handshake(host, *settings); });
     return true;
   });
 }
 
-void CertificateThread::let_go() {
-  if (running_ != nullptr) running_->loop->post([&source = *running_->source] { source.let_go(); });
+void CertificateThread::release_folder() {
+  if (running_ != nullptr) running_->loop->post([&source = *running_->source] { source.release_folder(); });
 }
 
-bool CertificateThread::has_other_folder(const config::EdgeConfig& config) const {
+bool CertificateThread::folder_has_changed(const config::EdgeConfig& config) const {
   return config.acme && !own_folder_.empty() && config.acme->data_folder != own_folder_;
 }
 
-void CertificateThread::report(stats::Scrape& to) const {
-  list_ends_.report(to, system_clock().wall_ms());
+void CertificateThread::report_metrics(stats::MetricSink& to) const {
+  crl_expiry_.report_metrics(to, system_clock().wall_ms());
   if (!has_acme_ || running_ == nullptr) return;
-  held_.report(to, system_clock().wall_ms());
-  to.set(stats::Sourced::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});
-  to.set(stats::Sourced::kAcmeOrders, static_cast<double>(counts_.failed.load()), {"failed"});
-  for (std::size_t i = 0; i < DemandGate::kEnds.size(); ++i)
-    to.set(stats::Sourced::kAcmeDemands, static_cast<double>(running_->gate->count(i)),
-           {DemandGate::kEnds[i]});
+  certificates_.report_metrics(to, system_clock().wall_ms());
+  to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.issued.load()), {"issued"});
+  to.set(stats::SourcedMetric::kAcmeOrders, static_cast<double>(counts_.failed.load()), {"failed"});
+  for (std::size_t i = 0; i < OnDemandAuthorizer::kOutcomeLabels.size(); ++i)
+    to.set(stats::SourcedMetric::kAcmeDemands, static_cast<double>(running_->gate->outcome_count(i)),
+           {OnDemandAuthorizer::kOutcomeLabels[i]});
 }
 
 }  // namespace meridian::edge

@@ -19,7 +19,7 @@ class CertificateThread {
  public:
   using Say = std::function<void(const std::string&)>;
   CertificateThread(std::shared_ptr<CertificateStore> store, Say say)
-      : say_(std::move(say)), held_(std::move(store)) {}
+      : say_(std::move(say)), certificates_(std::move(store)) {}
   ~CertificateThread();
   CertificateThread(const CertificateThread&) = delete;
   CertificateThread& operator=(const CertificateThread&) = delete;
@@ -28,33 +28,33 @@ class CertificateThread {
   // be nullptr.
   [[nodiscard]] Result<void> prepare(const config::EdgeConfig& config, const ControlThread* control);
   // The configuration is in force, and the store knows its files. Warns of revocation lists that end.
-  void use(const config::EdgeConfig& config);
+  void apply_config(const config::EdgeConfig& config);
   // Another process takes over.
-  void let_go();
+  void release_folder();
 
-  HeldCertificates& held() { return held_; }
+  ManagedCertificates& certificates() { return certificates_; }
   // Whether the configuration names another folder than the one in use.
-  bool has_other_folder(const config::EdgeConfig& config) const;
-  void report(stats::Scrape& to) const;
+  bool folder_has_changed(const config::EdgeConfig& config) const;
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   // All that lives on the thread, in the order of use.
-  struct Running {
+  struct ThreadState {
     std::unique_ptr<EventLoop> loop;
     std::unique_ptr<Resolver> resolver;
     std::unique_ptr<Resolver> allowed;  // for the urls of a fleet's document
     std::unique_ptr<CertificateFolder> folder;
     std::unique_ptr<CertificateSource> source;
-    std::unique_ptr<DemandGate> gate;
+    std::unique_ptr<OnDemandAuthorizer> gate;
   };
 
   const Say say_;
-  HeldCertificates held_;
-  ListEnds list_ends_;
+  ManagedCertificates certificates_;
+  CrlExpiry crl_expiry_;
   acme::OrderCounts counts_;
   std::string own_folder_;  // of an edge without a control plane
   bool has_acme_ = false;
-  std::unique_ptr<Running> running_;
+  std::unique_ptr<ThreadState> running_;
   std::thread thread_;
 };
 

@@ -18,17 +18,17 @@ namespace meridian::edge {
 
 // The managed certificates of an edge, and the account's thumbprint. Brings them to the listeners, answers
 // HTTP-01, and tells operators. One thread changes it; any thread reads.
-class HeldCertificates {
+class ManagedCertificates {
  public:
   static constexpr std::string_view kChallengePath = "/.well-known/acme-challenge/";
   using Records = std::map<std::string, std::shared_ptr<const acme::Record>, std::less<>>;
 
-  explicit HeldCertificates(std::shared_ptr<CertificateStore> store) : store_(std::move(store)) {}
+  explicit ManagedCertificates(std::shared_ptr<CertificateStore> store) : store_(std::move(store)) {}
 
   CertificateStore& store() const { return *store_; }
   // `settings` is nullptr if the configuration has no `acme`.
-  void use(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
-  void use_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
+  void set_settings(std::shared_ptr<const acme::Settings> settings) EXCLUDES(mutex_);
+  void set_thumbprint(std::string thumbprint) EXCLUDES(mutex_);
   // Returns whether the record differs from the one so far.
   bool put(acme::Record record) EXCLUDES(mutex_);
   void remove(const std::string& name) EXCLUDES(mutex_);
@@ -37,21 +37,22 @@ class HeldCertificates {
 
   // The body for a request below kChallengePath (RFC 8555 section 8.3). Returns nullopt if the app has to
   // answer the request.
-  std::optional<std::string> answer(std::string_view authority, std::string_view path) EXCLUDES(mutex_);
+  std::optional<std::string> http01_response(std::string_view authority, std::string_view path)
+      EXCLUDES(mutex_);
 
   // The JSON that `meridian certificates` reads.
-  std::string status(std::int64_t now_ms) const EXCLUDES(mutex_);
-  void report(stats::Scrape& to, std::int64_t now_ms) const EXCLUDES(mutex_);
+  std::string status_json(std::int64_t now_ms) const EXCLUDES(mutex_);
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
  private:
   // The hosts that are to have a certificate, with an empty record for those that nobody has ordered yet.
-  struct Wanted {
+  struct WantedHost {
     std::shared_ptr<const acme::Record> record;
     bool is_configured = false;
     std::int64_t next_ms = 0;  // of its next order
   };
-  std::vector<Wanted> wanted(std::int64_t now_ms) const EXCLUDES(mutex_);
-  void show_challenge(const acme::Record& record);
+  std::vector<WantedHost> wanted_hosts(std::int64_t now_ms) const EXCLUDES(mutex_);
+  void install_alpn_challenge(const acme::Record& record);
 
   const std::shared_ptr<CertificateStore> store_;
   std::atomic<std::uint64_t> answered_{0};

@@ -7,20 +7,21 @@
 
 namespace meridian::edge {
 
-ListEnds::ListEnds(const config::EdgeConfig& config) {
+CrlExpiry::CrlExpiry(const config::EdgeConfig& config) {
   std::set<std::string> files;
   for (const config::SiteConfig& site : config.sites) {
     if (!site.client_certificate.crl_file.empty()) files.insert(site.client_certificate.crl_file);
   }
   for (const std::string& file : files) {
-    if (const std::optional<Validity> validity = first_list_to_end(file)) by_file_[file] = *validity;
+    if (const std::optional<ValidityPeriod> validity = earliest_expiring_crl(file))
+      by_file_[file] = *validity;
   }
 }
 
-std::vector<std::string> ListEnds::warnings(std::int64_t now_ms) const {
+std::vector<std::string> CrlExpiry::warnings(std::int64_t now_ms) const {
   std::vector<std::string> found;
   for (const auto& [file, validity] : by_file_) {
-    const std::string trouble = config::trouble_of(validity, now_ms);
+    const std::string trouble = config::certificate_validity_warning(validity, now_ms);
     if (trouble.empty()) continue;
     std::string& warning = found.emplace_back("a revocation list in ");
     warning.append(file).append(" ").append(trouble);
@@ -30,10 +31,10 @@ std::vector<std::string> ListEnds::warnings(std::int64_t now_ms) const {
   return found;
 }
 
-void ListEnds::report(stats::Scrape& to, std::int64_t now_ms) const {
+void CrlExpiry::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
   for (const auto& [file, validity] : by_file_) {
-    if (config::trouble_of(validity, now_ms).empty()) continue;
-    to.set(stats::Sourced::kCertificateLeft, static_cast<double>(validity.not_after_ms - now_ms) / 1000,
+    if (config::certificate_validity_warning(validity, now_ms).empty()) continue;
+    to.set(stats::SourcedMetric::kCertificateLeft, static_cast<double>(validity.not_after_ms - now_ms) / 1000,
            {file});
   }
 }

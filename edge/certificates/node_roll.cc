@@ -13,56 +13,61 @@ constexpr std::int64_t kReportsPerRoll = 5;
 
 }  // namespace
 
-NodeRoll::NodeRoll(Parts parts)
-    : parts_(std::move(parts)),
-      again_ms_(kReportsPerRoll * parts_.link.report_interval_ms),
-      nodes_(parts_.servers.size()),
-      timer_(parts_.loop, [this] {
+CertificateProgressReporter::CertificateProgressReporter(Dependencies parts)
+    : deps_(std::move(parts)),
+      again_ms_(kReportsPerRoll * deps_.link.report_interval_ms),
+      nodes_(deps_.servers.size()),
+      timer_(deps_.loop, [this] {
         timer_.arm(again_ms_);
-        for (std::size_t i = 0; i < nodes_.size(); ++i) tell(i);
+        for (std::size_t i = 0; i < nodes_.size(); ++i) send_report(i);
       }) {
-  tell_soon();
+  schedule_report();
 }
 
-bool NodeRoll::may_ask() const {
-  return !parts_.holding.thumbprint.empty() ||
+bool CertificateProgressReporter::nodes_support_acme() const {
+  return !deps_.holding.thumbprint.empty() ||
          std::all_of(nodes_.begin(), nodes_.end(), [](const Node& node) { return node.understands; });
 }
 
-std::string NodeRoll::obstacle() const {
-  if (may_ask()) return {};
+std::string CertificateProgressReporter::blocking_reason() const {
+  if (nodes_support_acme()) return {};
   const auto found =
       std::find_if(nodes_.begin(), nodes_.end(), [](const Node& node) { return !node.obstacle.empty(); });
-  return found == nodes_.end() ? "" : acme::printable(found->obstacle);
+  return found == nodes_.end() ? "" : acme::sanitize_text(found->obstacle);
 }
 
-void NodeRoll::tell(std::size_t index) {
+void CertificateProgressReporter::send_report(std::size_t index) {
   Node& node = nodes_[index];
   node.wants_more = node.running != nullptr;
   if (node.wants_more) return;
   http::ClientRequest request;
   request.method = "POST";
   request.target = kRoute;
-  request.fields = parts_.servers.fields();
+  request.fields = deps_.servers.request_headers();
   http::append_field(request.fields, "Content-Type", "application/json");
-  request.timeout_ms = parts_.link.timeout_ms;
-  const Holding& holding = parts_.holding;
+  request.timeout_ms = deps_.link.timeout_ms;
+  const StreamPosition& holding = deps_.holding;
   wire::JsonWriter writer(request.body);
   writer.begin_object().key("has").begin_object().key("era").number(holding.era);
   writer.key("revision").number(holding.revision).key("thumbprint").string(holding.thumbprint);
-  writer.key("waits_for").string(obstacle()).key("again_ms").integer(again_ms_).end_object().end_object();
-  node.running = parts_.servers.at(index).send(
+  writer.key("waits_for")
+      .string(blocking_reason())
+      .key("again_ms")
+      .integer(again_ms_)
+      .end_object()
+      .end_object();
+  node.running = deps_.servers.client_at(index).send(
       std::move(request),
-      [this, index](const Result<http::ClientResponse>& answer) { on_answer(index, answer); });
+      [this, index](const Result<http::ClientResponse>& answer) { on_response(index, answer); });
 }
 
 // A node that is away stays what it was.
-void NodeRoll::on_answer(std::size_t index, const Result<http::ClientResponse>& answer) {
-  const std::string before = obstacle();
-  const bool could_ask = may_ask();
+void CertificateProgressReporter::on_response(std::size_t index, const Result<http::ClientResponse>& answer) {
+  const std::string before = blocking_reason();
+  const bool could_ask = nodes_support_acme();
   Node& node = nodes_[index];
   node.running.reset();
-  const std::string name = "the control node " + parts_.servers.url(index);
+  const std::string name = "the control node " + deps_.servers.url(index);
   if (answer && answer->status == 200) {
     node.understands = true;
     node.obstacle.clear();
@@ -74,12 +79,12 @@ void NodeRoll::on_answer(std::size_t index, const Result<http::ClientResponse>& 
                     " has not confirmed that it supports `acme`; start it with the cluster key, or remove it "
                     "from `control.servers`";
   }
-  if (const std::string now = obstacle(); now != before) {
-    if (!now.empty()) parts_.say("the fleet orders no certificates yet: " + now);
-    tell_soon();
+  if (const std::string now = blocking_reason(); now != before) {
+    if (!now.empty()) deps_.say("the fleet orders no certificates yet: " + now);
+    schedule_report();
   }
-  if (node.wants_more) tell(index);
-  if (!could_ask && may_ask()) parts_.opened();
+  if (node.wants_more) send_report(index);
+  if (!could_ask && nodes_support_acme()) deps_.opened();
 }
 
 }  // namespace meridian::edge

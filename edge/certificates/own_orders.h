@@ -11,30 +11,31 @@ namespace meridian::edge {
 
 // The certificates of an edge without a control plane. The process that has locked the folder orders; another
 // one serves what it finds there, and continues the orders when it gets the lock.
-class OwnOrders final : public CertificateSource, private acme::Ledger {
+class LocalCertificateSource final : public CertificateSource, private acme::RecordStore {
  public:
   // Serves what the folder holds. Fails if the account's key can neither be read nor made.
-  [[nodiscard]] static Result<std::unique_ptr<OwnOrders>> open(Parts parts, acme::OrderCounts& counts);
+  [[nodiscard]] static Result<std::unique_ptr<LocalCertificateSource>> open(Parts parts,
+                                                                            acme::OrderCounts& counts);
 
-  void use(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
-  void demand(const std::string& host, std::function<void()> refused) override;
-  void let_go() override;
+  void apply_settings(std::shared_ptr<const acme::Settings> settings, bool prefers_tls) override;
+  void order_on_demand(const std::string& host, std::function<void()> refused) override;
+  void release_folder() override;
 
  private:
-  OwnOrders(Parts parts, acme::OrderCounts& counts);
+  LocalCertificateSource(Parts parts, acme::OrderCounts& counts);
   void save(const acme::Record& record, Done done) override;
   void remove(const std::string& name) override;
   [[nodiscard]] Result<void> read_folder();
   void watch_folder();
-  void keep();
-  void add(const std::string& name, bool is_on_demand);
+  void sync_orders();
+  void add_host(const std::string& name, bool is_on_demand);
 
-  const Parts parts_;
+  const Parts deps_;
   acme::OrderCounts& counts_;
   std::optional<acme::AccountKey> key_;  // nothing: the owner of the folder has not made it yet
   std::shared_ptr<const acme::Settings> settings_;
   bool prefers_tls_ = false;
-  std::unique_ptr<acme::Keeper> keeper_;  // nullptr: this process does not order
+  std::unique_ptr<acme::RenewalController> controller_;  // nullptr: this process does not order
   Timer watch_;
 };
 

@@ -10,9 +10,9 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kFirstPauseMs = 100;
-constexpr std::uint64_t kMostDoublings = 20;
+constexpr std::uint64_t kMaxDoublings = 20;
 // All answers except the event stream are small.
-constexpr std::size_t kMostAnswerBytes = 1024 * 1024;
+constexpr std::size_t kMaxAnswerBytes = 1024 * 1024;
 
 }  // namespace
 
@@ -27,34 +27,34 @@ Result<std::unique_ptr<ControlServers>> ControlServers::create(EventLoop& loop, 
     return hash_bytes(name + " " + a) < hash_bytes(name + " " + b);
   });
   http::Client::Limits limits;
-  limits.body_bytes = kMostAnswerBytes;
+  limits.body_bytes = kMaxAnswerBytes;
   for (const std::string& url : servers->urls_) {
-    auto server = http::parse_server(url, url.starts_with("https://") ? tls : nullptr);
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? tls : nullptr);
     if (!server) return Failure(server.error());
     servers->clients_.push_back(std::make_unique<http::Client>(loop, resolver, *std::move(server), limits));
   }
   return servers;
 }
 
-void ControlServers::begin_anew() {
-  for (const auto& client : clients_) client->begin_anew();
+void ControlServers::reset_connections() {
+  for (const auto& client : clients_) client->discard_connections();
 }
 
-std::string ControlServers::fields() const {
+std::string ControlServers::request_headers() const {
   std::string fields;
   if (!token_.empty()) http::append_field(fields, "Authorization", "Bearer " + token_);
   http::append_field(fields, "User-Agent", user_agent("meridian-edge"));
   return fields;
 }
 
-std::int64_t pause_before(std::uint64_t tries, std::size_t servers, std::int64_t most_ms,
-                          std::uint64_t chance) {
+std::int64_t reconnect_backoff_ms(std::uint64_t tries, std::size_t servers, std::int64_t max_ms,
+                                  std::uint64_t random_bits) {
   const std::uint64_t rounds = tries / std::max<std::size_t>(servers, 1);
   if (rounds == 0) return 0;
   const std::int64_t longest =
-      std::min(most_ms, kFirstPauseMs << std::min<std::uint64_t>(rounds - 1, kMostDoublings));
+      std::min(max_ms, kFirstPauseMs << std::min<std::uint64_t>(rounds - 1, kMaxDoublings));
   const auto half = static_cast<std::uint64_t>(longest / 2);
-  return longest - static_cast<std::int64_t>(half == 0 ? 0 : chance % (half + 1));
+  return longest - static_cast<std::int64_t>(half == 0 ? 0 : random_bits % (half + 1));
 }
 
 }  // namespace meridian::edge

@@ -22,16 +22,16 @@ class ControlServers {
                                                                       std::shared_ptr<TlsClientContext> tls);
 
   std::size_t size() const { return clients_.size(); }
-  http::Client& at(std::size_t index) { return *clients_[index % clients_.size()]; }
+  http::Client& client_at(std::size_t index) { return *clients_[index % clients_.size()]; }
   const std::string& url(std::size_t index) const { return urls_[index % urls_.size()]; }
 
   // Call this when the edge has a new certificate. Existing connections keep the one that they were opened
   // with.
-  void begin_anew();
+  void reset_connections();
   // Sends this token with every request; empty: no token.
-  void use_token(std::string token) { token_ = std::move(token); }
+  void set_token(std::string token) { token_ = std::move(token); }
   // The header fields of every request: credentials and the program's name.
-  std::string fields() const;
+  std::string request_headers() const;
 
  private:
   std::vector<std::unique_ptr<http::Client>> clients_;
@@ -42,7 +42,7 @@ class ControlServers {
 // The pause before the next attempt. There is none until each server has been tried once. After that the
 // pause grows from round to round, up to `most_ms`. The actual pause is a random value in the upper half of
 // it, so that a fleet that lost its servers does not return at the same moment. Pure.
-std::int64_t pause_before(std::uint64_t tries, std::size_t servers, std::int64_t most_ms,
-                          std::uint64_t chance);
+std::int64_t reconnect_backoff_ms(std::uint64_t tries, std::size_t servers, std::int64_t max_ms,
+                                  std::uint64_t random_bits);
 
 }  // namespace meridian::edge

@@ -21,14 +21,14 @@ Result<std::string> first_line(const std::string& path) {
 
 }  // namespace
 
-Result<std::unique_ptr<ControlThread>> ControlThread::open(Parts parts) {
+Result<std::unique_ptr<ControlThread>> ControlThread::open(Dependencies parts) {
   std::unique_ptr<ControlThread> thread(new ControlThread(std::move(parts)));
   if (auto prepared = thread->prepare(); !prepared) return Failure(prepared.error());
   return thread;
 }
 
 Result<void> ControlThread::prepare() {
-  const config::ControlLinkConfig& config = parts_.config;
+  const config::ControlLinkConfig& config = deps_.config;
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
@@ -49,32 +49,32 @@ Result<void> ControlThread::prepare() {
   kept.folder = config.data_folder;
   kept.journal_bytes = config.journal_bytes;
   kept.recent_bytes = config.recent_bytes;
-  kept.has_lasting_tiers = parts_.has_lasting_tiers;
+  kept.has_persistent_tiers = deps_.has_lasting_tiers;
   state_ = std::make_unique<ControlState>(ssd::system_disk(), std::move(kept), sink_);
-  for (ControlSubscriber* const subscriber : parts_.subscribers) state_->subscribe(*subscriber);
+  for (ControlSubscriber* const subscriber : deps_.subscribers) state_->subscribe(*subscriber);
   if (trust_) state_->subscribe(*trust_);
-  if (parts_.credentials) state_->subscribe(*parts_.credentials);
+  if (deps_.credentials) state_->subscribe(*deps_.credentials);
   state_->open();
-  const auto fill_report = [this](wire::Report& report) {
-    parts_.fill_report(report, link_->status());
+  const auto fill_report = [this](wire::EdgeStatusReport& report) {
+    deps_.fill_report(report, link_->status());
     add_purge_hits(report);
   };
   const auto on_refused = [this] {
-    if (identity_) identity_->on_refused();
+    if (identity_) identity_->on_certificate_rejected();
   };
-  auto link = ControlLink::create({*loop_, *state_, fill_report, parts_.say, [this] { publish(); },
-                                   on_refused, parts_.requests, parts_.count_sites},
-                                  config, parts_.edge_name, std::move(tls), *token);
+  auto link = ControlLink::create({*loop_, *state_, fill_report, deps_.say, [this] { publish_status(); },
+                                   on_refused, deps_.requests, deps_.count_sites},
+                                  config, deps_.edge_name, std::move(tls), *token);
   if (!link) return Failure(link.error());
   link_ = *std::move(link);
-  publish_timer_ = std::make_unique<Timer>(*loop_, [this] { publish(); });
-  publish();
+  publish_timer_ = std::make_unique<Timer>(*loop_, [this] { publish_status(); });
+  publish_status();
   return {};
 }
 
 Result<void> ControlThread::open_identity() {
-  const config::ControlLinkConfig& config = parts_.config;
-  if (parts_.credentials == nullptr) return {};
+  const config::ControlLinkConfig& config = deps_.config;
+  if (deps_.credentials == nullptr) return {};
   resolver_ = Resolver::create(*loop_, {});
   auto identity = EdgeIdentity::open(
       *loop_, *resolver_,
@@ -84,47 +84,48 @@ Result<void> ControlThread::open_identity() {
        .token_file = config.join_token_file},
       {.changed =
            [this] {
-             compare_names();
+             warn_on_name_mismatch();
              // Not yet while what was kept is read.
-             if (link_) link_->ask_anew();
+             if (link_) link_->reconnect();
            },
-       .shown_changed = [this] { show_to_edges(); },
-       .trouble = [say = parts_.say](const std::string& sentence) { say(kNoCertificate + sentence); }});
+       .peer_identity_changed = [this] { update_peer_credentials(); },
+       .on_error = [say = deps_.say](const std::string& sentence) { say(kNoCertificate + sentence); }});
   if (!identity) return Failure(identity.error());
   identity_ = *std::move(identity);
-  show_to_edges();
-  trust_ = std::make_unique<TrustFollower>([this](const std::string& authorities) {
-    if (const auto trusted = identity_->trust(authorities); !trusted)
-      parts_.say("cannot use the cluster's certificate authorities: " + trusted.error().context);
+  update_peer_credentials();
+  trust_ = std::make_unique<TrustedCaTracker>([this](const std::string& authorities) {
+    if (const auto trusted = identity_->set_trusted_cas(authorities); !trusted)
+      deps_.say("cannot use the cluster's certificate authorities: " + trusted.error().context);
   });
   return {};
 }
 
-void ControlThread::compare_names() const {
+void ControlThread::warn_on_name_mismatch() const {
   const std::string& name = identity_->name();
-  if (name.empty() || name == parts_.edge_name) return;
-  parts_.say("the control plane refuses the reports of this edge, because it knows the edge as " + name +
-             ", while the configuration file says " + parts_.edge_name + ". Set `peers: { self: " + name +
-             " }` and restart the edge");
+  if (name.empty() || name == deps_.edge_name) return;
+  deps_.say("the control plane refuses the reports of this edge, because it knows the edge as " + name +
+            ", while the configuration file says " + deps_.edge_name + ". Set `peers: { self: " + name +
+            " }` and restart the edge");
 }
 
-void ControlThread::add_purge_hits(wire::Report& report) const {
+void ControlThread::add_purge_hits(wire::EdgeStatusReport& report) const {
   const std::uint64_t era = state_->follower().era();
-  for (const PurgeIndex::Hits& hits : parts_.index.hits()) {
+  for (const PurgeIndex::PurgeHitCount& hits : deps_.index.hits()) {
     if (hits.seq > era) report.purge_hits.push_back({hits.seq - era, hits.objects});
   }
   // If there are too many, the newest are reported.
   std::sort(report.purge_hits.begin(), report.purge_hits.end(),
-            [](const wire::PurgeHits& a, const wire::PurgeHits& b) { return a.seq < b.seq; });
+            [](const wire::PurgeMatchCount& a, const wire::PurgeMatchCount& b) { return a.seq < b.seq; });
 }
 
-void ControlThread::show_to_edges() {
-  const Result<bool> is_other = parts_.credentials->use(identity_->shown(), identity_->authorities());
+void ControlThread::update_peer_credentials() {
+  const Result<bool> is_other =
+      deps_.credentials->set_identity(identity_->peer_identity_pem(), identity_->trusted_cas_pem());
   if (!is_other) {
-    parts_.say("cannot use this edge's certificate for connections with other edges: " +
-               is_other.error().context);
+    deps_.say("cannot use this edge's certificate for connections with other edges: " +
+              is_other.error().context);
   } else if (*is_other) {
-    parts_.on_credentials();
+    deps_.on_credentials();
   }
 }
 
@@ -143,44 +144,44 @@ ControlThread::~ControlThread() {
 void ControlThread::start() {
   loop_->post([this] {
     if (identity_) {
-      compare_names();
+      warn_on_name_mismatch();
       identity_->start();
     }
     // An edge without credentials would only be refused.
-    link_->start(!identity_ || identity_->has_joined() || !parts_.config.token_file.empty());
+    link_->start(!identity_ || identity_->has_joined() || !deps_.config.token_file.empty());
   });
   thread_ = std::thread([this] { loop_->run(); });
 }
 
-void ControlThread::publish() {
+void ControlThread::publish_status() {
   publish_timer_->arm(kPublishMs);
-  is_guest_.store(state_->is_guest(), std::memory_order_release);
-  LinkStatus status = link_->status();
-  is_following_.store(status.is_up, std::memory_order_relaxed);
+  is_locked_elsewhere_.store(state_->is_journal_locked_elsewhere(), std::memory_order_release);
+  ControlLinkStatus status = link_->status();
+  is_caught_up_.store(status.is_up, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   status_ = std::move(status);
   status_ms_ = system_clock().mono_ms();
 }
 
-LinkStatus ControlThread::status() const {
+ControlLinkStatus ControlThread::status() const {
   MutexLock lock(mutex_);
-  LinkStatus status = status_;
+  ControlLinkStatus status = status_;
   if (status.silent_ms >= 0) status.silent_ms += system_clock().mono_ms() - status_ms_;
   return status;
 }
 
-void ControlThread::let_go() {
+void ControlThread::release_journal() {
   loop_->post([this] {
     // Before the other process can acknowledge anything.
-    is_guest_.store(true, std::memory_order_release);
-    link_->let_go();
+    is_locked_elsewhere_.store(true, std::memory_order_release);
+    link_->release_journal();
   });
 }
 
 Result<void> ControlThread::reload_token() {
-  Result<std::string> token = first_line(parts_.config.token_file);
+  Result<std::string> token = first_line(deps_.config.token_file);
   if (!token) return Failure(token.error());
-  loop_->post([this, token = *std::move(token)] { link_->use_token(token); });
+  loop_->post([this, token = *std::move(token)] { link_->set_token(token); });
   return {};
 }
 
@@ -188,46 +189,49 @@ void ControlThread::report_soon() {
   loop_->post([this] { link_->report_soon(); });
 }
 
-void ControlThread::use_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self,
-                                   std::string hop, std::shared_ptr<TlsClientContext> tls) {
-  loop_->post([this, neighbours = std::move(neighbours), self, hop = std::move(hop), tls = std::move(tls)] {
-    link_->neighbours().use(neighbours, self, hop, tls);
-  });
+void ControlThread::set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self,
+                                   std::string peer_header, std::shared_ptr<TlsClientContext> tls) {
+  loop_->post(
+      [this, neighbours = std::move(neighbours), self, peer_header = std::move(peer_header),
+       tls = std::move(tls)] { link_->neighbours().set_neighbours(neighbours, self, peer_header, tls); });
 }
 
-void ControlThread::purge(ForwardedPurge wish, EventLoop& loop, PurgeForwarder::Done done) {
-  loop_->post([this, wish = std::move(wish), &loop, done = std::move(done)] {
-    link_->purge(wish, [&loop, done](const PurgeForwarder::Answer& answer) {
+void ControlThread::purge(ForwardedPurge request, EventLoop& loop, PurgeForwarder::Done done) {
+  loop_->post([this, request = std::move(request), &loop, done = std::move(done)] {
+    link_->purge(request, [&loop, done](const PurgeForwarder::PurgeResult& answer) {
       loop.post([done, answer] { done(answer); });
     });
   });
 }
 
-void ControlThread::events_after(const Position& from, EventLoop& loop, EventsDone done) {
+void ControlThread::events_after(const LogPosition& from, EventLoop& loop, EventsDone done) {
   loop_->post([this, from, &loop, done = std::move(done)] {
     loop.post([done, events = link_->events_after(from)] { done(events); });
   });
 }
 
-void ControlThread::report(stats::Scrape& to) const {
-  using stats::Sourced;
-  const LinkStatus status = this->status();
-  const auto set = [&to](Sourced metric, std::uint64_t value) { to.set(metric, static_cast<double>(value)); };
-  set(Sourced::kLinkUp, status.is_up ? 1 : 0);
-  set(Sourced::kLinkOwner, status.owns ? 1 : 0);
-  set(Sourced::kLinkDistrust, status.distrusts ? 1 : 0);
-  if (status.silent_ms >= 0) to.set(Sourced::kLinkSilence, static_cast<double>(status.silent_ms) / 1000, {});
-  set(Sourced::kLinkApplied, status.durable.seq);
-  set(Sourced::kLinkEpoch, status.epoch);
-  set(Sourced::kLinkLag, status.seen - std::min(status.seen, status.durable.seq));
-  set(Sourced::kLinkSnapshots, status.state.snapshots);
-  set(Sourced::kLinkOtherHistories, status.state.other_histories);
-  set(Sourced::kLinkJournalFailures, status.state.failures);
-  set(Sourced::kLinkJournalDamaged, status.state.damaged);
-  set(Sourced::kLinkWidened, status.state.widened);
-  set(Sourced::kLinkEvents, status.stream.events);
+void ControlThread::report_metrics(stats::MetricSink& to) const {
+  using stats::SourcedMetric;
+  const ControlLinkStatus status = this->status();
+  const auto set = [&to](SourcedMetric metric, std::uint64_t value) {
+    to.set(metric, static_cast<double>(value));
+  };
+  set(SourcedMetric::kLinkUp, status.is_up ? 1 : 0);
+  set(SourcedMetric::kLinkOwner, status.owns_journal ? 1 : 0);
+  set(SourcedMetric::kLinkDistrust, status.distrusts_cache ? 1 : 0);
+  if (status.silent_ms >= 0)
+    to.set(SourcedMetric::kLinkSilence, static_cast<double>(status.silent_ms) / 1000, {});
+  set(SourcedMetric::kLinkApplied, status.durable.seq);
+  set(SourcedMetric::kLinkEpoch, status.epoch);
+  set(SourcedMetric::kLinkLag, status.seen - std::min(status.seen, status.durable.seq));
+  set(SourcedMetric::kLinkSnapshots, status.state.snapshots);
+  set(SourcedMetric::kLinkOtherHistories, status.state.other_histories);
+  set(SourcedMetric::kLinkJournalFailures, status.state.failures);
+  set(SourcedMetric::kLinkJournalDamaged, status.state.damaged);
+  set(SourcedMetric::kLinkWidened, status.state.widened);
+  set(SourcedMetric::kLinkEvents, status.stream.events);
   const auto stream = [&to](std::string_view event, std::uint64_t value) {
-    to.set(Sourced::kLinkStreams, static_cast<double>(value), {event});
+    to.set(SourcedMetric::kLinkStreams, static_cast<double>(value), {event});
   };
   stream("connected", status.stream.connects);
   stream("ended", status.stream.ends);
@@ -235,18 +239,18 @@ void ControlThread::report(stats::Scrape& to) const {
   stream("gap", status.stream.gaps);
   stream("broken", status.stream.broken);
   const auto reports = [&to](std::string_view result, std::uint64_t value) {
-    to.set(Sourced::kLinkReports, static_cast<double>(value), {result});
+    to.set(SourcedMetric::kLinkReports, static_cast<double>(value), {result});
   };
   reports("taken", status.reports.sent);
   reports("failed", status.reports.failures);
   const auto neighbours = [&to](std::string_view event, std::uint64_t value) {
-    to.set(Sourced::kLinkNeighbours, static_cast<double>(value), {event});
+    to.set(SourcedMetric::kLinkNeighbours, static_cast<double>(value), {event});
   };
   neighbours("asked", status.neighbours.asked);
   neighbours("answered", status.neighbours.answered);
   neighbours("events", status.neighbours.events);
-  set(Sourced::kLinkPurges, status.purges);
-  set(Sourced::kLinkQuestionsRefused, status.refused_questions);
+  set(SourcedMetric::kLinkPurges, status.purges);
+  set(SourcedMetric::kLinkQuestionsRefused, status.rejected_live_queries);
 }
 
 }  // namespace meridian::edge

@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::int64_t kAnswerMs = 15'000;
 
-Failure wrong(std::string sentence) {
-  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(sentence));
+Failure wrong(std::string message) {
+  return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(message));
 }
 
 // In milliseconds since the Unix epoch; 0: it is not there.
@@ -40,30 +40,30 @@ std::string sentence_of(const http::ClientResponse& response) {
 
 }  // namespace
 
-EdgeIdentity::EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options, Listener listener)
+EdgeIdentity::EdgeIdentity(EventLoop& loop, Resolver& resolver, Options options, Callbacks listener)
     : loop_(loop),
       resolver_(resolver),
       options_(std::move(options)),
       listener_(std::move(listener)),
       paths_(options_.folder),
-      timer_(loop, [this] { act(); }) {}
+      timer_(loop, [this] { on_timer(); }) {}
 
 Result<std::unique_ptr<EdgeIdentity>> EdgeIdentity::open(EventLoop& loop, Resolver& resolver, Options options,
-                                                         Listener listener) {
+                                                         Callbacks listener) {
   if (options.servers.empty()) return wrong("control.servers is empty, so the edge cannot join");
   std::unique_ptr<EdgeIdentity> identity(
       new EdgeIdentity(loop, resolver, std::move(options), std::move(listener)));
-  if (const auto read = identity->read(); !read) return Failure(read.error());
+  if (const auto read = identity->load_files(); !read) return Failure(read.error());
   return identity;
 }
 
-Result<void> EdgeIdentity::read() {
+Result<void> EdgeIdentity::load_files() {
   const auto identity = read_private_file(paths_.identity);
   if (!identity) return Failure(identity.error());
   const auto authority = read_private_file(paths_.authority);
   if (!authority) return Failure(authority.error());
-  identity_ = shown_ = identity->value_or("");
-  authority_ = authority->value_or("");
+  identity_ = peer_identity_pem_ = identity->value_or("");
+  trusted_cas_pem_ = authority->value_or("");
   since_ms_ = written_ms(paths_.identity);
   if (!identity_.empty()) {
     const auto info = read_certificate(identity_);
@@ -72,37 +72,37 @@ Result<void> EdgeIdentity::read() {
     until_ms_ = info->not_after_ms;
   }
   was_joined_ = has_joined();
-  return use();
+  return update_tls_context();
 }
 
 // Puts what is known in force for connections.
-Result<void> EdgeIdentity::use() {
+Result<void> EdgeIdentity::update_tls_context() {
   TlsClientOptions options;
   options.ca_file = options_.ca_file;
-  options.ca_pem = authority_;
+  options.ca_pem = trusted_cas_pem_;
   // Also beside what is known: who has been away for long may have missed that the authority was replaced.
   options.pin = pin_;
   if (has_joined()) options.certificate_pem = options.key_pem = identity_;
-  if (tls_ != nullptr) return tls_->replace(options);
+  if (tls_ != nullptr) return tls_->replace_options(options);
   auto made = TlsClientContext::create(options);
   if (!made) return Failure(made.error());
   tls_ = *std::move(made);
   return {};
 }
 
-Result<void> EdgeIdentity::trust(const std::string& authorities) {
-  if (authorities == authority_) return {};
+Result<void> EdgeIdentity::set_trusted_cas(const std::string& authorities) {
+  if (authorities == trusted_cas_pem_) return {};
   if (const auto split = split_certificates(authorities); !split) return Failure(split.error());
   if (auto written = write_private_file(paths_.authority, authorities); !written) return written;
-  authority_ = authorities;
-  if (auto used = use(); !used) return used;
-  listener_.shown_changed();
+  trusted_cas_pem_ = authorities;
+  if (auto used = update_tls_context(); !used) return used;
+  listener_.peer_identity_changed();
   return {};
 }
 
 // --- when
 
-void EdgeIdentity::start() { plan(has_joined() ? renew_in_ms() : 0); }
+void EdgeIdentity::start() { arm_timer(has_joined() ? renew_in_ms() : 0); }
 
 std::int64_t EdgeIdentity::renew_in_ms() const {
   // A start time in the future means that the clock has been set back since.
@@ -110,11 +110,12 @@ std::int64_t EdgeIdentity::renew_in_ms() const {
   return std::max<std::int64_t>(since_ms + (until_ms_ - since_ms) * 2 / 3 - loop_.wall_ms(), 0);
 }
 
-std::int64_t EdgeIdentity::show_in_ms() const {
-  return shown_ == identity_ ? INT64_MAX : std::max<std::int64_t>(show_ms_ - loop_.wall_ms(), 0);
+std::int64_t EdgeIdentity::peer_rollover_in_ms() const {
+  return peer_identity_pem_ == identity_ ? INT64_MAX
+                                         : std::max<std::int64_t>(peer_rollover_ms_ - loop_.wall_ms(), 0);
 }
 
-void EdgeIdentity::on_refused() {
+void EdgeIdentity::on_certificate_rejected() {
   if (!has_joined() || operation_ != nullptr) return;
   const std::string token = join_token();
   if (token.empty()) return;
@@ -125,55 +126,55 @@ void EdgeIdentity::on_refused() {
     used_ms_ = loop_.clock().mono_ms();
   }
   is_refused_ = true;
-  plan(0);
+  arm_timer(0);
 }
 
 // In pieces, as the clock of the wall may be set.
-void EdgeIdentity::plan(std::int64_t pause_ms) { timer_.arm(std::min<std::int64_t>(pause_ms, 60'000)); }
+void EdgeIdentity::arm_timer(std::int64_t pause_ms) { timer_.arm(std::min<std::int64_t>(pause_ms, 60'000)); }
 
-void EdgeIdentity::act() {
-  if (show_in_ms() == 0) {
-    shown_ = identity_;
-    listener_.shown_changed();
+void EdgeIdentity::on_timer() {
+  if (peer_rollover_in_ms() == 0) {
+    peer_identity_pem_ = identity_;
+    listener_.peer_identity_changed();
   }
   // The certificate has expired, or a wrong clock has been corrected.
   if (was_joined_ != has_joined()) {
     was_joined_ = has_joined();
-    if (const auto used = use(); !used) return fail_with(used.error().context);
+    if (const auto used = update_tls_context(); !used) return report_and_retry(used.error().context);
     if (was_joined_) listener_.changed();
   }
-  tell_expiry();
+  report_expiry();
   const bool renews = has_joined() && !std::exchange(is_refused_, false);
-  if (renews && renew_in_ms() > 0) return plan(std::min(renew_in_ms(), show_in_ms()));
-  if (const auto asked = ask(renews); !asked) fail_with(asked.error().context);
+  if (renews && renew_in_ms() > 0) return arm_timer(std::min(renew_in_ms(), peer_rollover_in_ms()));
+  if (const auto asked = request_certificate(renews); !asked) report_and_retry(asked.error().context);
 }
 
-void EdgeIdentity::tell_expiry() {
+void EdgeIdentity::report_expiry() {
   const bool is_expired = !name_.empty() && !has_joined();
-  if (std::exchange(has_told_expiry_, is_expired) || !is_expired) return;
+  if (std::exchange(has_reported_expiry_, is_expired) || !is_expired) return;
   std::string date(http::kHttpDateBytes, '\0');
   http::format_http_date(until_ms_ / 1000, date.data());
-  listener_.trouble("the certificate of this edge has expired, on " + date +
-                    ", as no node renewed it in time. The edge keeps serving, but gets no purges and "
-                    "configurations any more. Run `meridian edge token " +
-                    name_ + "` and put the new token into the file control.join_token");
+  listener_.on_error("the certificate of this edge has expired, on " + date +
+                     ", as no node renewed it in time. The edge keeps serving, but gets no purges and "
+                     "configurations any more. Run `meridian edge token " +
+                     name_ + "` and put the new token into the file control.join_token");
 }
 
-void EdgeIdentity::fail_with(const std::string& sentence) {
+void EdgeIdentity::report_and_retry(const std::string& message) {
   ++failures_;
   // A token that has not opened says nothing about whom to trust.
   if (has_joined() && !pin_.empty()) {
     pin_.clear();
-    if (const auto used = use(); !used) listener_.trouble(used.error().context);
+    if (const auto used = update_tls_context(); !used) listener_.on_error(used.error().context);
   }
-  const std::int64_t most = std::min(kMostPauseMs, kLeastPauseMs << std::min<std::size_t>(failures_ - 1, 5));
+  const std::int64_t most = std::min(kMaxPauseMs, kMinPauseMs << std::min<std::size_t>(failures_ - 1, 5));
   // A short life is not slept through.
   const std::int64_t left_ms =
       has_joined() ? std::max<std::int64_t>((until_ms_ - loop_.wall_ms()) / 4, 100) : most;
   const std::int64_t pause_ms = std::min(most, left_ms);
-  plan(pause_ms / 2 + static_cast<std::int64_t>(random_u64() % static_cast<std::uint64_t>(pause_ms)));
+  arm_timer(pause_ms / 2 + static_cast<std::int64_t>(random_u64() % static_cast<std::uint64_t>(pause_ms)));
   // Once for each reason, not for each try.
-  if (std::exchange(said_, sentence) != sentence) listener_.trouble(sentence);
+  if (std::exchange(reported_error_, message) != message) listener_.on_error(message);
 }
 
 // --- asking
@@ -195,7 +196,7 @@ Result<std::string> EdgeIdentity::joining_key() {
   return key;
 }
 
-Result<void> EdgeIdentity::ask(bool renews) {
+Result<void> EdgeIdentity::request_certificate(bool renews) {
   wire::JoinRequest request;
   std::string name = name_;
   if (!renews) {
@@ -206,7 +207,7 @@ Result<void> EdgeIdentity::ask(bool renews) {
     if (!token) return wrong(options_.token_file + ": " + token.error().context);
     name = token->edge;
     pin_ = token->fingerprint;
-    if (auto used = use(); !used) return used;
+    if (auto used = update_tls_context(); !used) return used;
   }
   // Kept until the answer is, also for a renewal: asking again must not need another one.
   const Result<std::string> key = joining_key();
@@ -215,7 +216,7 @@ Result<void> EdgeIdentity::ask(bool renews) {
   if (!asked) return Failure(asked.error());
   request.request = *std::move(asked);
   const std::string& url = options_.servers[next_server_++ % options_.servers.size()];
-  Result<http::ClientServer> server = http::parse_server(url, tls_);
+  Result<http::ServerEndpoint> server = http::parse_server_url(url, tls_);
   if (!server) return Failure(server.error());
   operation_.reset();
   // A connection of its own: who asks is decided when it begins.
@@ -229,31 +230,33 @@ Result<void> EdgeIdentity::ask(bool renews) {
   operation_ = client_->send(std::move(post), [this, token = request.token, key = *key,
                                                url](const Result<http::ClientResponse>& response) {
     operation_.reset();
-    if (!response) return fail_with(url + ": " + response.error().context);
-    on_answer(token, key, *response);
+    if (!response) return report_and_retry(url + ": " + response.error().context);
+    on_response(token, key, *response);
   });
   return {};
 }
 
-void EdgeIdentity::on_answer(const std::string& token, const std::string& key,
-                             const http::ClientResponse& response) {
+void EdgeIdentity::on_response(const std::string& token, const std::string& key,
+                               const http::ClientResponse& response) {
   const bool renews = token.empty();
   if (response.status != 200 && response.status != 201) {
-    return fail_with(std::string(renews ? "cannot renew the certificate: " : "cannot join: ") +
-                     sentence_of(response));
+    return report_and_retry(std::string(renews ? "cannot renew the certificate: " : "cannot join: ") +
+                            sentence_of(response));
   }
-  const auto answer = wire::parse_join_answer(response.body);
-  if (!answer) return fail_with("cannot read the node's answer: " + answer.error().context);
-  if (const auto taken = take(key, *answer, renews); !taken) return fail_with(taken.error().context);
+  const auto answer = wire::parse_join_response(response.body);
+  if (!answer) return report_and_retry("cannot read the node's answer: " + answer.error().context);
+  if (const auto taken = install_certificate(key, *answer, renews); !taken)
+    return report_and_retry(taken.error().context);
   if (!renews) used_token_ = token, used_ms_ = loop_.clock().mono_ms();
   failures_ = 0;
-  said_.clear();
-  plan(std::min(renew_in_ms(), show_in_ms()));
+  reported_error_.clear();
+  arm_timer(std::min(renew_in_ms(), peer_rollover_in_ms()));
   listener_.changed();
-  listener_.shown_changed();
+  listener_.peer_identity_changed();
 }
 
-Result<void> EdgeIdentity::take(const std::string& key, const wire::JoinAnswer& answer, bool renews) {
+Result<void> EdgeIdentity::install_certificate(const std::string& key, const wire::JoinResponse& answer,
+                                               bool renews) {
   const auto info = read_certificate(answer.certificate);
   if (!info) return Failure(info.error());
   const std::string identity = key + answer.certificate;
@@ -268,10 +271,10 @@ Result<void> EdgeIdentity::take(const std::string& key, const wire::JoinAnswer& 
   ::remove(paths_.joining.c_str());
   // The one before stays good until the next renewal, as far as its time goes.
   const std::int64_t left_ms = renews ? std::max<std::int64_t>(until_ms_ - loop_.wall_ms(), 0) : 0;
-  show_ms_ = loop_.wall_ms() + left_ms / 2;
+  peer_rollover_ms_ = loop_.wall_ms() + left_ms / 2;
   identity_ = identity;
-  if (left_ms == 0) shown_ = identity;
-  authority_ = answer.authority;
+  if (left_ms == 0) peer_identity_pem_ = identity;
+  trusted_cas_pem_ = answer.authority;
   name_ = info->common_name;
   since_ms_ = loop_.wall_ms();
   until_ms_ = info->not_after_ms;
@@ -279,7 +282,7 @@ Result<void> EdgeIdentity::take(const std::string& key, const wire::JoinAnswer& 
   // From here on the edge trusts the authorities it has received, and no longer the fingerprint of the join
   // token.
   pin_.clear();
-  return use();
+  return update_tls_context();
 }
 
 }  // namespace meridian::edge

@@ -7,26 +7,26 @@
 
 namespace meridian::edge {
 
-std::string_view name_of(Follows follows) {
+std::string_view name_of(EventRelation follows) {
   constexpr std::array<std::string_view, 8> kNames = {"next", "known",       "snapshot", "other-history",
                                                       "gap",  "wrong-chain", "behind",   "broken"};
   return kNames[static_cast<std::size_t>(follows)];
 }
 
-std::uint64_t Follower::highest() const {
-  return std::max(number(position_.seq), floor_ > 0 ? floor_ - 1 : 0);
+std::uint64_t EventLogCursor::max_global_seq() const {
+  return std::max(to_global_seq(position_.seq), purge_floor_ > 0 ? purge_floor_ - 1 : 0);
 }
 
 // Whether both know the same purges where both should: between what the snapshot has forgotten, what is
 // forgotten here, and our position.
-bool Follower::remembers_the_same(const StreamSnapshot& snapshot) const {
+bool EventLogCursor::has_same_purges(const StreamSnapshot& snapshot) const {
   if (era_ != 0 && snapshot.era != era_) return false;
-  const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, forgotten_});
+  const std::uint64_t from = std::max({snapshot.floor, snapshot.summarized, dropped_up_to_seq_});
   auto ours = std::upper_bound(purges_.begin(), purges_.end(), from,
-                               [](std::uint64_t seq, const Known& known) { return seq < known.seq; });
-  auto theirs =
-      std::upper_bound(snapshot.kept.begin(), snapshot.kept.end(), from,
-                       [](std::uint64_t seq, const StreamSnapshot::Kept& kept) { return seq < kept.seq; });
+                               [](std::uint64_t seq, const PurgeDigest& known) { return seq < known.seq; });
+  auto theirs = std::upper_bound(
+      snapshot.kept.begin(), snapshot.kept.end(), from,
+      [](std::uint64_t seq, const StreamSnapshot::RetainedPurge& kept) { return seq < kept.seq; });
   for (; theirs != snapshot.kept.end() && theirs->seq <= position_.seq; ++theirs, ++ours) {
     if (ours == purges_.end() || ours->seq != theirs->seq || ours->digest != hash_bytes(theirs->payload))
       return false;
@@ -35,81 +35,88 @@ bool Follower::remembers_the_same(const StreamSnapshot& snapshot) const {
   return ours == purges_.end() || ours->seq > position_.seq;
 }
 
-Follows Follower::decide(const wire::Event& event, const StreamSnapshot* snapshot, bool is_answer) const {
-  const Position at{event.seq, event.chain};
+EventRelation EventLogCursor::classify_event(const wire::Event& event, const StreamSnapshot* snapshot,
+                                             bool is_answer) const {
+  const LogPosition at{event.seq, event.chain};
   const bool is_old_leader = event.epoch < epoch_;
   switch (event.type) {
     case wire::Event::Type::kHeartbeat:
-      if (is_old_leader || event.seq < position_.seq) return Follows::kBehind;
-      if (event.seq > position_.seq) return Follows::kGap;
-      return at == position_ ? Follows::kKnown : Follows::kWrongChain;
+      if (is_old_leader || event.seq < position_.seq) return EventRelation::kBehind;
+      if (event.seq > position_.seq) return EventRelation::kGap;
+      return at == position_ ? EventRelation::kKnown : EventRelation::kWrongChain;
     case wire::Event::Type::kDelta:
-      if (event.seq < position_.seq || at == position_) return Follows::kKnown;
-      if (is_old_leader) return Follows::kBehind;
-      if (event.prev > position_.seq) return Follows::kGap;
+      if (event.seq < position_.seq || at == position_) return EventRelation::kKnown;
+      if (is_old_leader) return EventRelation::kBehind;
+      if (event.prev > position_.seq) return EventRelation::kGap;
       if (event.prev < position_.seq ||
-          event.chain != wire::next_chain(position_.chain, event.seq, event.time_ms, event.kind, event.body))
-        return Follows::kWrongChain;
-      return Follows::kNext;
+          event.chain !=
+              wire::next_chain_checksum(position_.chain, event.seq, event.time_ms, event.kind, event.body))
+        return EventRelation::kWrongChain;
+      return EventRelation::kNext;
     case wire::Event::Type::kSnapshot:
       break;
   }
-  if (snapshot == nullptr) return Follows::kBroken;
+  if (snapshot == nullptr) return EventRelation::kBroken;
   const bool is_further = event.seq > position_.seq || at == position_;
   if (is_further && !is_old_leader)
-    return remembers_the_same(*snapshot) ? Follows::kSnapshot : Follows::kOtherHistory;
+    return has_same_purges(*snapshot) ? EventRelation::kSnapshot : EventRelation::kOtherHistory;
   // A node that lags is no reason to go back: only one that was told where we are may say that its history is
   // another one.
-  return is_answer ? Follows::kOtherHistory : Follows::kBehind;
+  return is_answer ? EventRelation::kOtherHistory : EventRelation::kBehind;
 }
 
-void Follower::remember(std::uint64_t seq, std::string_view payload) {
+void EventLogCursor::record_purge(std::uint64_t seq, std::string_view payload) {
   purges_.push_back({seq, hash_bytes(payload)});
-  if (purges_.size() <= kMostPurges) return;
-  forgotten_ = std::max(forgotten_, purges_.front().seq);
+  if (purges_.size() <= kMaxPurges) return;
+  dropped_up_to_seq_ = std::max(dropped_up_to_seq_, purges_.front().seq);
   purges_.pop_front();
 }
 
-void Follower::accept(const wire::Event& delta) {
+void EventLogCursor::apply_delta(const wire::Event& delta) {
   epoch_ = delta.epoch;
   position_ = {delta.seq, delta.chain};
-  if (delta.kind == "purge") remember(delta.seq, delta.body);
+  if (delta.kind == "purge") record_purge(delta.seq, delta.body);
 }
 
-void Follower::adopt(const wire::Event& event, const StreamSnapshot& snapshot, bool is_other_history) {
-  const std::uint64_t before = highest();
+void EventLogCursor::apply_snapshot(const wire::Event& event, const StreamSnapshot& snapshot,
+                                    bool is_other_history) {
+  const std::uint64_t before = max_global_seq();
   era_ = snapshot.era;
   if (is_other_history) {
     // Whatever was stored until now was stored at or below that; what has numbers above it is of the new one.
-    floor_ = std::max(before + 1, number(snapshot.floor));
+    purge_floor_ = std::max(before + 1, to_global_seq(snapshot.floor));
     purges_.clear();
-    forgotten_ = snapshot.floor;
+    dropped_up_to_seq_ = snapshot.floor;
   } else {
     if (position_.seq < snapshot.floor) {
-      raise_floor(number(snapshot.floor));
-      forgotten_ = std::max(forgotten_, snapshot.floor);
+      raise_floor(to_global_seq(snapshot.floor));
+      dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.floor);
     }
     while (!purges_.empty() && purges_.back().seq > snapshot.floor) purges_.pop_back();
   }
-  forgotten_ = std::max(forgotten_, snapshot.summarized);
-  for (const StreamSnapshot::Kept& kept : snapshot.kept) remember(kept.seq, kept.payload);
+  dropped_up_to_seq_ = std::max(dropped_up_to_seq_, snapshot.summarized);
+  for (const StreamSnapshot::RetainedPurge& kept : snapshot.kept) record_purge(kept.seq, kept.payload);
   epoch_ = event.epoch;
   position_ = {event.seq, event.chain};
 }
 
-void Follower::learn(const wire::Event& heartbeat) { epoch_ = std::max(epoch_, heartbeat.epoch); }
+void EventLogCursor::apply_heartbeat(const wire::Event& heartbeat) {
+  epoch_ = std::max(epoch_, heartbeat.epoch);
+}
 
-void Follower::restore(std::uint64_t epoch, const Position& position) {
+void EventLogCursor::restore(std::uint64_t epoch, const LogPosition& position) {
   epoch_ = epoch;
   position_ = position;
 }
 
-void Follower::restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten) {
+void EventLogCursor::restore_floor(std::uint64_t era, std::uint64_t floor, std::uint64_t forgotten) {
   era_ = era;
-  floor_ = floor;
-  forgotten_ = forgotten;
+  purge_floor_ = floor;
+  dropped_up_to_seq_ = forgotten;
 }
 
-void Follower::restore_purge(std::uint64_t seq, std::string_view payload) { remember(seq, payload); }
+void EventLogCursor::restore_purge(std::uint64_t seq, std::string_view payload) {
+  record_purge(seq, payload);
+}
 
 }  // namespace meridian::edge

@@ -57,10 +57,10 @@ Failure failure(const std::string& what, int error) {
 
 }  // namespace
 
-std::size_t Journal::parse(std::string_view bytes, const Take& take) {
+std::size_t Journal::parse(std::string_view bytes, const RecordCallback& on_record) {
   std::size_t at = 0;
   while (const auto header = header_at(bytes.substr(at))) {
-    take(static_cast<Kind>(header->kind), bytes.substr(at + sizeof *header, header->bytes));
+    on_record(static_cast<Kind>(header->kind), bytes.substr(at + sizeof *header, header->bytes));
     at += sizeof *header + header->bytes;
   }
   return at;
@@ -79,74 +79,74 @@ Result<std::string> Journal::read_all() const {
   }
 }
 
-Result<Journal::Condition> Journal::open(const Take& take) {
+Result<Journal::Integrity> Journal::open(const RecordCallback& on_record) {
   auto file = disk_.open(path_, {});
   if (!file) return Failure(std::move(file.error()));
   file_ = std::move(*file);
-  is_doubtful_ = false;
+  needs_rewrite_ = false;
   appended_bytes_ = 0;
   end_ = 0;
   const Result<std::string> bytes = read_all();
   if (!bytes) return Failure(bytes.error());
-  if (bytes->empty()) return Condition::kFresh;
-  end_ = parse(*bytes, take);
+  if (bytes->empty()) return Integrity::kFresh;
+  end_ = parse(*bytes, on_record);
   // An append that a crash has cut short looks like damage to the last one that was acknowledged. What comes
   // next has to lie on a clean file in either case.
-  is_doubtful_ = end_ < bytes->size();
-  return is_doubtful_ ? Condition::kDamaged : Condition::kWhole;
+  needs_rewrite_ = end_ < bytes->size();
+  return needs_rewrite_ ? Integrity::kDamaged : Integrity::kIntact;
 }
 
-Result<void> Journal::renew() {
+Result<void> Journal::rewrite_to_disk() {
   Result<std::string> whole = read_all();
   if (!whole) return Failure(whole.error());
   whole->resize(end_);
-  is_doubtful_ = true;
-  return write_anew(*whole);
+  needs_rewrite_ = true;
+  return replace_file(*whole);
 }
 
-Result<Journal::Condition> Journal::read(const Take& take) const {
+Result<Journal::Integrity> Journal::read(const RecordCallback& on_record) const {
   if (file_ == nullptr) return failure("cannot read " + path_, EBADF);
   const Result<std::string> bytes = read_all();
   if (!bytes) return Failure(bytes.error());
   const std::string_view durable = std::string_view(*bytes).substr(0, end_);
-  return parse(durable, take) == end_ ? Condition::kWhole : Condition::kDamaged;
+  return parse(durable, on_record) == end_ ? Integrity::kIntact : Integrity::kDamaged;
 }
 
 Result<void> Journal::append(std::span<const Record> records) {
   if (file_ == nullptr) return failure("cannot write to " + path_, EBADF);
   const std::string bytes = bytes_of(records);
-  if (is_doubtful_) {
+  if (needs_rewrite_) {
     Result<std::string> whole = read_all();
     if (!whole) return Failure(whole.error());
     whole->resize(end_);
-    return write_anew(whole->append(bytes));
+    return replace_file(whole->append(bytes));
   }
   int error = file_->write(end_, bytes.data(), bytes.size());
   if (error == 0) error = file_->sync();
-  is_doubtful_ = error != 0;
+  needs_rewrite_ = error != 0;
   if (error != 0) return failure("cannot write to " + path_, error);
   end_ += bytes.size();
   appended_bytes_ += bytes.size();
   return {};
 }
 
-Result<void> Journal::replace(std::span<const Record> records) { return write_anew(bytes_of(records)); }
+Result<void> Journal::replace(std::span<const Record> records) { return replace_file(bytes_of(records)); }
 
-Result<void> Journal::write_anew(std::string_view bytes) {
+Result<void> Journal::replace_file(std::string_view bytes) {
   const std::string next = path_ + ".next";
-  auto file = disk_.open(next, {.empty = true});
+  auto file = disk_.open(next, {.truncate = true});
   if (!file) return Failure(std::move(file.error()));
   int error = (*file)->write(0, bytes.data(), bytes.size());
   if (error == 0) error = (*file)->sync();
   if (error == 0) error = disk_.rename(next, path_);
   // The name may stand for the new file although that is not known to last: appending to the old one would be
   // for nothing.
-  if (error != 0) is_doubtful_ = true;
+  if (error != 0) needs_rewrite_ = true;
   if (error != 0) return failure("cannot replace " + path_, error);
   file_ = std::move(*file);
   end_ = bytes.size();
   appended_bytes_ = 0;
-  is_doubtful_ = false;
+  needs_rewrite_ = false;
   return {};
 }
 

@@ -37,20 +37,20 @@ class Journal {
     Kind kind;
     std::string text;  // JSON
   };
-  enum class Condition : std::uint8_t {
+  enum class Integrity : std::uint8_t {
     kFresh,    // the file did not exist
-    kWhole,    // the file is complete, as far as can be checked
+    kIntact,   // the file is complete, as far as can be checked
     kDamaged,  // a record is damaged; those before it were read
   };
-  using Take = std::function<void(Kind, std::string_view)>;
+  using RecordCallback = std::function<void(Kind, std::string_view)>;
 
   explicit Journal(ssd::Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
 
   // Opens the journal, or creates it, and passes its records to `take`.
-  [[nodiscard]] Result<Condition> open(const Take& take);
+  [[nodiscard]] Result<Integrity> open(const RecordCallback& on_record);
   // Writes again what open() has read. An earlier process may have had a failed fsync: then the page cache
   // has data that is not on disk, and no later fsync will write it.
-  [[nodiscard]] Result<void> renew();
+  [[nodiscard]] Result<void> rewrite_to_disk();
   bool is_open() const { return file_ != nullptr; }
   void close() { file_.reset(); }
 
@@ -58,25 +58,25 @@ class Journal {
   // Replaces the whole content with these records, completely or not at all.
   [[nodiscard]] Result<void> replace(std::span<const Record> records);
   // Passes all records to `take` again.
-  [[nodiscard]] Result<Condition> read(const Take& take) const;
+  [[nodiscard]] Result<Integrity> read(const RecordCallback& on_record) const;
 
   std::uint64_t bytes() const { return end_; }
   // Bytes appended since the journal was opened or replaced.
   std::uint64_t appended_bytes() const { return appended_bytes_; }
 
   // Splits the content of a file into records; returns the number of bytes that are valid records.
-  static std::size_t parse(std::string_view bytes, const Take& take);
+  static std::size_t parse(std::string_view bytes, const RecordCallback& on_record);
 
  private:
   [[nodiscard]] Result<std::string> read_all() const;
-  [[nodiscard]] Result<void> write_anew(std::string_view bytes);
+  [[nodiscard]] Result<void> replace_file(std::string_view bytes);
 
   ssd::Disk& disk_;
   const std::string path_;
   std::unique_ptr<ssd::DiskFile> file_;
   std::uint64_t end_ = 0;  // of what is durable
   std::uint64_t appended_bytes_ = 0;
-  bool is_doubtful_ = false;  // an append has failed
+  bool needs_rewrite_ = false;  // an append has failed
 };
 
 }  // namespace meridian::edge

@@ -9,14 +9,14 @@ namespace {
 
 Result<wire::Json> parse_large(std::string_view text) {
   wire::JsonLimits limits;
-  limits.bytes = wire::kMostEventBytes + 1024;
+  limits.bytes = wire::kMaxEventBytes + 1024;
   limits.values = 4'000'000;
   return wire::Json::parse(text, limits);
 }
 
 }  // namespace
 
-std::string floor_text(const FloorRecord& floor) {
+std::string serialize_floor_record(const FloorRecord& floor) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("era").number(floor.era).key("floor").number(floor.floor);
@@ -24,7 +24,7 @@ std::string floor_text(const FloorRecord& floor) {
   return text;
 }
 
-std::string purge_text(const PurgeRecord& purge) {
+std::string serialize_purge_record(const PurgeRecord& purge) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("seq").number(purge.seq).key("time_ms").integer(purge.time_ms);
@@ -32,16 +32,16 @@ std::string purge_text(const PurgeRecord& purge) {
   return text;
 }
 
-std::string member_text(std::string_view name, std::string_view value) {
+std::string serialize_member_record(std::string_view name, std::string_view value) {
   std::string text;
   wire::JsonWriter(text).begin_object().key("name").string(name).key("value").raw(value).end_object();
   return text;
 }
 
-Result<FloorRecord> parse_floor(std::string_view text) {
+Result<FloorRecord> parse_floor_record(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   const FloorRecord floor{fields.number("era"), fields.number("floor"), fields.number("forgotten")};
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return floor;
@@ -50,7 +50,7 @@ Result<FloorRecord> parse_floor(std::string_view text) {
 Result<PurgeRecord> parse_purge_record(std::string_view text) {
   const Result<wire::Json> json = parse_large(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   PurgeRecord record;
   record.seq = fields.number("seq");
   record.time_ms = static_cast<std::int64_t>(fields.number("time_ms", INT64_MAX));
@@ -60,7 +60,7 @@ Result<PurgeRecord> parse_purge_record(std::string_view text) {
   return record;
 }
 
-Result<std::pair<std::string, std::string>> parse_member(std::string_view text) {
+Result<std::pair<std::string, std::string>> parse_member_record(std::string_view text) {
   const Result<wire::Json> json = parse_large(text);
   if (!json) return Failure(json.error());
   const wire::Json* const name = json->find("name");
@@ -70,13 +70,13 @@ Result<std::pair<std::string, std::string>> parse_member(std::string_view text) 
   return std::pair(name->text(), value->to_text());
 }
 
-void KeptRecords::take(Journal::Kind kind, std::string_view text) {
+void JournalCompactor::add_record(Journal::Kind kind, std::string_view text) {
   switch (kind) {
     case Journal::Kind::kFloor:
-      if (const auto read = parse_floor(text)) floor = *read;
+      if (const auto read = parse_floor_record(text)) floor = *read;
       return;
     case Journal::Kind::kMember:
-      if (auto read = parse_member(text)) members.push_back(*std::move(read));
+      if (auto read = parse_member_record(text)) members.push_back(*std::move(read));
       return;
     case Journal::Kind::kChange:
       add_change(text);
@@ -95,48 +95,51 @@ void KeptRecords::take(Journal::Kind kind, std::string_view text) {
     add_change(text);
     return;
   }
-  take_old(kind, text, UINT64_MAX);
+  add_purge_record_up_to(kind, text, UINT64_MAX);
 }
 
-void KeptRecords::take_old(Journal::Kind kind, std::string_view text, std::uint64_t up_to) {
+void JournalCompactor::add_purge_record_up_to(Journal::Kind kind, std::string_view text,
+                                              std::uint64_t up_to) {
   if (kind == Journal::Kind::kFloor) {
-    const auto old = parse_floor(text);
+    const auto old = parse_floor_record(text);
     if (!old || old->era != floor.era) return;
     floor.floor = std::max(floor.floor, old->floor);
     floor.forgotten = std::max(floor.forgotten, old->forgotten);
   } else if (kind == Journal::Kind::kPurge) {
     auto record = parse_purge_record(text);
-    if (record && record->seq <= up_to) add(*std::move(record));
+    if (record && record->seq <= up_to) add_purge(*std::move(record));
   } else if (kind == Journal::Kind::kDelta) {
     auto event = wire::parse_event(text);
     if (event && event->kind == "purge" && event->seq <= up_to)
-      add({event->seq, event->time_ms, std::move(event->body)});
+      add_purge({event->seq, event->time_ms, std::move(event->body)});
   }
 }
 
-void KeptRecords::add_change(std::string_view text) {
+void JournalCompactor::add_change(std::string_view text) {
   changes_.emplace_back(text);
   change_bytes_ += text.size();
 }
 
-void KeptRecords::add(PurgeRecord purge) {
+void JournalCompactor::add_purge(PurgeRecord purge) {
   // An unreadable purge may concern any site.
   const Result<wire::Purge> parsed = wire::parse_purge(purge.payload);
   retention_.append(purges_, {purge.seq, purge.time_ms, std::move(purge.payload),
-                              parsed ? wire::sites_of(*parsed) : std::vector<std::string>()});
-  if (retention_.floor() > 0) floor.floor = std::max(floor.floor, floor.era + retention_.floor());
-  floor.forgotten = std::max(floor.forgotten, retention_.exact_after());
+                              parsed ? wire::purge_target_sites(*parsed) : std::vector<std::string>()});
+  if (retention_.discarded_through_seq() > 0)
+    floor.floor = std::max(floor.floor, floor.era + retention_.discarded_through_seq());
+  floor.forgotten = std::max(floor.forgotten, retention_.complete_after_seq());
 }
 
-std::vector<Journal::Record> KeptRecords::records() {
+std::vector<Journal::Record> JournalCompactor::build_records() {
   using Kind = Journal::Kind;
   std::vector<Journal::Record> made;
   if (is_suspect_) made.push_back({Kind::kSuspect, "{}"});
-  made.push_back({Kind::kFloor, floor_text(floor)});
-  for (const auto& [name, value] : members) made.push_back({Kind::kMember, member_text(name, value)});
+  made.push_back({Kind::kFloor, serialize_floor_record(floor)});
+  for (const auto& [name, value] : members)
+    made.push_back({Kind::kMember, serialize_member_record(name, value)});
   for (std::string& change : changes_) made.push_back({Kind::kChange, std::move(change)});
   for (const auto& purge : purges_)
-    made.push_back({Kind::kPurge, purge_text({purge->seq, purge->time_ms, purge->payload})});
+    made.push_back({Kind::kPurge, serialize_purge_record({purge->seq, purge->time_ms, purge->payload})});
   position.type = wire::Event::Type::kHeartbeat;
   made.push_back({Kind::kPosition, serialize(position)});
   return made;

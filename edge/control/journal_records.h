@@ -21,38 +21,38 @@ struct FloorRecord {
   std::uint64_t floor = 0;      // era and seq: some purges up to it are missing
   std::uint64_t forgotten = 0;  // purges up to this seq need not be present
 };
-std::string floor_text(const FloorRecord& floor);
-std::string member_text(std::string_view name, std::string_view value);
+std::string serialize_floor_record(const FloorRecord& floor);
+std::string serialize_member_record(std::string_view name, std::string_view value);
 
 struct PurgeRecord {
   std::uint64_t seq = 0;
   std::int64_t time_ms = 0;  // when it was logged; 0: not known
   std::string payload;
 };
-std::string purge_text(const PurgeRecord& purge);
-[[nodiscard]] Result<FloorRecord> parse_floor(std::string_view text);
+std::string serialize_purge_record(const PurgeRecord& purge);
+[[nodiscard]] Result<FloorRecord> parse_floor_record(std::string_view text);
 [[nodiscard]] Result<PurgeRecord> parse_purge_record(std::string_view text);
-[[nodiscard]] Result<std::pair<std::string, std::string>> parse_member(std::string_view text);
+[[nodiscard]] Result<std::pair<std::string, std::string>> parse_member_record(std::string_view text);
 
 // Creates the records of a new journal from an old one or from a snapshot. Keeps the newest purges, up to a
 // number and a size, by wire::PurgeRetention. A plain value.
-class KeptRecords {
+class JournalCompactor {
  public:
-  KeptRecords(std::size_t most_purges, std::size_t most_bytes) : retention_(most_purges, most_bytes) {}
+  JournalCompactor(std::size_t max_purges, std::size_t max_bytes) : retention_(max_purges, max_bytes) {}
 
   // Adds a record of the old journal. Records that cannot be parsed are ignored; the reader has already
   // handled them.
-  void take(Journal::Kind kind, std::string_view text);
+  void add_record(Journal::Kind kind, std::string_view text);
   // The same, but only for purges up to this seq, and for the floor of the same era.
-  void take_old(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
-  void add(PurgeRecord purge);
+  void add_purge_record_up_to(Journal::Kind kind, std::string_view text, std::uint64_t up_to);
+  void add_purge(PurgeRecord purge);
 
   // The size of all changes besides purges since the last snapshot. All of them are kept until the next
   // snapshot replaces them.
   std::size_t change_bytes() const { return change_bytes_; }
 
   // Returns the records and leaves this object empty.
-  std::vector<Journal::Record> records();
+  std::vector<Journal::Record> build_records();
 
   FloorRecord floor;
   std::vector<std::pair<std::string, std::string>> members;

@@ -22,12 +22,12 @@ struct Neighbour {
 // While this edge has no event stream, it requests recent events from the other edges of its region
 // (anti-entropy by position). The neighbours send the events as the stream would have sent them, in order and
 // with their chain. So the same rules apply to them, and the stream later continues after them. On its loop.
-class Neighbours {
+class NeighbourEventFetcher {
  public:
   // The path of such a request. The edge's position follows as the query.
   static constexpr std::string_view kPath = "/.meridian/events";
   // Largest size of one answer. An edge that needs more events asks again.
-  static constexpr std::size_t kMostAnswerBytes = 1024 * 1024;
+  static constexpr std::size_t kMaxAnswerBytes = 1024 * 1024;
   struct Counts {
     std::uint64_t asked = 0;
     std::uint64_t answered = 0;  // with events, or with none
@@ -37,30 +37,30 @@ class Neighbours {
     std::int64_t interval_ms = 3000;
     std::int64_t timeout_ms = 2000;
   };
-  Neighbours(EventLoop& loop, Resolver& resolver, ControlState& state, const Options& options,
-             std::function<bool()> has_stream, std::function<void()> on_taken);
-  ~Neighbours();
-  Neighbours(const Neighbours&) = delete;
-  Neighbours& operator=(const Neighbours&) = delete;
+  NeighbourEventFetcher(EventLoop& loop, Resolver& resolver, ControlState& state, const Options& options,
+                        std::function<bool()> has_stream, std::function<void()> on_events_applied);
+  ~NeighbourEventFetcher();
+  NeighbourEventFetcher(const NeighbourEventFetcher&) = delete;
+  NeighbourEventFetcher& operator=(const NeighbourEventFetcher&) = delete;
 
   // `self`: this edge's own address, from which it connects. `hop`: the header that identifies edges to each
   // other. `tls`: for the connections between edges; nullptr: plain.
-  void use(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string hop,
-           std::shared_ptr<TlsClientContext> tls);
+  void set_neighbours(std::vector<Neighbour> neighbours, const SocketAddress& self, std::string peer_header,
+                      std::shared_ptr<TlsClientContext> tls);
   const Counts& counts() const { return counts_; }
 
  private:
-  void ask();
-  void on_answer(const Result<http::ClientResponse>& answer);
+  void query_next_neighbour();
+  void on_response(const Result<http::ClientResponse>& answer);
 
   EventLoop& loop_;
   Resolver& resolver_;
   ControlState& state_;
   const Options options_;
   const std::function<bool()> has_stream_;
-  const std::function<void()> on_taken_;
+  const std::function<void()> on_events_applied_;
   std::vector<std::unique_ptr<http::Client>> clients_;
-  std::string hop_;
+  std::string peer_header_;
   std::size_t next_ = 0;
   std::size_t in_round_ = 0;  // neighbours that were asked since the timer fired
   std::unique_ptr<Operation> running_;

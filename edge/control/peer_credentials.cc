@@ -48,25 +48,25 @@ Result<std::shared_ptr<PeerCredentials>> PeerCredentials::create() {
   return made;
 }
 
-std::shared_ptr<TlsClientContext> PeerCredentials::client() const {
+std::shared_ptr<TlsClientContext> PeerCredentials::client_tls() const {
   MutexLock lock(mutex_);
   return client_;
 }
 
-bool PeerCredentials::is_edge(const TlsInfo& shown, std::int64_t wall_ms) const {
-  if (!shown.client_verified || shown.client_until_ms <= wall_ms) return false;
+bool PeerCredentials::is_edge_certificate(const TlsInfo& tls_info, std::int64_t wall_ms) const {
+  if (!tls_info.client_verified || tls_info.client_until_ms <= wall_ms) return false;
   MutexLock lock(mutex_);
-  const auto edge = serials_.find(shown.client_name);
+  const auto edge = serials_.find(tls_info.client_name);
   return edge != serials_.end() &&
-         std::find(edge->second.begin(), edge->second.end(), shown.client_serial) != edge->second.end();
+         std::find(edge->second.begin(), edge->second.end(), tls_info.client_serial) != edge->second.end();
 }
 
-Result<bool> PeerCredentials::use(const std::string& identity, const std::string& authorities) {
+Result<bool> PeerCredentials::set_identity(const std::string& identity, const std::string& authorities) {
   // Without an authority every client would be let in without a certificate.
   if (identity.empty() || authorities.empty()) return false;
-  if (auto served = server_->replace(server_options(identity, authorities)); !served)
+  if (auto served = server_->replace_options(server_options(identity, authorities)); !served)
     return Failure(served.error());
-  if (auto served = admin_->replace(admin_options(identity)); !served) return Failure(served.error());
+  if (auto served = admin_->replace_options(admin_options(identity)); !served) return Failure(served.error());
   const TlsClientOptions options = client_options(identity, authorities);
   const bool is_other = !identity_.empty() && identity != identity_;
   if (is_other) {
@@ -74,7 +74,7 @@ Result<bool> PeerCredentials::use(const std::string& identity, const std::string
     if (!fresh) return Failure(fresh.error());
     MutexLock lock(mutex_);
     client_ = *std::move(fresh);
-  } else if (auto taken = client()->replace(options); !taken) {
+  } else if (auto taken = client_tls()->replace_options(options); !taken) {
     return Failure(taken.error());
   }
   identity_ = identity;
@@ -83,28 +83,29 @@ Result<bool> PeerCredentials::use(const std::string& identity, const std::string
 
 // --- who is an edge
 
-void PeerCredentials::on_members(std::uint64_t /*seq*/, const Members& members, bool /*is_other_history*/) {
+void PeerCredentials::on_snapshot(std::uint64_t /*seq*/, const SnapshotSections& members,
+                                  bool /*is_other_history*/) {
   Serials serials;
   for (const auto& [name, text] : members) {
     if (name != "edges") continue;
-    const Result<wire::Json> json = wire::Json::parse(text, member_limits());
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
     if (!json) continue;
-    for (const wire::Json& edge : json->items()) take_edge(edge, serials);
+    for (const wire::Json& edge : json->items()) apply_edge_record(edge, serials);
   }
   MutexLock lock(mutex_);
   serials_ = std::move(serials);
 }
 
-void PeerCredentials::on_change(const wire::Event& delta) {
+void PeerCredentials::on_delta(const wire::Event& delta) {
   if (delta.kind != "edge") return;
-  const Result<wire::Json> json = wire::Json::parse(delta.body, member_limits());
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
   MutexLock lock(mutex_);
-  take_edge(*json, serials_);
+  apply_edge_record(*json, serials_);
 }
 
 // A record without serials is that of an edge that has not joined, was revoked, or was removed.
-void PeerCredentials::take_edge(const wire::Json& json, Serials& to) {
+void PeerCredentials::apply_edge_record(const wire::Json& json, Serials& to) {
   const wire::Json* const name = json.find("name");
   if (name == nullptr) return;
   std::vector<std::string> serials;

@@ -25,27 +25,27 @@ class PeerCredentials final : public ControlSubscriber {
   [[nodiscard]] static Result<std::shared_ptr<PeerCredentials>> create();
 
   // For the listener that accepts other edges: always the same object, which switches to new certificates.
-  const std::shared_ptr<TlsServerContext>& server() const { return server_; }
+  const std::shared_ptr<TlsServerContext>& server_tls() const { return server_; }
   // For the admin listener: the same certificate, for clients that show none.
-  const std::shared_ptr<TlsServerContext>& admin() const { return admin_; }
+  const std::shared_ptr<TlsServerContext>& admin_tls() const { return admin_; }
   // For connections to other edges. A new certificate brings a new object, so that connections opened with
   // the previous certificate do not outlive it.
-  std::shared_ptr<TlsClientContext> client() const EXCLUDES(mutex_);
+  std::shared_ptr<TlsClientContext> client_tls() const EXCLUDES(mutex_);
   // Whether a client's certificate belongs to an edge. An edge that was removed or revoked is refused at
   // once, even on existing connections.
-  bool is_edge(const TlsInfo& shown, std::int64_t wall_ms) const EXCLUDES(mutex_);
+  bool is_edge_certificate(const TlsInfo& tls_info, std::int64_t wall_ms) const EXCLUDES(mutex_);
 
   // `identity`: key and certificate, signed by one of `authorities`; both PEM. Returns true if client() has
   // changed.
-  [[nodiscard]] Result<bool> use(const std::string& identity, const std::string& authorities);
+  [[nodiscard]] Result<bool> set_identity(const std::string& identity, const std::string& authorities);
 
-  void on_members(std::uint64_t seq, const Members& members, bool is_other_history) override;
-  void on_change(const wire::Event& delta) override;
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::Event& delta) override;
 
  private:
   using Serials = std::map<std::string, std::vector<std::string>, std::less<>>;  // by edge
   PeerCredentials() = default;
-  static void take_edge(const wire::Json& json, Serials& to);
+  static void apply_edge_record(const wire::Json& json, Serials& to);
 
   std::shared_ptr<TlsServerContext> server_;
   std::shared_ptr<TlsServerContext> admin_;

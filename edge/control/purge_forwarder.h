@@ -29,10 +29,10 @@ class PurgeForwarder {
   struct Options {
     std::int64_t wait_ms = 5000;     // for the whole request
     std::int64_t attempt_ms = 2000;  // for one node
-    std::size_t most = 1000;         // under way
+    std::size_t max_pending = 1000;  // under way
   };
   // The outcome of a purge.
-  struct Answer {
+  struct PurgeResult {
     enum class Kind : std::uint8_t {
       kApplied,  // in force here
       kLogged,   // in the log, but not in force at this edge in time
@@ -46,46 +46,46 @@ class PurgeForwarder {
     std::string why;
     bool repeated = false;  // of kApplied: its key had been used before
   };
-  using Done = std::function<void(const Answer&)>;
+  using Done = std::function<void(const PurgeResult&)>;
 
-  PurgeForwarder(EventLoop& loop, ControlServers& servers, StreamLink& link, ControlState& state,
+  PurgeForwarder(EventLoop& loop, ControlServers& servers, EventStreamClient& link, ControlState& state,
                  const Options& options);
   ~PurgeForwarder();
   PurgeForwarder(const PurgeForwarder&) = delete;
   PurgeForwarder& operator=(const PurgeForwarder&) = delete;
 
-  void purge(ForwardedPurge wish, Done done);
+  void purge(ForwardedPurge forwarded, Done done);
   // Call this when the control state has applied events.
-  void on_taken();
+  void on_events_applied();
   // Call this when no more events will be applied. All waiting clients are told that the outcome is unknown,
   // and why.
-  void give_up(const std::string& why);
-  std::size_t running() const { return asked_.size(); }
+  void fail_all_pending(const std::string& why);
+  std::size_t pending_count() const { return pending_.size(); }
 
  private:
-  struct Asked {
-    ForwardedPurge wish;
+  struct PendingPurge {
+    ForwardedPurge request;
     Done done;
     std::size_t tries = 0;
     std::size_t first_server = 0;
-    std::uint64_t asked_at = 0;  // the last seq that this edge had applied at the last attempt
-    std::uint64_t seq = 0;       // 0: not known to be logged
+    std::uint64_t seq_at_attempt = 0;  // the last seq that this edge had applied at the last attempt
+    std::uint64_t seq = 0;             // 0: not known to be logged
     bool repeated = false;
     std::unique_ptr<Operation> running;
     std::unique_ptr<Timer> deadline;
     std::unique_ptr<Timer> again;
   };
-  using Place = std::list<Asked>::iterator;
-  void ask(Place asked);
-  void on_answer(Place asked, const Result<http::ClientResponse>& answer);
-  void finish(Place asked, Answer answer);
+  using PendingIterator = std::list<PendingPurge>::iterator;
+  void send_attempt(PendingIterator pending);
+  void on_response(PendingIterator pending, const Result<http::ClientResponse>& answer);
+  void finish(PendingIterator pending, PurgeResult answer);
 
   EventLoop& loop_;
   ControlServers& servers_;
-  StreamLink& link_;
+  EventStreamClient& link_;
   ControlState& state_;
   const Options options_;
-  std::list<Asked> asked_;
+  std::list<PendingPurge> pending_;
 };
 
 }  // namespace meridian::edge

@@ -9,156 +9,159 @@ namespace meridian::edge {
 namespace {
 
 // A question outlives the node that asked it by this time, or by some lost reports.
-constexpr std::int64_t kLeastLifeMs = 10'000;
+constexpr std::int64_t kMinLifeMs = 10'000;
 constexpr std::int64_t kReportsOfLife = 3;
 // Between two answers to one question, unless they have few lines.
 constexpr std::int64_t kPauseMs = 1000;
 
-live::Answer answer_of(const live::PartialAnswer& part, bool is_top) {
-  live::Answer answer;
+live::QueryResult answer_of(const live::PartialQueryResult& part, bool is_top) {
+  live::QueryResult answer;
   answer.requests = is_top ? part.requests : part.lines.requests();
-  answer.lines = part.lines.weighted();
+  answer.lines = part.lines.weighted_lines();
   answer.top = part.top;
   return answer;
 }
 
 }  // namespace
 
-QuestionLink::QuestionLink(EventLoop& loop, ControlServers& servers, live::Source& source,
-                           const Options& options)
-    : loop_(loop), servers_(servers), source_(source), options_(options), look_(loop, [this] { look(); }) {}
+LiveQueryResponder::LiveQueryResponder(EventLoop& loop, ControlServers& servers,
+                                       live::LiveRequestSource& source, const Options& options)
+    : loop_(loop), servers_(servers), source_(source), options_(options), collect_timer_(loop, [this] {
+        collect_results();
+      }) {}
 
-QuestionLink::~QuestionLink() = default;
+LiveQueryResponder::~LiveQueryResponder() = default;
 
-void QuestionLink::take(std::size_t server, std::string_view body) {
-  if (body.empty() && asked_.empty()) return;
-  std::vector<live::ReceivedQuestion> questions;
+void LiveQueryResponder::update_queries(std::size_t server, std::string_view body) {
+  if (body.empty() && queries_.empty()) return;
+  std::vector<live::ReceivedQuery> questions;
   // What a later version says in another form is none of this version's questions.
-  if (!body.empty()) questions = live::parse_questions(body).value_or(std::vector<live::ReceivedQuestion>());
-  std::erase_if(asked_, [&](const auto& each) {
+  if (!body.empty()) questions = live::parse_live_queries(body).value_or(std::vector<live::ReceivedQuery>());
+  std::erase_if(queries_, [&](const auto& each) {
     return each.second.server == server &&
-           std::none_of(questions.begin(), questions.end(), [&](const live::ReceivedQuestion& question) {
+           std::none_of(questions.begin(), questions.end(), [&](const live::ReceivedQuery& question) {
              return question.question.id == each.first;
            });
   });
-  const std::int64_t life_ms = std::max(kLeastLifeMs, kReportsOfLife * options_.report_interval_ms);
-  for (live::ReceivedQuestion& received : questions) {
+  const std::int64_t life_ms = std::max(kMinLifeMs, kReportsOfLife * options_.report_interval_ms);
+  for (live::ReceivedQuery& received : questions) {
     const std::string id = received.question.id;
-    const auto known = asked_.find(id);
-    Asked& asked = known != asked_.end()
-                       ? known->second
-                       : asked_.emplace(id, begin(server, std::move(received))).first->second;
-    asked.until_ms = loop_.now_ms() + life_ms;
+    const auto known = queries_.find(id);
+    QueryState& query = known != queries_.end()
+                            ? known->second
+                            : queries_.emplace(id, start_query(server, std::move(received))).first->second;
+    query.until_ms = loop_.now_ms() + life_ms;
   }
-  tell_source();
-  if (!asked_.empty() && !look_.armed()) look_.arm(1);
+  sync_source_queries();
+  if (!queries_.empty() && !collect_timer_.armed()) collect_timer_.arm(1);
 }
 
-QuestionLink::Asked QuestionLink::begin(std::size_t server, live::ReceivedQuestion received) {
-  Asked asked;
-  asked.server = server;
-  asked.problem = std::move(received.problem);
-  const auto answered = std::count_if(asked_.begin(), asked_.end(),
+LiveQueryResponder::QueryState LiveQueryResponder::start_query(std::size_t server,
+                                                               live::ReceivedQuery received) {
+  QueryState query;
+  query.server = server;
+  query.problem = std::move(received.problem);
+  const auto answered = std::count_if(queries_.begin(), queries_.end(),
                                       [](const auto& each) { return each.second.question != nullptr; });
-  if (asked.problem.empty() && static_cast<std::uint64_t>(answered) >= options_.most) {
-    asked.problem = "this edge already answers " + std::to_string(options_.most) + " questions";
-    ++refused_;
+  if (query.problem.empty() && static_cast<std::uint64_t>(answered) >= options_.max_queries) {
+    query.problem = "this edge already answers " + std::to_string(options_.max_queries) + " questions";
+    ++rejected_queries_;
   }
-  auto filter = live::RequestFilter::make(received.question.filter);
-  if (asked.problem.empty() && filter) {
-    asked.question = std::make_shared<const live::OpenQuestion>(
-        live::OpenQuestion{std::move(received.question), *std::move(filter)});
+  auto filter = live::RequestFilter::compile(received.question.filter);
+  if (query.problem.empty() && filter) {
+    query.question = std::make_shared<const live::ActiveQuery>(
+        live::ActiveQuery{std::move(received.question), *std::move(filter)});
   }
-  return asked;
+  return query;
 }
 
-void QuestionLink::tell_source() {
-  live::OpenQuestions open;
-  for (const auto& [id, asked] : asked_) {
-    if (asked.question != nullptr) open.push_back(asked.question);
+void LiveQueryResponder::sync_source_queries() {
+  live::ActiveQueries open;
+  for (const auto& [id, query] : queries_) {
+    if (query.question != nullptr) open.push_back(query.question);
   }
-  if (open == told_) return;
-  told_ = open;
-  source_.use(told_);
+  if (open == source_queries_) return;
+  source_queries_ = open;
+  source_.set_queries(source_queries_);
 }
 
-void QuestionLink::look() {
-  std::erase_if(asked_, [&](const auto& each) { return each.second.until_ms <= loop_.now_ms(); });
-  tell_source();
-  if (asked_.empty()) return;
-  look_.arm(kCollectMs);
+void LiveQueryResponder::collect_results() {
+  std::erase_if(queries_, [&](const auto& each) { return each.second.until_ms <= loop_.now_ms(); });
+  sync_source_queries();
+  if (queries_.empty()) return;
+  collect_timer_.arm(kCollectMs);
   // A worker that is busy for long answers one call after the other, when it can.
-  if (told_.empty()) return on_parts({});
+  if (source_queries_.empty()) return on_partial_results({});
   if (!std::exchange(is_collecting_, true))
-    source_.collect(loop_, [this](std::vector<live::PartialAnswer> parts) {
+    source_.collect_results(loop_, [this](std::vector<live::PartialQueryResult> parts) {
       is_collecting_ = false;
-      on_parts(std::move(parts));
+      on_partial_results(std::move(parts));
     });
 }
 
-void QuestionLink::on_parts(std::vector<live::PartialAnswer> parts) {
-  for (live::PartialAnswer& part : parts) {
-    const auto found = asked_.find(part.id);
-    if (found == asked_.end()) continue;
-    std::optional<live::PartialAnswer>& ready = found->second.ready;
-    if (ready) part.lines.add(std::move(ready->lines));
+void LiveQueryResponder::on_partial_results(std::vector<live::PartialQueryResult> parts) {
+  for (live::PartialQueryResult& part : parts) {
+    const auto found = queries_.find(part.id);
+    if (found == queries_.end()) continue;
+    std::optional<live::PartialQueryResult>& ready = found->second.ready;
+    if (ready) part.lines.merge(std::move(ready->lines));
     ready.emplace(std::move(part));
   }
-  for (auto& [id, asked] : asked_) {
-    const bool is_ready = asked.question == nullptr || asked.ready;
-    if (asked.running == nullptr && is_ready && asked.next_ms <= loop_.now_ms()) send(id, asked);
+  for (auto& [id, query] : queries_) {
+    const bool is_ready = query.question == nullptr || query.ready;
+    if (query.running == nullptr && is_ready && query.next_ms <= loop_.now_ms()) send_result(id, query);
   }
 }
 
 // The first answer also says that this edge answers, and may be empty.
-void QuestionLink::send(const std::string& id, Asked& asked) {
-  live::Answer answer;
-  answer.problem = asked.problem;
-  asked.next_ms = loop_.now_ms() + kPauseMs;
-  if (asked.question != nullptr) {
-    const live::Question& question = asked.question->question;
-    answer = answer_of(*asked.ready, question.top.has_value());
-    if (asked.has_answered && answer.requests == 0) return;
-    if (!question.top && question.most > 0) {
-      asked.next_ms = loop_.now_ms() + kPauseMs * static_cast<std::int64_t>(answer.lines.size()) /
-                                           static_cast<std::int64_t>(question.most);
+void LiveQueryResponder::send_result(const std::string& id, QueryState& query) {
+  live::QueryResult answer;
+  answer.problem = query.problem;
+  query.next_ms = loop_.now_ms() + kPauseMs;
+  if (query.question != nullptr) {
+    const live::LiveQuery& question = query.question->question;
+    answer = answer_of(*query.ready, question.top.has_value());
+    if (query.has_answered && answer.requests == 0) return;
+    if (!question.top && question.limit > 0) {
+      query.next_ms = loop_.now_ms() + kPauseMs * static_cast<std::int64_t>(answer.lines.size()) /
+                                           static_cast<std::int64_t>(question.limit);
     }
-    asked.sent = std::exchange(asked.ready, std::nullopt);
-  } else if (asked.has_answered) {
+    query.sent = std::exchange(query.ready, std::nullopt);
+  } else if (query.has_answered) {
     return;
   }
   http::ClientRequest request;
   request.method = "POST";
   request.target = "/v1/edges/self/answers/" + id;
-  request.fields = servers_.fields();
+  request.fields = servers_.request_headers();
   http::append_field(request.fields, "Content-Type", "application/json");
   request.timeout_ms = options_.timeout_ms;
   request.body = serialize(answer);
-  asked.running = servers_.at(asked.server)
+  query.running = servers_.client_at(query.server)
                       .send(std::move(request), [this, id](const Result<http::ClientResponse>& answered) {
-                        on_answer(id, answered);
+                        on_response(id, answered);
                       });
 }
 
-void QuestionLink::on_answer(const std::string& id, const Result<http::ClientResponse>& answer) {
-  const auto found = asked_.find(id);
-  if (found == asked_.end()) return;
-  Asked& asked = found->second;
-  asked.running.reset();
-  const std::optional<live::PartialAnswer> sent = std::exchange(asked.sent, std::nullopt);
+void LiveQueryResponder::on_response(const std::string& id, const Result<http::ClientResponse>& answer) {
+  const auto found = queries_.find(id);
+  if (found == queries_.end()) return;
+  QueryState& query = found->second;
+  query.running.reset();
+  const std::optional<live::PartialQueryResult> sent = std::exchange(query.sent, std::nullopt);
   if (answer && answer->status / 100 == 2) {
-    asked.has_answered = true;
+    query.has_answered = true;
   } else if (answer && answer->status == 404) {
     // Whoever asked has gone.
-    asked_.erase(found);
-    tell_source();
+    queries_.erase(found);
+    sync_source_queries();
   } else if (sent) {
     // What was lost counts with the next lines.
-    asked.next_ms = loop_.now_ms() + kPauseMs;
-    if (asked.ready) {
-      asked.ready->lines.add(sent->lines);
+    query.next_ms = loop_.now_ms() + kPauseMs;
+    if (query.ready) {
+      query.ready->lines.merge(sent->lines);
     } else {
-      asked.ready = sent;
+      query.ready = sent;
     }
   }
 }

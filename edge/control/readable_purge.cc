@@ -5,8 +5,8 @@
 namespace meridian::edge {
 namespace {
 
-ReadablePurge everything(std::string why) {
-  ReadablePurge all;
+ApplicablePurge everything(std::string why) {
+  ApplicablePurge all;
   all.purge.targets.push_back({wire::PurgeScope::kAll, {}, {}});
   all.widened = {"all", std::move(why)};
   return all;
@@ -15,14 +15,14 @@ ReadablePurge everything(std::string why) {
 wire::PurgeTarget wider(const wire::Json& target) {
   const wire::Json* const site = target.find("site");
   const bool names_site = site != nullptr && site->is(wire::Json::Kind::kString) && !site->text().empty() &&
-                          site->text().size() <= wire::kMostSiteBytes;
+                          site->text().size() <= wire::kMaxSiteBytes;
   if (names_site) return {wire::PurgeScope::kSite, site->text(), {}};
   return {wire::PurgeScope::kAll, {}, {}};
 }
 
 }  // namespace
 
-ReadablePurge read_purge(const wire::Json& payload) {
+ApplicablePurge parse_or_widen_purge(const wire::Json& payload) {
   Result<wire::Purge> purge = wire::parse_purge(payload);
   if (purge) return {*std::move(purge), std::nullopt};
   const wire::Json* const targets = payload.find("targets");
@@ -32,7 +32,7 @@ ReadablePurge read_purge(const wire::Json& payload) {
                         targets != nullptr && targets->is(wire::Json::Kind::kArray) &&
                         !targets->items().empty();
   if (!is_plain) return everything(purge.error().context);
-  ReadablePurge read;
+  ApplicablePurge read;
   const wire::Json& mode = *payload.find("mode");
   const bool is_soft = mode.is(wire::Json::Kind::kString) && mode.text() == "soft";
   read.purge.mode = is_soft ? wire::PurgeMode::kSoft : wire::PurgeMode::kHard;
@@ -50,11 +50,11 @@ ReadablePurge read_purge(const wire::Json& payload) {
   return read;
 }
 
-ReadablePurge read_purge(std::string_view payload) {
+ApplicablePurge parse_or_widen_purge(std::string_view payload) {
   wire::JsonLimits limits;
-  limits.bytes = wire::kMostEventBytes;
+  limits.bytes = wire::kMaxEventBytes;
   const Result<wire::Json> json = wire::Json::parse(payload, limits);
-  return json ? read_purge(*json) : everything(json.error().context);
+  return json ? parse_or_widen_purge(*json) : everything(json.error().context);
 }
 
 }  // namespace meridian::edge

@@ -10,7 +10,7 @@
 namespace meridian::edge {
 
 // A purge in the form that this edge can apply.
-struct ReadablePurge {
+struct ApplicablePurge {
   wire::Purge purge;
   // Set if the purge was widened because a part of it could not be read: to "site shop" or "all", and why.
   struct Widened {
@@ -24,7 +24,7 @@ struct ReadablePurge {
 // Reads a purge from the log. A logged purge is never skipped. If a later version has written something that
 // this one cannot read, the purge is widened: an unknown target becomes its whole site if it names one,
 // otherwise everything. An unknown mode becomes a hard purge. Pure.
-ReadablePurge read_purge(std::string_view payload);
-ReadablePurge read_purge(const wire::Json& payload);
+ApplicablePurge parse_or_widen_purge(std::string_view payload);
+ApplicablePurge parse_or_widen_purge(const wire::Json& payload);
 
 }  // namespace meridian::edge

@@ -7,20 +7,20 @@ namespace meridian::edge {
 void RecentEvents::add(const wire::Event& delta) {
   lines_.push_back({{delta.seq, delta.chain}, serialize(delta) + "\n"});
   bytes_ += lines_.back().text.size();
-  while (bytes_ > most_bytes_ && !lines_.empty()) {
+  while (bytes_ > max_bytes_ && !lines_.empty()) {
     before_ = lines_.front().position;
     bytes_ -= lines_.front().text.size();
     lines_.pop_front();
   }
 }
 
-void RecentEvents::restart(const Position& from) {
+void RecentEvents::reset_to(const LogPosition& from) {
   lines_.clear();
   bytes_ = 0;
   before_ = from;
 }
 
-std::optional<std::string> RecentEvents::after(const Position& from, std::size_t most_bytes) const {
+std::optional<std::string> RecentEvents::lines_after(const LogPosition& from, std::size_t max_bytes) const {
   auto next = lines_.begin();
   if (!(from == before_)) {
     next = std::lower_bound(lines_.begin(), lines_.end(), from.seq,
@@ -29,7 +29,7 @@ std::optional<std::string> RecentEvents::after(const Position& from, std::size_t
     ++next;
   }
   std::string text;
-  for (; next != lines_.end() && (text.empty() || text.size() + next->text.size() <= most_bytes); ++next)
+  for (; next != lines_.end() && (text.empty() || text.size() + next->text.size() <= max_bytes); ++next)
     text += next->text;
   return text;
 }

@@ -15,26 +15,26 @@ namespace meridian::edge {
 // plain value; bounded by bytes.
 class RecentEvents {
  public:
-  explicit RecentEvents(std::size_t most_bytes) : most_bytes_(most_bytes) {}
+  explicit RecentEvents(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   // Adds the event that follows the last one.
   void add(const wire::Event& delta);
   // Drops all events. The next one follows `from`.
-  void restart(const Position& from);
+  void reset_to(const LogPosition& from);
 
   // Returns the lines after `from`, up to about `most_bytes`, but at least one if there is one. Returns
   // nothing if `from` is not a position that is kept.
-  std::optional<std::string> after(const Position& from, std::size_t most_bytes) const;
+  std::optional<std::string> lines_after(const LogPosition& from, std::size_t max_bytes) const;
   std::size_t size() const { return lines_.size(); }
 
  private:
   struct Line {
-    Position position;
+    LogPosition position;
     std::string text;
   };
-  const std::size_t most_bytes_;
+  const std::size_t max_bytes_;
   std::size_t bytes_ = 0;
-  Position before_;  // the position before the first line
+  LogPosition before_;  // the position before the first line
   std::deque<Line> lines_;
 };
 

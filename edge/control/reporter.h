@@ -19,39 +19,40 @@ namespace meridian::edge {
 // Reports the state of this edge to every node (`POST /v1/edges/self/report`): regularly, and soon after
 // something was applied, because receipts of purges depend on it. One report at a time to each node. A node
 // that refuses reports receives them less often. On its loop.
-class Reporter {
+class EdgeStatusReporter {
  public:
   struct Options {
     std::int64_t interval_ms = 1000;
     std::int64_t timeout_ms = 5000;
-    SiteNews::Count count_sites = nullptr;
+    PendingSiteCounts::CountFunction count_sites = nullptr;
   };
   struct Counts {
     std::uint64_t sent = 0;
     std::uint64_t failures = 0;  // not answered, or not with 2xx
   };
   // Changes within this time are sent in one report.
-  static constexpr std::int64_t kSoonMs = 20;
+  static constexpr std::int64_t kCoalesceMs = 20;
   // Pause between two attempts at a node that refuses reports.
   static constexpr std::int64_t kRefusedPauseMs = 30'000;
 
   // Gets the body of an answer of 2xx, and the node.
-  using OnTaken = std::function<void(std::size_t server, std::string_view body)>;
+  using AcceptedCallback = std::function<void(std::size_t server, std::string_view body)>;
 
   // `fill` adds the data that does not come from the control state: name, region, version, load, counts,
   // configuration. `say` tells the operator that the cluster no longer accepts this edge, and why. `reached`
   // gets the index of a node that takes a report after it has not.
-  Reporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
-           std::function<void(wire::Report&)> fill, std::function<void(const std::string&)> say,
-           std::function<void(std::size_t)> reached, OnTaken on_taken = nullptr);
-  ~Reporter();
-  Reporter(const Reporter&) = delete;
-  Reporter& operator=(const Reporter&) = delete;
+  EdgeStatusReporter(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
+                     std::function<void(wire::EdgeStatusReport&)> fill,
+                     std::function<void(const std::string&)> say, std::function<void(std::size_t)> reached,
+                     AcceptedCallback on_accepted = nullptr);
+  ~EdgeStatusReporter();
+  EdgeStatusReporter(const EdgeStatusReporter&) = delete;
+  EdgeStatusReporter& operator=(const EdgeStatusReporter&) = delete;
 
   // Starts reporting. When called again, also retries nodes that have refused this edge.
   void start();
   // Call this when something has changed that others wait for.
-  void soon();
+  void schedule_report();
   const Counts& counts() const { return counts_; }
 
  private:
@@ -60,32 +61,32 @@ class Reporter {
     std::int64_t not_before_ms = 0;
     std::uint64_t widened_up_to = 0;  // seq of the last widened purge in the running report
     bool wants_more = false;          // something changed since that was made
-    bool has_taken = false;           // the last report
+    bool accepted_last = false;       // the last report
     // See wire::OlderNode. Unset while the first report is still under way.
     std::optional<std::uint64_t> log_format;
   };
   void send_all();
   void send(std::size_t index);
-  void on_answer(std::size_t index, const Result<http::ClientResponse>& answer);
-  std::string text(std::size_t index);
-  std::optional<wire::OlderNode> older_node(std::size_t reader) const;
-  void tell_refusal(const http::ClientResponse& answer);
+  void on_response(std::size_t index, const Result<http::ClientResponse>& answer);
+  std::string build_report_json(std::size_t index);
+  std::optional<wire::OutdatedControlNode> older_node(std::size_t reader) const;
+  void log_rejection(const http::ClientResponse& answer);
 
   EventLoop& loop_;
   ControlServers& servers_;
   ControlState& state_;
   const Options options_;
-  const std::function<void(wire::Report&)> fill_;
+  const std::function<void(wire::EdgeStatusReport&)> fill_;
   const std::function<void(const std::string&)> say_;
   const std::function<void(std::size_t)> reached_;
-  const OnTaken on_taken_;
-  std::string said_;
+  const AcceptedCallback on_accepted_;
+  std::string logged_rejection_;
   std::vector<Node> nodes_;
-  std::vector<SiteNews> site_news_;  // for each node
+  std::vector<PendingSiteCounts> site_counts_;  // for each node
   bool is_started_ = false;
   Counts counts_;
   Timer regular_;
-  Timer soon_;
+  Timer coalesce_timer_;
 };
 
 }  // namespace meridian::edge

@@ -12,32 +12,32 @@ namespace meridian::edge {
 
 // The sites' request counts that a control node has not received yet. A lost report loses no counts: the
 // numbers come again, with what was counted since. On the loop of the reports.
-class SiteNews {
+class PendingSiteCounts {
  public:
   // How often the sites are looked at.
-  static constexpr std::int64_t kLookMs = 10'000;
+  static constexpr std::int64_t kSampleIntervalMs = 10'000;
   // Returns what was counted for each site since the program's start.
-  using Count = std::function<std::vector<wire::SiteTraffic>()>;
+  using CountFunction = std::function<std::vector<wire::SiteTraffic>()>;
 
-  explicit SiteNews(std::int64_t now_ms) : looked_ms_(now_ms) {}
+  explicit PendingSiteCounts(std::int64_t now_ms) : sampled_ms_(now_ms) {}
 
   // Adds the pending counts to a report, as many as it may have. `count` may be nullptr.
-  void add_to(wire::Report& report, const Count& count, std::int64_t now_ms);
+  void add_to_report(wire::EdgeStatusReport& report, const CountFunction& count, std::int64_t now_ms);
   // The node has taken the last report.
-  void on_taken();
+  void on_report_accepted();
 
  private:
-  struct Untold {
+  struct Unreported {
     wire::SiteCounts counts;
     std::int64_t since_ms = 0;
   };
-  void look(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms);
+  void sample_totals(const std::vector<wire::SiteTraffic>& totals, std::int64_t now_ms);
 
   std::map<std::string, wire::SiteCounts> seen_;  // the totals at the last look
-  std::map<std::string, Untold> untold_;
+  std::map<std::string, Unreported> unreported_;
   std::vector<std::string> sent_;  // the sites in the last report
   std::string last_;               // of them: the next report goes on behind it
-  std::int64_t looked_ms_;
+  std::int64_t sampled_ms_;
 };
 
 }  // namespace meridian::edge

@@ -19,36 +19,37 @@ bool is_stream(const http::ResponseHead& head) {
 
 }  // namespace
 
-StreamLink::StreamLink(EventLoop& loop, ControlServers& servers, ControlState& state, const Options& options,
-                       std::function<void()> on_taken, std::function<void(const std::string&)> say,
-                       std::function<void()> on_refused)
+EventStreamClient::EventStreamClient(EventLoop& loop, ControlServers& servers, ControlState& state,
+                                     const Options& options, std::function<void()> on_events_applied,
+                                     std::function<void(const std::string&)> say,
+                                     std::function<void()> on_refused)
     : loop_(loop),
       servers_(servers),
       state_(state),
       options_(options),
-      on_taken_(std::move(on_taken)),
+      on_events_applied_(std::move(on_events_applied)),
       on_refused_(std::move(on_refused)),
       say_(std::move(say)),
-      take_soon_(loop, [this] { take_pending(); }),
+      deferred_apply_(loop, [this] { apply_pending_events(); }),
       retry_(loop, [this] { connect(); }),
-      lasting_(loop, [this] { tries_ = 0; }),
-      shorten_(loop, [this] {
+      stable_timer_(loop, [this] { tries_ = 0; }),
+      snapshot_timer_(loop, [this] {
         if (!is_up_ || !state_.wants_snapshot()) return;
         // Once: when neighbours are quicker than the snapshot, the stream goes on behind them without it.
         wants_snapshot_ = true;
-        ask_again();
+        reopen_stream();
       }) {}
 
-StreamLink::~StreamLink() = default;
+EventStreamClient::~EventStreamClient() = default;
 
-void StreamLink::connect() {
+void EventStreamClient::connect() {
   http::ClientRequest request;
   const std::string query = state_.stream_query(std::exchange(wants_snapshot_, false));
   request.target = "/v1/stream" + query;
-  request.fields = servers_.fields();
+  request.fields = servers_.request_headers();
   request.timeout_ms = options_.timeout_ms;
-  request.silence_ms = options_.silence_ms;
-  lines_ = std::make_unique<wire::EventLines>();
+  request.idle_timeout_ms = options_.silence_ms;
+  lines_ = std::make_unique<wire::EventStreamParser>();
   pending_.clear();
   is_answered_ = false;
   asked_from_ = query.empty() ? std::nullopt : std::optional(state_.follower().position());
@@ -58,111 +59,112 @@ void StreamLink::connect() {
   handlers.on_end = [this](const Result<void>& end) {
     // The nodes may be another cluster's by now.
     if (!end && end.error().code == ErrorCode::kTls && on_refused_) on_refused_();
-    leave(end ? server() + " ended the stream" : end.error().context, true);
+    close_and_reconnect(end ? server() + " ended the stream" : end.error().context, true);
   };
-  stream_ = client().stream(std::move(request), std::move(handlers));
+  stream_ = client().send_streaming(std::move(request), std::move(handlers));
 }
 
-void StreamLink::on_head(const http::ResponseHead& head) {
+void EventStreamClient::on_head(const http::ResponseHead& head) {
   if ((head.status == 401 || head.status == 403) && on_refused_) on_refused_();
   if (!is_stream(head))
-    return leave(
+    return close_and_reconnect(
         server() + " answered the request for the event stream with status " + std::to_string(head.status),
         true);
   is_answered_ = true;
   ++counts_.connects;
 }
 
-void StreamLink::on_bytes(std::string_view bytes) {
-  if (auto taken = lines_->take(bytes, pending_); !taken) {
+void EventStreamClient::on_bytes(std::string_view bytes) {
+  if (auto taken = lines_->feed(bytes, pending_); !taken) {
     ++counts_.broken;
-    return leave(server() + " sent a line that is not an event: " + taken.error().context, true);
+    return close_and_reconnect(server() + " sent a line that is not an event: " + taken.error().context,
+                               true);
   }
-  if (!pending_.empty()) take_soon_.schedule();
+  if (!pending_.empty()) deferred_apply_.schedule();
 }
 
-void StreamLink::take_pending() {
+void EventStreamClient::apply_pending_events() {
   if (pending_.empty()) return;
   const std::vector<wire::Event> taken_now = std::exchange(pending_, {});
   std::span<const wire::Event> events = taken_now;
   last_event_ms_ = loop_.now_ms();
-  for (const wire::Event& event : events) head_ = std::max(head_, event.seq);
+  for (const wire::Event& event : events) highest_seq_seen_ = std::max(highest_seq_seen_, event.seq);
   // Neighbours may have told more meanwhile: what is older than that is then no other history.
-  const std::optional<Position> asked_from = std::exchange(asked_from_, std::nullopt);
+  const std::optional<LogPosition> asked_from = std::exchange(asked_from_, std::nullopt);
   const bool is_answer = asked_from == state_.follower().position();
   // Nor is a node behind that had no more to tell then.
   if (asked_from && !is_answer && events.front().type == wire::Event::Type::kHeartbeat)
     events = events.subspan(1);
   if (events.empty()) return;
-  const ControlState::Taken taken = state_.take(events, is_answer);
+  const ControlState::ApplyResult taken = state_.apply_events(events, is_answer);
   counts_.events += taken.applied;
   // Before it has come to where this edge is, nothing has been held against the history that neighbours told.
-  if (taken.was_all && !is_up_ && events.back().seq == state_.follower().position().seq) {
+  if (taken.all_applied && !is_up_ && events.back().seq == state_.follower().position().seq) {
     is_up_ = true;
-    why_not_.clear();
-    said_.clear();
+    down_reason_.clear();
+    logged_reason_.clear();
     say_("following the log of " + server() + " from entry " +
          std::to_string(state_.follower().position().seq));
-    lasting_.arm(kLastingMs);
+    stable_timer_.arm(kLastingMs);
   }
-  if (!taken.was_all) {
+  if (!taken.all_applied) {
     switch (taken.follows) {
-      case Follows::kGap:
+      case EventRelation::kGap:
         ++counts_.gaps;
-        leave(server() + " skipped an event", false);
+        close_and_reconnect(server() + " skipped an event", false);
         break;
-      case Follows::kWrongChain:
+      case EventRelation::kWrongChain:
         ++counts_.gaps;
         wants_snapshot_ = true;
-        leave(server() + " sent an event that does not follow the earlier ones", false);
+        close_and_reconnect(server() + " sent an event that does not follow the earlier ones", false);
         break;
-      case Follows::kBehind:
-        leave(server() + " is behind this edge", true);
+      case EventRelation::kBehind:
+        close_and_reconnect(server() + " is behind this edge", true);
         break;
       default:
         ++counts_.broken;
-        leave(server() + " sent a malformed snapshot", true);
+        close_and_reconnect(server() + " sent a malformed snapshot", true);
     }
   }
-  on_taken_();
-  if (state_.wants_snapshot() && !shorten_.armed())
-    shorten_.arm(static_cast<std::int64_t>(loop_.random().u64() % kShortenWithinMs));
+  on_events_applied_();
+  if (state_.wants_snapshot() && !snapshot_timer_.armed())
+    snapshot_timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % kShortenWithinMs));
 }
 
-void StreamLink::ask_again() {
+void EventStreamClient::reopen_stream() {
   stream_.reset();
-  if (std::exchange(is_up_, false)) why_not_ = server() + " is being asked for the stream again";
-  take_soon_.cancel();
+  if (std::exchange(is_up_, false)) down_reason_ = server() + " is being asked for the stream again";
+  deferred_apply_.cancel();
   retry_.arm(1);
 }
 
-void StreamLink::ask_again(std::size_t server) {
+void EventStreamClient::reopen_stream(std::size_t server) {
   const bool is_same = server % servers_.size() == server_ % servers_.size();
   if (is_same && stream_ != nullptr && !is_up_) return;
   server_ = server;
-  ask_again();
+  reopen_stream();
 }
 
-void StreamLink::leave(std::string why, bool for_next) {
+void EventStreamClient::close_and_reconnect(std::string why, bool for_next) {
   // Complete events that arrived before the end are still applied.
-  if (take_soon_.scheduled()) {
-    take_soon_.cancel();
-    take_pending();
+  if (deferred_apply_.scheduled()) {
+    deferred_apply_.cancel();
+    apply_pending_events();
     if (stream_ == nullptr) return;
   }
   stream_.reset();
   ++(is_answered_ ? counts_.ends : counts_.failures);
   is_up_ = false;
-  lasting_.cancel();
+  stable_timer_.cancel();
   // Once for each reason, not for each try.
-  if (why != said_) say_("no event stream: " + why);
-  said_ = why;
-  why_not_ = std::move(why);
+  if (why != logged_reason_) say_("no event stream: " + why);
+  logged_reason_ = why;
+  down_reason_ = std::move(why);
   ++tries_;
   // The same node once more where it has what is missing; when it has not, another one may.
   if (for_next || tries_ > 1) ++server_;
   retry_.arm(std::max<std::int64_t>(
-      1, pause_before(tries_, servers_.size(), options_.most_pause_ms, loop_.random().u64())));
+      1, reconnect_backoff_ms(tries_, servers_.size(), options_.max_backoff_ms, loop_.random().u64())));
 }
 
 }  // namespace meridian::edge

@@ -6,30 +6,30 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMostKept = 1'000'000;
+constexpr std::size_t kMaxKept = 1'000'000;
 // So that a seq can be added to it.
-constexpr std::uint64_t kMostEra = std::uint64_t{1} << 62U;
+constexpr std::uint64_t kMaxEra = std::uint64_t{1} << 62U;
 
 wire::JsonLimits snapshot_limits() {
   wire::JsonLimits limits;
-  limits.bytes = wire::kMostEventBytes;
+  limits.bytes = wire::kMaxEventBytes;
   limits.values = 4'000'000;
   return limits;
 }
 
 // Appends the member "kept", whose purges must be above `floor` and at most `seq`.
-Result<void> read_kept_purges(wire::JsonFields& list, std::uint64_t floor, std::uint64_t seq,
-                              std::vector<StreamSnapshot::Kept>& to) {
-  const wire::Json* const kept = list.array("kept", kMostKept);
+Result<void> read_kept_purges(wire::JsonObjectReader& list, std::uint64_t floor, std::uint64_t seq,
+                              std::vector<StreamSnapshot::RetainedPurge>& to) {
+  const wire::Json* const kept = list.array("kept", kMaxKept);
   std::uint64_t last = floor;
   for (std::size_t i = 0; kept != nullptr && i < kept->items().size() && list.ok(); ++i) {
-    wire::JsonFields row(kept->items()[i], "state.purges.kept[" + std::to_string(i) + "]");
+    wire::JsonObjectReader row(kept->items()[i], "state.purges.kept[" + std::to_string(i) + "]");
     row.allow_unknown();
     const std::uint64_t at = row.number("seq", seq);
     const auto time_ms = static_cast<std::int64_t>(row.number_or("time_ms", 0, INT64_MAX));
     const wire::Json* const purge = row.object("purge");
     if (const auto finished = row.finish(); !finished) return Failure(finished.error());
-    if (at <= last) list.wrong("kept", "is not in the order of the log");
+    if (at <= last) list.report_invalid("kept", "is not in the order of the log");
     last = at;
     to.push_back({at, time_ms, purge->to_text()});
   }
@@ -41,18 +41,18 @@ Result<void> read_kept_purges(wire::JsonFields& list, std::uint64_t floor, std::
 Result<StreamSnapshot> parse_snapshot(std::uint64_t seq, std::string_view body) {
   const Result<wire::Json> json = wire::Json::parse(body, snapshot_limits());
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "state");
+  wire::JsonObjectReader fields(*json, "state");
   fields.allow_unknown();
   StreamSnapshot snapshot;
   const wire::Json* const purges = fields.object("purges");
   if (purges == nullptr) return Failure(fields.finish().error());
-  wire::JsonFields list(*purges, "state.purges");
+  wire::JsonObjectReader list(*purges, "state.purges");
   list.allow_unknown();
-  snapshot.era = list.number_or("era", 0, kMostEra);
+  snapshot.era = list.number_or("era", 0, kMaxEra);
   const std::uint64_t floor = list.number("floor", seq);
   snapshot.floor = floor;
   if (const wire::Json* const older = list.has("older") ? list.object("older") : nullptr) {
-    wire::JsonFields older_list(*older, "state.purges.older");
+    wire::JsonObjectReader older_list(*older, "state.purges.older");
     older_list.allow_unknown();
     snapshot.floor = older_list.number("floor", floor);
     snapshot.summarized = floor;

@@ -13,7 +13,7 @@ namespace meridian::edge {
 
 // The content of a snapshot for an edge: the purges that are kept, and further members that other code reads.
 struct StreamSnapshot {
-  struct Kept {
+  struct RetainedPurge {
     std::uint64_t seq = 0;
     std::int64_t time_ms = 0;  // when it was logged; 0: unknown
     std::string payload;       // JSON, unchanged
@@ -23,7 +23,7 @@ struct StreamSnapshot {
   // than every purge of a later history.
   std::uint64_t era = 0;
   std::uint64_t floor = 0;  // every purge with a larger seq is in `kept`, or is covered by a summary there
-  std::vector<Kept> kept;   // by seq, each once, all above `floor`
+  std::vector<RetainedPurge> kept;  // by seq, each once, all above `floor`
   std::uint64_t summarized = 0;  // up to this seq `kept` may have summaries (wire::is_purge_summary); 0: none
   // All other members: name and JSON ("config", "edges", "authority", what later versions say).
   std::vector<std::pair<std::string, std::string>> members;

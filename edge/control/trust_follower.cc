@@ -4,17 +4,18 @@
 
 namespace meridian::edge {
 
-void TrustFollower::on_members(std::uint64_t /*seq*/, const Members& members, bool /*is_other_history*/) {
+void TrustedCaTracker::on_snapshot(std::uint64_t /*seq*/, const SnapshotSections& members,
+                                   bool /*is_other_history*/) {
   for (const auto& [name, json] : members) {
-    if (name == "authority") take(json);
+    if (name == "authority") apply_ca_record(json);
   }
 }
 
-void TrustFollower::on_change(const wire::Event& delta) {
-  if (delta.kind == "authority") take(delta.body);
+void TrustedCaTracker::on_delta(const wire::Event& delta) {
+  if (delta.kind == "authority") apply_ca_record(delta.body);
 }
 
-void TrustFollower::take(std::string_view authority) {
+void TrustedCaTracker::apply_ca_record(std::string_view authority) {
   const Result<wire::Json> json = wire::Json::parse(authority);
   const wire::Json* const trusted = json ? json->find("trusted") : nullptr;
   if (trusted == nullptr || !trusted->is(wire::Json::Kind::kArray)) return;
@@ -25,7 +26,7 @@ void TrustFollower::take(std::string_view authority) {
     all += certificate->text();
   }
   // A cluster has at least one; a control plane without any has none to be trusted by.
-  if (!all.empty()) trusts_(all);
+  if (!all.empty()) on_cas_changed_(all);
 }
 
 }  // namespace meridian::edge

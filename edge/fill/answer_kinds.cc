@@ -6,7 +6,7 @@
 
 namespace meridian::edge {
 
-std::uint64_t AnswerKinds::group_of(std::string_view key) {
+std::uint64_t CacheabilityPredictor::path_group_hash(std::string_view key) {
   const std::string_view path = key.substr(0, key.find('?'));
   // std::string_view::rfind() looks at one byte at a time.
   const auto* const slash = static_cast<const char*>(::memrchr(path.data(), '/', path.size()));

@@ -22,80 +22,84 @@ const std::string& stored_lines(const FillHead& head) {
 }
 }  // namespace
 
-BodyKeeper::BodyKeeper(FetchScope& scope, std::function<void()> on_room)
-    : scope_(scope), on_room_(std::move(on_room)), memory_(scope) {}
+CacheBodyWriter::CacheBodyWriter(FetchScope& scope, std::function<void()> on_writable)
+    : scope_(scope), on_writable_(std::move(on_writable)), memory_(scope) {}
 
 // --- where the body goes
 
-std::uint64_t BodyKeeper::most_bytes() const {
+std::uint64_t CacheBodyWriter::max_storable_bytes() const {
   const std::uint64_t site_limit = scope_.site().config.cache.max_object_bytes;
   const Store& store = scope_.context.store();
   const std::uint64_t most = partial_ ? store.max_object_bytes() : store.max_body_bytes();
   return site_limit == 0 ? most : std::min(most, site_limit);
 }
 
-bool BodyKeeper::fits_ram(std::uint64_t body_bytes) const {
+bool CacheBodyWriter::fits_ram(std::uint64_t body_bytes) const {
   return body_bytes <= scope_.context.store().max_object_bytes();
 }
 
-void BodyKeeper::begin(std::string key, bool is_partial) {
+void CacheBodyWriter::begin_storing(std::string key, bool is_partial) {
   key_ = std::move(key);
   partial_ = is_partial;
   storing_ = true;
-  scope_.context.sheet().change(stats::kFillsRunning, +1);
+  scope_.context.counters().change(stats::kFillsRunning, +1);
 }
 
-void BodyKeeper::end_storing() {
+void CacheBodyWriter::end_storing() {
   storing_ = false;
-  scope_.context.sheet().change(stats::kFillsRunning, -1);
+  scope_.context.counters().change(stats::kFillsRunning, -1);
 }
 
-bool BodyKeeper::begin_slices(FillHead& head, const http::RequestHead& asked) {
+bool CacheBodyWriter::begin_slices(FillHead& head, const http::RequestHead& request) {
   LoopContext& context = scope_.context;
   http::FieldList fields;
-  http::parse_block(stored_lines(head), fields);
+  http::parse_header_block(stored_lines(head), fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool is_whole = range && (!head.length || *head.length == range->range.size());
-  if (!is_whole || strong_validator(fields, context.now_s()).empty() || !scope_.still_valid()) return false;
+  if (!is_whole || strong_validator(fields, context.now_s()).empty() || !scope_.is_still_storable())
+    return false;
   const std::uint64_t length = *range->complete_length;
-  const Ref<const Object> object = begin_sliced_object(scope_, key_, head, fields, asked, length);
+  const Ref<const Object> object = begin_sliced_object(scope_, key_, head, fields, request, length);
   if (!object) return false;
-  const Span part{range->range.first, range->range.last + 1};
-  const SliceGrid grid(length, scope_.site().config.cache.slice_bytes, Store::large_of(*object).chunk_bytes);
+  const ByteSpan part{range->range.first, range->range.last + 1};
+  const SliceGrid grid(length, scope_.site().config.cache.slice_bytes,
+                       Store::ssd_object_of(*object).chunk_bytes);
   // A body without Content-Length may contradict its Content-Range, and a client that leaves early would hide
   // that. Its slices are left to later slice fetches, which check the size first.
   head.stored = head.length && grid.has_whole_slice(part);
   head.sliced = true;
   if (head.length)
-    slices_.emplace(context.store(), object, grid, part, head.meta, [this] { return scope_.still_valid(); });
+    slices_.emplace(context.store(), object, grid, part, head.meta,
+                    [this] { return scope_.is_still_storable(); });
   end_storing();
   return true;
 }
 
-bool BodyKeeper::reserve(const FillHead& head) {
+bool CacheBodyWriter::reserve(const FillHead& head) {
   if (!storing_ || !head.length || fits_ram(*head.length) || begin_ssd(head)) return true;
   end_storing();
   return false;
 }
 
 // False: SSD does not take it.
-bool BodyKeeper::begin_ssd(const FillHead& head) {
+bool CacheBodyWriter::begin_ssd(const FillHead& head) {
   if (partial_ || scope_.is_hot_copy()) return false;
   Store& store = scope_.context.store();
   ObjectMeta meta = head.meta;
-  const std::string packed = pack_head(stored_lines(head), head.own, scope_.context.name(), meta);
-  std::unique_ptr<SsdFill> fill = store.begin_fill(key_, meta, packed, head.length);
+  const std::string packed =
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
+  std::unique_ptr<SsdFill> fill = store.begin_ssd_fill(key_, meta, packed, head.length);
   if (!fill) return false;
-  ssd_ =
-      std::make_unique<SsdBody>(scope_, std::move(fill), [this](bool has_room) { on_disk_moved(has_room); });
+  ssd_ = std::make_unique<SsdBodyWriter>(scope_, std::move(fill),
+                                         [this](bool has_capacity) { on_ssd_progress(has_capacity); });
   return true;
 }
 
 // A body of unknown length has outgrown RAM: what has come so far goes along.
-bool BodyKeeper::move_to_ssd() {
+bool CacheBodyWriter::move_to_ssd() {
   if (!begin_ssd(scope_.fill->head())) return false;
   pages_.reset();
-  for (Slice& piece : scope_.fill->body().retained_pieces()) {
+  for (SharedBytes& piece : scope_.fill->body().retained_pieces()) {
     if (ssd_->append(std::move(piece))) continue;
     ssd_->close();
     return false;
@@ -106,18 +110,18 @@ bool BodyKeeper::move_to_ssd() {
 
 // --- the body
 
-void BodyKeeper::append(Slice bytes) {
+void CacheBodyWriter::append(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   if (slices_) append_to_slices(bytes);
   if (storing_) {
     const std::uint64_t produced = fill.body().size() + bytes.size;
-    const bool has_room = fits(produced) && (on_ssd() || fits_ram(produced) || move_to_ssd());
-    if (!has_room)
-      drop(http::NotStored::kTooLarge);
+    const bool has_capacity = fits_in_cache(produced) && (on_ssd() || fits_ram(produced) || move_to_ssd());
+    if (!has_capacity)
+      stop_storing(http::NotStoredReason::kTooLarge);
     else if (on_ssd() && !ssd_->append(bytes))
-      drop(http::NotStored::kTierRefused);
+      stop_storing(http::NotStoredReason::kTierRefused);
     else if (!on_ssd() && !memory_.add(bytes.size))
-      drop(http::NotStored::kFillsFull);
+      stop_storing(http::NotStoredReason::kFillsFull);
   }
   if (storing_ && !on_ssd()) return append_in_pages(std::move(bytes));
   fill.append(std::move(bytes));
@@ -125,7 +129,7 @@ void BodyKeeper::append(Slice bytes) {
 
 // What is stored and may be large goes into pages as it comes, so that no client's socket has to copy it: not
 // those who follow now, and not those who come later.
-void BodyKeeper::append_in_pages(Slice bytes) {
+void CacheBodyWriter::append_in_pages(SharedBytes bytes) {
   Fill& fill = *scope_.fill;
   const std::shared_ptr<PageFile>& file = scope_.context.pages();
   const std::optional<std::uint64_t>& length = fill.head().length;
@@ -133,214 +137,218 @@ void BodyKeeper::append_in_pages(Slice bytes) {
     pages_.emplace(file, length.value_or(0));
   if (!pages_) return fill.append(std::move(bytes));
   // Readers run inside append(), and the fetch may end there.
-  while (bytes.size > 0 && !closed_) fill.append(pages_->take(bytes));
+  while (bytes.size > 0 && !closed_) fill.append(pages_->consume_prefix(bytes));
 }
 
 // The readers' window is all that memory holds of such a body, and one slice.
-void BodyKeeper::append_to_slices(const Slice& bytes) {
+void CacheBodyWriter::append_to_slices(const SharedBytes& bytes) {
   // More than Content-Range says: nothing of it can be trusted.
   const std::uint64_t announced = scope_.fill->head().length.value_or(UINT64_MAX);
   const bool is_announced = scope_.fill->body().size() + bytes.size <= announced;
-  if (is_announced && slices_->takes(bytes.size)) {
+  if (is_announced && slices_->can_accept(bytes.size)) {
     slices_->append(bytes);
-    if (memory_.set(slices_->held_bytes())) return;
+    if (memory_.set(slices_->buffered_bytes())) return;
   }
   slices_.reset();
   memory_.release();
 }
 
-void BodyKeeper::on_disk_moved(bool has_room) {
+void CacheBodyWriter::on_ssd_progress(bool has_capacity) {
   if (closed_) return;
   // An empty piece tries again what the disk had no room for.
-  const bool goes_on = has_room && (whole_ || ssd_->append({}));
-  if (!goes_on) drop(http::NotStored::kTierRefused);
-  on_room_();
+  const bool goes_on = has_capacity && (is_complete_ || ssd_->append({}));
+  if (!goes_on) stop_storing(http::NotStoredReason::kTierRefused);
+  on_writable_();
 }
 
 // --- how it ends
 
-bool BodyKeeper::finish() {
-  whole_ = true;
+bool CacheBodyWriter::finish() {
+  is_complete_ = true;
   if (!storing_) return true;
   if (!on_ssd()) {
-    store();
+    store_in_ram();
     return true;
   }
-  const SsdFill::Write written = ssd_->commit();
-  if (written == SsdFill::Write::kFull) return false;
+  const SsdFill::WriteResult written = ssd_->commit();
+  if (written == SsdFill::WriteResult::kFull) return false;
   finish_ssd(written);
   return true;
 }
 
 // What cannot be stored is none the less whole for those who read it.
-void BodyKeeper::finish_ssd(SsdFill::Write written) {
+void CacheBodyWriter::finish_ssd(SsdFill::WriteResult written) {
   LoopContext& context = scope_.context;
   end_storing();
-  const bool stored = written == SsdFill::Write::kDone;
+  const bool stored = written == SsdFill::WriteResult::kDone;
   if (stored) {
-    context.store().filled(key_);
+    context.store().on_ssd_fill_committed(key_);
     // Who invalidated it while it was being shown may not have found it yet.
-    if (!scope_.still_valid()) context.store().remove(key_);
-    context.sheet().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
+    if (!scope_.is_still_storable()) context.store().remove(key_);
+    context.counters().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
   } else {
-    scope_.count_not_stored(!ssd_->is_overtaken()   ? http::NotStored::kTierRefused
-                            : scope_.is_overtaken() ? http::NotStored::kPurged
-                                                    : http::NotStored::kInvalidated);
+    scope_.count_not_stored(!ssd_->was_purged_meanwhile()   ? http::NotStoredReason::kTierRefused
+                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                            : http::NotStoredReason::kInvalidated);
   }
-  context.sheet().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
+  context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
 }
 
-void BodyKeeper::break_off(http::NotStored reason) {
+void CacheBodyWriter::abandon_incomplete(http::NotStoredReason reason) {
   if (!storing_) return;
-  if (on_ssd()) keep_what_came();
-  drop(reason);
+  if (on_ssd()) store_received_slices();
+  stop_storing(reason);
 }
 
 // A whole that broke off on its way to SSD: what is there is held like slices, and what lacks is fetched when
 // somebody wants it, first of all those who were reading.
-void BodyKeeper::keep_what_came() {
+void CacheBodyWriter::store_received_slices() {
   LoopContext& context = scope_.context;
   const FillHead& head = scope_.fill->head();
   if (scope_.site().config.cache.slice_bytes == 0 || head.status != 200 || !head.length) return;
   http::FieldList fields;
-  http::parse_block(stored_lines(head), fields);
-  if (strong_validator(fields, context.now_s()).empty() || !scope_.still_valid()) return;
-  const Ref<const DetachedBody> body = ssd_->publish();
+  http::parse_header_block(stored_lines(head), fields);
+  if (strong_validator(fields, context.now_s()).empty() || !scope_.is_still_storable()) return;
+  const Ref<const DetachedBody> body = ssd_->publish_partial();
   if (!body) return;
   ObjectMeta meta = head.meta;
-  const std::string packed = pack_head(stored_lines(head), head.own, context.name(), meta);
-  context.store().filled(key_);
+  const std::string packed = encode_stored_head(stored_lines(head), head.edge_fields, context.name(), meta);
+  context.store().on_ssd_fill_committed(key_);
   context.store().put_detached(Object::make_detached(key_, meta, packed, *head.length, body),
-                               [this] { return scope_.still_valid(); });
-  if (!scope_.still_valid()) context.store().remove(key_);
+                               [this] { return scope_.is_still_storable(); });
+  if (!scope_.is_still_storable()) context.store().remove(key_);
 }
 
-void BodyKeeper::drop(http::NotStored reason) {
-  stats::Sheet& sheet = scope_.context.sheet();
+void CacheBodyWriter::stop_storing(http::NotStoredReason reason) {
+  stats::ThreadCounters& counters = scope_.context.counters();
   if (storing_) end_storing();
   scope_.count_not_stored(reason);
-  if (reason == http::NotStored::kTooLarge) sheet.add(stats::kLimits, stats::Limit::kMaxObject);
-  sheet.add(stats::kFills, reason == http::NotStored::kBroken      ? stats::FillEnd::kBroken
-                           : reason == http::NotStored::kAbandoned ? stats::FillEnd::kAbandoned
-                                                                   : stats::FillEnd::kNotStored);
+  if (reason == http::NotStoredReason::kTooLarge) counters.add(stats::kLimits, stats::Limit::kMaxObject);
+  counters.add(stats::kFills, reason == http::NotStoredReason::kBroken      ? stats::FillEnd::kBroken
+                              : reason == http::NotStoredReason::kAbandoned ? stats::FillEnd::kAbandoned
+                                                                            : stats::FillEnd::kNotStored);
   memory_.release();
-  scope_.close_to_askers();
+  scope_.close_to_new_requests();
   if (on_ssd()) ssd_->close();
-  share_unstored(SlowReaderBudget::For::kAll);
+  share_unstored(SlowReaderBudget::Audience::kAll);
 }
 
-void BodyKeeper::share_unstored(SlowReaderBudget::For readers) {
+void CacheBodyWriter::share_unstored(SlowReaderBudget::Audience readers) {
   http::FieldList fields;
-  http::parse_block(scope_.fill->head().block, fields);
+  http::parse_header_block(scope_.fill->head().block, fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   const bool has_place = scope_.fill->head().status != 206 || (range && range->complete_length);
-  using Proof = FanoutBuffer::Proof;
+  using Proof = FanoutBuffer::ResumeCheck;
   Proof proof =
       scope_.fill->head().status == 206 || is_unrepeatable_encoding(fields) ? Proof::kNone : Proof::kDigest;
   if (has_place && !strong_validator(fields, scope_.context.now_s()).empty()) proof = Proof::kValidator;
-  const std::uint64_t most_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
+  const std::uint64_t max_bytes = scope_.view->table->config().cache.fill_bytes / SlowReaderBudget::kShare;
   scope_.fill->body().stop_retaining(
-      std::make_unique<SlowReaderBudget>(scope_.context.fill_bytes(), most_bytes, readers), proof);
+      std::make_unique<SlowReaderBudget>(scope_.context.fill_bytes(), max_bytes, readers), proof);
 }
 
-void BodyKeeper::close() {
+void CacheBodyWriter::close() {
   closed_ = true;
   memory_.release();
 }
 
 // --- storing in RAM
 
-void BodyKeeper::store() {
+void CacheBodyWriter::store_in_ram() {
   end_storing();
   pages_.reset();
-  std::vector<Slice> body = scope_.fill->body().retained_pieces();
+  std::vector<SharedBytes> body = scope_.fill->body().retained_pieces();
   if (partial_) return store_part(std::move(body));
   const FillHead& head = scope_.fill->head();
-  scope_.context.sheet().observe(stats::kObjectSize, static_cast<std::int64_t>(scope_.fill->body().size()));
+  scope_.context.counters().observe(stats::kObjectSize,
+                                    static_cast<std::int64_t>(scope_.fill->body().size()));
   ObjectMeta meta = head.meta;
-  scope_.shorten_hot_copy(meta);
-  const std::string packed = pack_head(stored_lines(head), head.own, scope_.context.name(), meta);
+  scope_.cap_hot_copy_ttl(meta);
+  const std::string packed =
+      encode_stored_head(stored_lines(head), head.edge_fields, scope_.context.name(), meta);
   Ref<Object> object = Object::from_fill(key_, meta, packed, std::move(body));
   // Readers that wait for a compressed form have it made of this object.
   if (scope_.site().compresses) scope_.fill->set_stored_object(object);
-  put(std::move(object));
+  insert_if_valid(std::move(object));
 }
 
 // Keeps a 206 together with what is held already, and as a whole response once nothing is missing.
-void BodyKeeper::store_part(std::vector<Slice> body) {
+void CacheBodyWriter::store_part(std::vector<SharedBytes> body) {
   LoopContext& context = scope_.context;
   const FillHead& head = scope_.fill->head();
   http::FieldList fields;
-  http::parse_block(stored_lines(head), fields);
+  http::parse_header_block(stored_lines(head), fields);
   const auto range = http::parse_content_range(fields.value(http::FieldId::kContentRange));
   // The response may forbid storing this field.
   if (!range || !range->has_range || range->range.size() != scope_.fill->body().size())
-    return drop(http::NotStored::kContentRange);
-  Part part{*range, std::move(body)};
+    return stop_storing(http::NotStoredReason::kContentRange);
+  PartialBody part{*range, std::move(body)};
   std::string key;
-  part_key(key_, key);
+  partial_response_key(key_, key);
   const Ref<const Object> old = context.store().find(hash_of_key(key), key);
   ObjectMeta meta = head.meta;
-  EdgeFields own = head.own;
-  const bool is_alive = old && old->meta().site == meta.site && context.store().judge(*old).alive();
-  if (is_alive && join_parts(*old, fields, most_bytes(), part)) {
+  EdgeOnlyFields own = head.edge_fields;
+  const bool is_alive =
+      old && old->meta().site == meta.site && context.store().check_purges(*old).is_unpurged();
+  if (is_alive && merge_partial_bodies(*old, fields, max_storable_bytes(), part)) {
     // It is as old as the older of the two, and has the tags of both.
     meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
-    join_edge_fields(edge_fields(*old), scope_.site().config.cache.tags_max, own);
+    merge_edge_only_fields(parse_edge_only_fields(*old), scope_.site().config.cache.tags_max, own);
   }
 
   std::string block;
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(block, field.name, field.value);
   }
-  scope_.shorten_hot_copy(meta);
+  scope_.cap_hot_copy_ttl(meta);
   const http::ContentRange& held = part.range;
   if (held.complete_length && held.range.first == 0 && held.range.size() == *held.complete_length) {
     meta.status = 200;
     meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
-    const std::string packed = pack_head(block, own, context.name(), meta);
-    put(Object::from_fill(key_, meta, packed, std::move(part.body)));
+    const std::string packed = encode_stored_head(block, own, context.name(), meta);
+    insert_if_valid(Object::from_fill(key_, meta, packed, std::move(part.body)));
     context.store().remove(key);
     return;
   }
-  if (!held.complete_length) return drop(http::NotStored::kContentRange);
+  if (!held.complete_length) return stop_storing(http::NotStoredReason::kContentRange);
   std::array<char, 70> buffer;
   http::append_field(block, "Content-Range",
                      http::format_content_range(held.range, *held.complete_length, buffer));
   own.lines.clear();
-  append_edge_fields(own, block);
-  put(Object::from_fill(key, meta, block, std::move(part.body)));
+  append_edge_only_fields(own, block);
+  insert_if_valid(Object::from_fill(key, meta, block, std::move(part.body)));
 }
 
-bool BodyKeeper::is_late(const Object& object) const {
+bool CacheBodyWriter::is_prefetch_superseded(const Object& object) const {
   const FetchPlan& plan = scope_.plan;
-  if (!plan.is_early) return false;
+  if (!plan.is_prefetch) return false;
   const Store& store = scope_.context.store();
-  return store.has(object) && !(plan.stale && store.holds(*plan.stale));
+  return store.has_key_in_ram(object) && !(plan.stale && store.holds_instance(*plan.stale));
 }
 
 // An invalidation may come at any moment, on any thread: it counts first and removes then, so that looking at
 // the count after the insert leaves no gap.
-void BodyKeeper::put(Ref<Object> object) {
+void CacheBodyWriter::insert_if_valid(Ref<Object> object) {
   LoopContext& context = scope_.context;
   if (object && scope_.is_hot_copy()) object->mark_hot_copy();
-  if (!object || !scope_.still_valid()) {
-    scope_.count_not_stored(!object                 ? http::NotStored::kTooLarge
-                            : scope_.is_overtaken() ? http::NotStored::kPurged
-                                                    : http::NotStored::kInvalidated);
-    context.sheet().add(stats::kFills, stats::FillEnd::kNotStored);
+  if (!object || !scope_.is_still_storable()) {
+    scope_.count_not_stored(!object                         ? http::NotStoredReason::kTooLarge
+                            : scope_.was_purged_meanwhile() ? http::NotStoredReason::kPurged
+                                                            : http::NotStoredReason::kInvalidated);
+    context.counters().add(stats::kFills, stats::FillEnd::kNotStored);
     return;
   }
   // Hot copies of forms are variants. Their list gives way to the plain response, which a delta needs.
   Ref<const Object> list;
-  if (scope_.plan.is_early && scope_.site().compresses)
+  if (scope_.plan.is_prefetch && scope_.site().compresses)
     list = context.store().find(object->key_hash(), object->key());
   if (list && (list->meta().flags & kObjectVaryIndex) == 0) list.reset();
   const bool stored = context.store().put_if(object, [&] {
-    return scope_.still_valid() && (!is_late(*object) || (list && context.store().holds(*list)));
+    return scope_.is_still_storable() &&
+           (!is_prefetch_superseded(*object) || (list && context.store().holds_instance(*list)));
   });
-  if (stored) context.record_use(object->key_hash(), *object);
-  context.sheet().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
+  if (stored) context.record_cache_access(object->key_hash(), *object);
+  context.counters().add(stats::kFills, stored ? stats::FillEnd::kStored : stats::FillEnd::kNotStored);
 }
 
 }  // namespace meridian::edge

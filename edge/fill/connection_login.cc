@@ -13,11 +13,11 @@ namespace {
 
 // The logins of one client connection, oldest first.
 struct ConnectionLogins final : http::ConnectionData {
-  static constexpr std::size_t kMost = 32;
+  static constexpr std::size_t kMax = 32;
   struct Login {
-    std::weak_ptr<upstream::Group> origins;
+    std::weak_ptr<upstream::UpstreamGroup> origins;
     std::optional<std::string> proxied_client;
-    std::shared_ptr<upstream::PinnedPool> pool;
+    std::shared_ptr<upstream::PinnedConnectionPool> pool;
   };
   std::vector<Login> logins;
 };
@@ -33,7 +33,7 @@ bool is_connection_credential(const http::Field& field) {
 
 }  // namespace
 
-bool uses_connection_login(http::Exchange& exchange, const std::shared_ptr<upstream::Group>& origins) {
+bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins) {
   const http::FieldList& fields = exchange.request().fields;
   if (fields.has(http::FieldId::kAuthorization) &&
       std::any_of(fields.begin(), fields.end(), is_connection_credential))
@@ -45,22 +45,23 @@ bool uses_connection_login(http::Exchange& exchange, const std::shared_ptr<upstr
          });
 }
 
-std::shared_ptr<upstream::PinnedPool> pinned_pool_for(http::Exchange& exchange,
-                                                      const std::shared_ptr<upstream::Group>& origins,
-                                                      const std::string* proxied_client) {
+std::shared_ptr<upstream::PinnedConnectionPool> pinned_pool_for(
+    http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins,
+    const std::string* proxied_client) {
   using Login = ConnectionLogins::Login;
-  using Keep = upstream::PinnedPool::Keep;
+  using Keep = upstream::PinnedConnectionPool::KeepPolicy;
   std::unique_ptr<http::ConnectionData>& data = exchange.connection_data();
   if (!data) data = std::make_unique<ConnectionLogins>();
   std::vector<Login>& logins = static_cast<ConnectionLogins&>(*data).logins;
-  std::erase_if(logins, [](const Login& login) { return login.origins.expired() || login.pool->is_spent(); });
+  std::erase_if(logins,
+                [](const Login& login) { return login.origins.expired() || login.pool->is_retired(); });
   std::optional<std::string> client;
   if (proxied_client != nullptr) client = *proxied_client;
   for (const Login& login : logins) {
     if (login.origins.lock() == origins && login.proxied_client == client) return login.pool;
   }
-  if (logins.size() == ConnectionLogins::kMost) logins.erase(logins.begin());
-  auto pool = std::make_shared<upstream::PinnedPool>(client ? Keep::kDuringLogin : Keep::kAlways);
+  if (logins.size() == ConnectionLogins::kMax) logins.erase(logins.begin());
+  auto pool = std::make_shared<upstream::PinnedConnectionPool>(client ? Keep::kDuringLogin : Keep::kAlways);
   logins.push_back({origins, std::move(client), pool});
   return pool;
 }

@@ -12,13 +12,13 @@ namespace meridian::edge {
 
 // Returns true if the request carries such credentials, or an earlier request on its connection has sent them
 // to these origins. The response is then personal, whatever its headers say.
-bool uses_connection_login(http::Exchange& exchange, const std::shared_ptr<upstream::Group>& origins);
+bool uses_connection_auth(http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins);
 
 // Returns the origin connections for a request for which uses_connection_login() is true.
 // `proxied_client` is nullptr for a direct client, and otherwise the client address that a trusted proxy
 // reports. A proxy may send several users' requests on one connection, so there a login serves one request.
-std::shared_ptr<upstream::PinnedPool> pinned_pool_for(http::Exchange& exchange,
-                                                      const std::shared_ptr<upstream::Group>& origins,
-                                                      const std::string* proxied_client);
+std::shared_ptr<upstream::PinnedConnectionPool> pinned_pool_for(
+    http::Exchange& exchange, const std::shared_ptr<upstream::UpstreamGroup>& origins,
+    const std::string* proxied_client);
 
 }  // namespace meridian::edge

@@ -28,22 +28,23 @@ bool make_request(const wire::HotObject& object, http::RequestHead& to) {
     if (!http::is_token(name) || !http::is_field_value(value)) return false;
     to.fields.add(name, value);
   }
-  return !to.fields.has(http::FieldId::kRange) && !to.fields.present().intersects(http::kConditionalFields) &&
-         !http::may_be_personal(to.fields, {}) && !http::has_token(to.fields);
+  return !to.fields.has(http::FieldId::kRange) &&
+         !to.fields.present_ids().intersects(http::kConditionalFields) &&
+         !http::may_be_personal(to.fields, {}) && !http::has_token_header(to.fields);
 }
 
 }  // namespace
 
-EarlyFetch::~EarlyFetch() {
-  if (fetch_ != nullptr) fetch_->leave_alone();
+PeerPrefetch::~PeerPrefetch() {
+  if (fetch_ != nullptr) fetch_->detach_prefetcher();
 }
 
-std::size_t EarlyFetch::choose_site(const http::RequestHead& head, SiteView& view) {
+std::size_t PeerPrefetch::choose_site(const http::RequestHead& head, SiteView& view) {
   std::size_t index = context_.sites().find(head.authority, view);
   if (index == SiteTable::kNone) return index;
   const auto make_key = [&] {
-    return http::make_key(head.scheme, head.authority, head.path, view.sites[index]->uri_policy, key_) ==
-           http::UriError::kNone;
+    return http::make_cache_key(head.scheme, head.authority, head.path, view.sites[index]->uri_policy,
+                                key_) == http::UriError::kNone;
   };
   if (!make_key()) return SiteTable::kNone;
   if (const RuleSet* const rules = view.sites[index]->site->rules.get()) {
@@ -51,37 +52,37 @@ std::size_t EarlyFetch::choose_site(const http::RequestHead& head, SiteView& vie
     const std::string_view path = key_.path();
     rules->match(path.substr(0, path.find('?')), std::string_view(), match);
     if (match.is_selective) return SiteTable::kNone;
-    const Result<std::size_t> outcome = context_.sites().find_outcome(view, index, match);
+    const Result<std::size_t> outcome = context_.sites().find_effective_site(view, index, match);
     if (!outcome) return SiteTable::kNone;
     index = *outcome;
     if (!make_key()) return SiteTable::kNone;
   }
   const config::SiteConfig& site = view.sites[index]->site->config;
   const bool is_cached = site.cache.enabled && site.deny == config::DenyStatus::kOff && !site.redirect;
-  return is_cached && config::may_leave_regions(site) ? index : SiteTable::kNone;
+  return is_cached && config::allows_all_regions(site) ? index : SiteTable::kNone;
 }
 
-EarlyFetch::Outcome EarlyFetch::start(const wire::HotObject& object, std::uint16_t holder, Keys keys) {
+PeerPrefetch::Outcome PeerPrefetch::start(const wire::HotObject& object, std::uint16_t holder, Keys keys) {
   const std::shared_ptr<SiteView> view = context_.view();
   http::RequestHead head;
   if (!make_request(object, head) || object.bytes > context_.store().max_object_bytes())
-    return Outcome::kNotOurs;
+    return Outcome::kNotEligible;
   const std::size_t site = choose_site(head, *view);
   if (site == SiteTable::kNone ||
       (keys == Keys::kOwn &&
-       !view->peers->table().owns(wire::Ring::hash_of(key_.text), context_.loop().wall_ms())))
-    return Outcome::kNotOurs;
+       !view->peers->table().owns_key(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())))
+    return Outcome::kNotEligible;
 
-  const SiteUse& use = *view->sites[site];
+  const WorkerSite& use = *view->sites[site];
   const std::int64_t now_s = context_.now_s();
   FetchPlan plan;
   plan.hash = hash_of_key(key_.text);
   plan.variant = key_.spelled;
-  const Lookup found =
-      look_up(context_.store(), {}, key_.text, plan.hash, head.fields, use.vary_policy, now_s, plan.variant);
-  if (found.hit_for_miss) return Outcome::kNotOurs;
+  const CacheLookupResult found = lookup_response(context_.store(), {}, key_.text, plan.hash, head.fields,
+                                                  use.vary_policy, now_s, plan.variant);
+  if (found.hit_for_miss) return Outcome::kNotEligible;
   if (found.object && found.object->meta().site == use.site->id) {
-    const bool is_fresh = times_of(found.object->meta(), found.judged, now_s).ttl_at(now_s) > 0;
+    const bool is_fresh = stored_times(found.object->meta(), found.purge_result, now_s).ttl_at(now_s) > 0;
     if (is_fresh || found.object->detached_body() != nullptr) return Outcome::kPresent;
     plan.stale = found.object;
   }
@@ -89,33 +90,34 @@ EarlyFetch::Outcome EarlyFetch::start(const wire::HotObject& object, std::uint16
   plan.spelled = key_.spelled;
   plan.host_begin = key_.host_begin;
   plan.path_begin = key_.path_begin;
-  plan.may_store = plan.validate = plan.is_early = true;
+  plan.may_store = plan.validate = plan.is_prefetch = true;
 
   // Under a name that no client's request looks for: none of them shall wait for this.
-  fill_ = std::make_shared<Fill>(key_.text + "\n\nearly", context_.board(), context_.purges().applied_seq());
-  fetch_ =
-      &context_.fetches().run(std::make_unique<OriginFetch>(context_, view, site, std::move(plan), fill_));
+  fill_ = std::make_shared<Fill>(key_.text + "\n\nearly", context_.fill_dispatcher(),
+                                 context_.purges().applied_seq());
+  fetch_ = &context_.fetches().take_ownership(
+      std::make_unique<OriginFetch>(context_, view, site, std::move(plan), fill_));
   ClientRequest request;
   request.head = &head;
   request.scheme = head.scheme;
   request.authority = head.authority;
   request.holder = holder;
-  fetch_->start_early(std::move(request), *this);
-  return Outcome::kRuns;
+  fetch_->start_prefetch(std::move(request), *this);
+  return Outcome::kStarted;
 }
 
-void EarlyFetch::on_fetch_gone() {
+void PeerPrefetch::on_fetch_finished() {
   fetch_ = nullptr;
-  done_(is_kept() ? Outcome::kStored : Outcome::kGone);
+  done_(is_cached_locally() ? Outcome::kStored : Outcome::kGone);
 }
 
 // Looking it up counts as one request: so RAM does not take it for one that nobody comes back to, before the
 // clients of the other region are here.
-bool EarlyFetch::is_kept() const {
+bool PeerPrefetch::is_cached_locally() const {
   if (fill_->object()) return true;
   if (!fill_->head().stored) return false;
   const std::string& variant = fill_->head().variant;
-  const std::string& key = variant.empty() ? key_.entry() : variant;
+  const std::string& key = variant.empty() ? key_.storage_key() : variant;
   return static_cast<bool>(context_.store().find(hash_of_key(key), key));
 }
 

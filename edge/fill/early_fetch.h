@@ -17,22 +17,22 @@ namespace meridian::edge {
 
 // Fetches a response that no client has asked for here from the edge that has it stored. Never asks the
 // origin. Destroying it lets a running fetch continue. On one loop.
-class EarlyFetch final : private FetchAsker {
+class PeerPrefetch final : private FetchRequester {
  public:
   enum class Outcome : std::uint8_t {
-    kRuns,     // `done` is to follow
-    kStored,   // and this edge has it now
-    kPresent,  // this edge had it
-    kGone,     // the other edge did not have it any more, or this one may not store it
-    kNotOurs,  // another edge of this region owns it, or the site's responses are not fetched early
+    kStarted,      // `done` is to follow
+    kStored,       // and this edge has it now
+    kPresent,      // this edge had it
+    kGone,         // the other edge did not have it any more, or this one may not store it
+    kNotEligible,  // another edge of this region owns it, or the site's responses are not fetched early
   };
   static constexpr std::size_t kOutcomes = 5;
   // `done` takes kStored or kGone, once, never inside start(). `done` must not destroy this.
   using Done = std::function<void(Outcome)>;
-  EarlyFetch(LoopContext& context, Done done) : context_(context), done_(std::move(done)) {}
-  ~EarlyFetch();
-  EarlyFetch(const EarlyFetch&) = delete;
-  EarlyFetch& operator=(const EarlyFetch&) = delete;
+  PeerPrefetch(LoopContext& context, Done done) : context_(context), done_(std::move(done)) {}
+  ~PeerPrefetch();
+  PeerPrefetch(const PeerPrefetch&) = delete;
+  PeerPrefetch& operator=(const PeerPrefetch&) = delete;
 
   enum class Keys : std::uint8_t { kOwn, kAny };
   // Once. `holder`: the number of the other edge. `keys`: whether this edge must own the key.
@@ -43,14 +43,14 @@ class EarlyFetch final : private FetchAsker {
  private:
   // FetchAsker
   void on_informational(const http::ResponseHead&) override {}
-  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, Slice) override {}
+  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
   void on_request_writable() override {}
-  void on_fetch_gone() override;
+  void on_fetch_finished() override;
 
   // The site with its rules, for an anonymous request. SiteTable::kNone: the response may differ by what the
   // request does not show, or is not to be fetched.
   std::size_t choose_site(const http::RequestHead& head, SiteView& view);
-  bool is_kept() const;
+  bool is_cached_locally() const;
 
   LoopContext& context_;
   const Done done_;

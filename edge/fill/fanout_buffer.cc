@@ -13,12 +13,12 @@ std::uint64_t FanoutBuffer::size() const {
   return end_offset_;
 }
 
-void FanoutBuffer::retain() {
+void FanoutBuffer::start_retaining() {
   const OptionalLock lock(mutex_, is_shared_);
   is_retaining_ = true;
 }
 
-void FanoutBuffer::append(Slice piece) {
+void FanoutBuffer::append(SharedBytes piece) {
   const OptionalLock lock(mutex_, is_shared_);
   const std::uint64_t offset = std::exchange(end_offset_, end_offset_ + piece.size);
   pieces_.push_back({offset, std::move(piece)});
@@ -39,18 +39,18 @@ std::size_t FanoutBuffer::reader_count() const {
   return sole_cursor_ != nullptr ? 1 : cursors_.size();
 }
 
-std::size_t FanoutBuffer::readers_so_far() const {
+std::size_t FanoutBuffer::total_readers_joined() const {
   const OptionalLock lock(mutex_, is_shared_);
   return joined_;
 }
 
-void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, Proof proof) {
+void FanoutBuffer::stop_retaining(std::unique_ptr<SlowReaderBudget> budget, ResumeCheck proof) {
   const OptionalLock lock(mutex_, is_shared_);
   is_retaining_ = false;
   proof_ = proof;
   if (is_shared_) {
     budget_ = std::move(budget);
-    if (first_offset_ == 0 && proof != Proof::kNone) discarded_ = std::make_unique<RunningHash>();
+    if (first_offset_ == 0 && proof != ResumeCheck::kNone) discarded_ = std::make_unique<IncrementalHash>();
   }
   discard_read_pieces();
 }
@@ -69,16 +69,16 @@ bool FanoutBuffer::is_retaining() const {
   return is_retaining_;
 }
 
-std::vector<Slice> FanoutBuffer::retained_pieces() const {
+std::vector<SharedBytes> FanoutBuffer::retained_pieces() const {
   const OptionalLock lock(mutex_, is_shared_);
   CHECK(is_retaining_ && first_offset_ == 0);
-  std::vector<Slice> body;
+  std::vector<SharedBytes> body;
   body.reserve(pieces_.size());
   for (const Piece& piece : pieces_) body.push_back(piece.slice);
   return body;
 }
 
-bool FanoutBuffer::has_from(std::uint64_t offset) const {
+bool FanoutBuffer::can_start_at(std::uint64_t offset) const {
   const OptionalLock lock(mutex_, is_shared_);
   return offset >= first_offset_ || backing_;
 }
@@ -103,13 +103,13 @@ void FanoutBuffer::remove_cursor(const Cursor& cursor) {
   if (!is_retaining_) discard_read_pieces();
 }
 
-FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t max) {
+FanoutBuffer::ReadResult FanoutBuffer::read(Cursor& cursor, SharedBytes* to, std::size_t max) {
   const OptionalLock lock(mutex_, is_shared_);
   // The producer appends the last piece under the lock before it ends the body, so no piece is missed.
   const BodyState body = state();
   // After the end the producer no longer calls should_pause(), which enforces the budget.
   if (budget_ && body == BodyState::kComplete) drop_slow_readers();
-  Progress progress;
+  ReadResult progress;
   if (cursor.is_dropped || cursor.offset < first_offset_) {
     progress.is_in_backing = backing_ && !cursor.is_dropped;
     progress.is_dropped = cursor.is_dropped || (!backing_ && body != BodyState::kBroken);
@@ -123,7 +123,7 @@ FanoutBuffer::Progress FanoutBuffer::read(Cursor& cursor, Slice* to, std::size_t
   });
   for (; at != pieces_.end() && progress.pieces < max; ++at) {
     const std::size_t skip = static_cast<std::size_t>(cursor.offset - at->offset);
-    to[progress.pieces++] = at->slice.sub(skip, at->slice.size - skip);
+    to[progress.pieces++] = at->slice.subrange(skip, at->slice.size - skip);
     cursor.offset = at->offset + at->slice.size;
   }
   if (!is_retaining_) discard_read_pieces();
@@ -155,8 +155,8 @@ bool FanoutBuffer::drop_if_blocking(Cursor& cursor, bool is_long_stall) {
   const bool is_blocking = find_blocking_reader() == &cursor &&
                            (is_long_stall || !budget_ || budget_->may_drop(dropped_, joined_));
   const bool is_costly = is_long_stall && end_offset_ > cursor.offset + kMaxHeldBytes;
-  if (!(is_blocking || is_costly) || !has_proof(cursor)) return false;
-  drop(cursor);
+  if (!(is_blocking || is_costly) || !can_verify_resume(cursor)) return false;
+  drop_reader(cursor);
   return true;
 }
 
@@ -177,7 +177,7 @@ void FanoutBuffer::discard_read_pieces() {
     first_offset_ = piece.offset + piece.slice.size;
     piece.slice = {};
   }
-  if (budget_) budget_->hold(end_offset_ - first_offset_);
+  if (budget_) budget_->set_held_bytes(end_offset_ - first_offset_);
   // The vector is compacted only when half of it is unused, so each piece moves once or twice.
   if (2 * first_piece_ < pieces_.size()) return;
   if (first_piece_ == pieces_.size())
@@ -209,23 +209,23 @@ FanoutBuffer::Cursor* FanoutBuffer::find_blocking_reader() const {
   return front > (*slowest)->offset + kWindow ? *slowest : nullptr;
 }
 
-bool FanoutBuffer::has_proof(const Cursor& cursor) const {
-  return proof_ == Proof::kValidator || (discarded_ && cursor.offset == first_offset_);
+bool FanoutBuffer::can_verify_resume(const Cursor& cursor) const {
+  return proof_ == ResumeCheck::kValidator || (discarded_ && cursor.offset == first_offset_);
 }
 
 bool FanoutBuffer::may_drop(const Cursor& cursor) const {
   // A buffer without a budget holds only a slice. Waiting cannot bring back bytes that are discarded.
   if (!budget_ || cursor.offset < first_offset_) return true;
-  return has_proof(cursor) && !budget_->is_for_slow();
+  return can_verify_resume(cursor) && !budget_->serves_only_slow_readers();
 }
 
 void FanoutBuffer::drop_slow_readers() {
   for (Cursor* slow = find_blocking_reader(); slow != nullptr && may_drop(*slow);
        slow = find_blocking_reader())
-    drop(*slow);
+    drop_reader(*slow);
 }
 
-void FanoutBuffer::drop(Cursor& cursor) {
+void FanoutBuffer::drop_reader(Cursor& cursor) {
   cursor.is_dropped = true;
   if (discarded_ && cursor.offset == first_offset_) cursor.digest = {first_offset_, discarded_->value()};
   ++dropped_;

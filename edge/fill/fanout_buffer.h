@@ -38,7 +38,7 @@ class FanoutBuffer {
     bool is_dropped = false;               // the buffer continues without this reader
     std::optional<PrefixDigest> digest{};  // of the bytes that a dropped reader has passed, if known
   };
-  struct Progress {
+  struct ReadResult {
     std::size_t pieces = 0;
     BodyState state = BodyState::kStreaming;  // for this reader, after these pieces
     bool has_more = false;                    // more pieces are available now
@@ -47,7 +47,7 @@ class FanoutBuffer {
     bool should_wake_producer = false;
   };
   // How a dropped reader can prove that a later fetch has the same body.
-  enum class Proof : std::uint8_t { kNone, kDigest, kValidator };
+  enum class ResumeCheck : std::uint8_t { kNone, kDigest, kValidator };
 
   explicit FanoutBuffer(bool is_shared) : is_shared_(is_shared) {}
 
@@ -60,11 +60,12 @@ class FanoutBuffer {
   bool should_pause();
   std::size_t reader_count() const;
   // Includes the readers that have left.
-  std::size_t readers_so_far() const;
+  std::size_t total_readers_joined() const;
   // From now on the buffer holds only the bytes that a reader still needs. A reader may be a window behind
   // the fastest one, or further while `budget` lasts, and is then dropped. With a budget, only readers with
   // a proof are dropped, and the producer waits for the others.
-  void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr, Proof proof = Proof::kDigest);
+  void stop_retaining(std::unique_ptr<SlowReaderBudget> budget = nullptr,
+                      ResumeCheck proof = ResumeCheck::kDigest);
   // The first `readable` bytes can also be read from `body` (see Object::detached_body()), so slow readers
   // no longer pause the producer. An empty `body` removes the backing.
   void set_backing(Ref<const RefCounted> body, std::uint64_t readable);
@@ -72,16 +73,16 @@ class FanoutBuffer {
   // Returns true if all bytes appended so far are in memory and stay there.
   bool is_retaining() const;
   // Requires is_retaining().
-  std::vector<Slice> retained_pieces() const;
+  std::vector<SharedBytes> retained_pieces() const;
 
   // --- for readers
   // Returns true if a new reader can start at `offset`.
-  bool has_from(std::uint64_t offset) const;
+  bool can_start_at(std::uint64_t offset) const;
   // Returns false if the bytes at the cursor are gone.
   [[nodiscard]] bool add_cursor(Cursor& cursor);
   void remove_cursor(const Cursor& cursor);
   // Takes up to `max` pieces at the cursor, and moves the cursor to the end of the last one.
-  Progress read(Cursor& cursor, Slice* to, std::size_t max);
+  ReadResult read(Cursor& cursor, SharedBytes* to, std::size_t max);
   void seek(Cursor& cursor, std::uint64_t offset);
   Ref<const RefCounted> backing() const;
   // Drops a stalled reader if others wait for it or, after a long stall, if memory is held for it alone.
@@ -92,19 +93,19 @@ class FanoutBuffer {
   friend class Fill;
   struct Piece {
     std::uint64_t offset = 0;
-    Slice slice;
+    SharedBytes slice;
   };
-  void retain();
-  void append(Slice piece);
-  void end(BodyState state) { state_.store(state, std::memory_order_release); }
+  void start_retaining();
+  void append(SharedBytes piece);
+  void set_final_state(BodyState state) { state_.store(state, std::memory_order_release); }
 
   void discard_read_pieces() REQUIRES(mutex_);
   std::uint64_t producer_lead() const REQUIRES(mutex_);
   Cursor* find_blocking_reader() const REQUIRES(mutex_);
-  bool has_proof(const Cursor& cursor) const REQUIRES(mutex_);
+  bool can_verify_resume(const Cursor& cursor) const REQUIRES(mutex_);
   bool may_drop(const Cursor& cursor) const REQUIRES(mutex_);
   void drop_slow_readers() REQUIRES(mutex_);
-  void drop(Cursor& cursor) REQUIRES(mutex_);
+  void drop_reader(Cursor& cursor) REQUIRES(mutex_);
   std::uint64_t window() const REQUIRES(mutex_) { return cursors_.size() < 2 ? kSoleWindow : kWindow; }
 
   const bool is_shared_;
@@ -113,12 +114,12 @@ class FanoutBuffer {
   mutable Mutex mutex_;
   bool is_retaining_ GUARDED_BY(mutex_) = false;
   bool is_producer_paused_ GUARDED_BY(mutex_) = false;
-  Proof proof_ GUARDED_BY(mutex_) = Proof::kNone;
+  ResumeCheck proof_ GUARDED_BY(mutex_) = ResumeCheck::kNone;
   std::vector<Piece> pieces_ GUARDED_BY(mutex_);
   std::size_t first_piece_ GUARDED_BY(mutex_) = 0;     // the pieces before it are discarded
   std::uint64_t first_offset_ GUARDED_BY(mutex_) = 0;  // of that piece
   std::uint64_t end_offset_ GUARDED_BY(mutex_) = 0;
-  std::unique_ptr<RunningHash> discarded_ GUARDED_BY(mutex_);  // of all bytes before first_offset_
+  std::unique_ptr<IncrementalHash> discarded_ GUARDED_BY(mutex_);  // of all bytes before first_offset_
   Ref<const RefCounted> backing_ GUARDED_BY(mutex_);
   std::uint64_t backing_bytes_ GUARDED_BY(mutex_) = 0;
   std::vector<Cursor*> cursors_ GUARDED_BY(mutex_);

@@ -19,42 +19,44 @@ FetchScope::FetchScope(LoopContext& loop_context, std::shared_ptr<const SiteView
 
 stats::Tier FetchScope::tier() const {
   if (peer == nullptr) return stats::Tier::kOrigin;
-  return peer->is_from_here ? stats::Tier::kPeer : stats::Tier::kShield;
+  return peer->is_same_region ? stats::Tier::kPeer : stats::Tier::kShield;
 }
 
-bool FetchScope::still_valid() const {
-  return context.fills().generation(plan.hash) == generation && !is_overtaken();
+bool FetchScope::is_still_storable() const {
+  return context.fills().generation(plan.hash) == generation && !was_purged_meanwhile();
 }
 
-bool FetchScope::is_overtaken() const {
-  const TagWords tags = edge_fields ? edge_fields->tag_words() : TagWords::unknown();
-  return context.purges().newest_match({plan.key, plan.hash, site().id, tags}, fill->began_seq()) != 0;
+bool FetchScope::was_purged_meanwhile() const {
+  const TagHashes tags = edge_fields ? edge_fields->tag_words() : TagHashes::unknown();
+  return context.purges().newest_match({plan.key, plan.hash, site().id, tags}, fill->start_purge_seq()) != 0;
 }
 
-PurgeAge FetchScope::age() const {
-  const std::uint64_t began = fill->began_seq();
+PurgeLogPosition FetchScope::purge_age() const {
+  const std::uint64_t began = fill->start_purge_seq();
   return {peer == nullptr ? began : peer->fill.fill_seq, began};
 }
 
-std::uint64_t FetchScope::confirmed_seq() const { return std::min(age().fill_seq, fill->began_seq()); }
+std::uint64_t FetchScope::revalidated_purge_seq() const {
+  return std::min(purge_age().fill_seq, fill->start_purge_seq());
+}
 
-void FetchScope::close_to_askers() {
+void FetchScope::close_to_new_requests() {
   if (!plan.collapse_key.empty())
-    context.fills().close(hash_of_key(plan.collapse_key), plan.collapse_key, *fill);
+    context.fills().close_to_joiners(hash_of_key(plan.collapse_key), plan.collapse_key, *fill);
 }
 
-void FetchScope::count_not_stored(http::NotStored reason) {
-  context.sheet().add(stats::kNotStored, stats::label<stats::NotStoredReason>(reason));
+void FetchScope::count_not_stored(http::NotStoredReason reason) {
+  context.counters().add(stats::kNotStored, stats::label<stats::NotStoredReason>(reason));
 }
 
-void FetchScope::shorten_hot_copy(ObjectMeta& meta) const {
+void FetchScope::cap_hot_copy_ttl(ObjectMeta& meta) const {
   if (!is_hot_copy()) return;
-  const std::int64_t most_s =
-      times_of(meta).age_at(context.now_s()) + view->peers->table().config().hot_copy_s;
-  if (std::int64_t{meta.lifetime_s} <= most_s) return;
-  meta.lifetime_s = static_cast<std::uint32_t>(most_s);
+  const std::int64_t max_s =
+      stored_times(meta).age_at(context.now_s()) + view->peers->table().config().hot_copy_s;
+  if (std::int64_t{meta.lifetime_s} <= max_s) return;
+  meta.lifetime_s = static_cast<std::uint32_t>(max_s);
   meta.stale_revalidate_s = 0;
-  meta.flags |= http::kStoredStaleRevalidateSaid;
+  meta.flags |= http::kStoredHasStaleRevalidate;
 }
 
 }  // namespace meridian::edge

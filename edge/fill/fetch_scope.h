@@ -36,15 +36,15 @@ struct FetchPlan {
   // sends no more of it than was asked for.
   bool validate_range = false;
   // Field lines that stand in for the client's Range and If-Range, perhaps none.
-  std::optional<std::string> own_range = {};
+  std::optional<std::string> range_override = {};
   // The fetch brings the rest of a response to clients that were too slow for a shared fetch of it: they
   // share it although it is not stored.
-  bool is_rest = false;
+  bool is_remainder = false;
   // The client's own conditionals are forwarded, because the response is not expected to be shareable.
   bool client_validates = false;
   // No client has asked for this fetch. A response that a client's request has stored meanwhile is not
   // replaced.
-  bool is_early = false;
+  bool is_prefetch = false;
   bool unsafe = false;  // success invalidates what is stored
   bool tunnel = false;
 
@@ -52,10 +52,10 @@ struct FetchPlan {
     return std::string_view(key).substr(host_begin, path_begin - host_begin);
   }
   // The key of this spelling of the target: variants of its response are listed there.
-  const std::string& entry() const { return spelled.empty() ? key : spelled; }
+  const std::string& entry_key() const { return spelled.empty() ? key : spelled; }
   // Path and query as the origin is asked for them.
   std::string_view target() const {
-    return spelled.empty() ? std::string_view(key).substr(path_begin) : http::spelling_of(spelled);
+    return spelled.empty() ? std::string_view(key).substr(path_begin) : http::original_target_of(spelled);
   }
 };
 
@@ -72,36 +72,38 @@ struct FetchScope {
   const std::size_t site_index;
   FetchPlan plan;
   const std::shared_ptr<Fill> fill;
-  const std::uint32_t generation;              // of the key when the fetch began
-  const HopFetch::Answer* peer = nullptr;      // from the head on, when another edge has answered
-  std::optional<EdgeFields> edge_fields = {};  // from the head on; has the tags that purges match
+  const std::uint32_t generation;                     // of the key when the fetch began
+  const PeerFetch::PeerResponseInfo* peer = nullptr;  // from the head on, when another edge has answered
+  std::optional<EdgeOnlyFields> edge_fields = {};     // from the head on; has the tags that purges match
   // Why the response's range forbids storing and sharing it; see http::RangeCheck.
-  http::NotStored range_fault = http::NotStored::kNone;
+  http::NotStoredReason range_fault = http::NotStoredReason::kNone;
 
-  const SiteUse& use() const { return *view->sites[site_index]; }
-  const Site& site() const { return *use().site; }
+  const WorkerSite& site_state() const { return *view->sites[site_index]; }
+  const Site& site() const { return *site_state().site; }
   // Whether the response comes from the edge of this region that owns the key, so that a local copy is a hot
   // copy.
-  bool is_hot_copy() const { return peer != nullptr && peer->is_from_here && !peer->is_handed_on; }
+  bool is_hot_copy() const {
+    return peer != nullptr && peer->is_same_region && !peer->is_from_previous_owner;
+  }
   stats::Tier tier() const;
 
   // No purge that matches the answer, and no invalidation, has come since the fetch began.
-  bool still_valid() const;
+  bool is_still_storable() const;
   // Whether a purge that matches the response, or may match it, has come since the fetch began. The response
   // is then only for requests from before the purge.
-  bool is_overtaken() const;
+  bool was_purged_meanwhile() const;
   // The response's age relative to purges: the last purge applied by the edge that asked the origin.
-  PurgeAge age() const;
+  PurgeLogPosition purge_age() const;
   // The same for a stored body that the answer confirms. The body is from before any purge that another edge
   // has applied and this one has not.
-  std::uint64_t confirmed_seq() const;
+  std::uint64_t revalidated_purge_seq() const;
 
   // Later requests for the key do not join this fetch.
-  void close_to_askers();
-  void count_not_stored(http::NotStored reason);
+  void close_to_new_requests();
+  void count_not_stored(http::NotStoredReason reason);
   // Makes a hot copy expire after `hot_copy`, whatever may be served stale. The key's owner answers the
   // revalidation at once. Other copies stay as they are.
-  void shorten_hot_copy(ObjectMeta& meta) const;
+  void cap_hot_copy_ttl(ObjectMeta& meta) const;
 };
 
 }  // namespace meridian::edge

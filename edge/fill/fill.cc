@@ -9,73 +9,73 @@ namespace meridian::edge {
 
 void Fill::publish_head(bool shareable, bool retain) {
   CHECK(view().result == Result::kPending);
-  if (retain) body_.retain();
+  if (retain) body_.start_retaining();
   result_.store(shareable ? Result::kShared : Result::kPrivate, std::memory_order_release);
-  notify();
+  notify_readers();
 }
 
 void Fill::publish_object(Ref<const Object> object, int fwd_status, bool shareable) {
   CHECK(view().result == Result::kPending);
   object_ = std::move(object);
   fwd_status_ = fwd_status;
-  body_.end(BodyState::kComplete);
+  body_.set_final_state(BodyState::kComplete);
   result_.store(shareable ? Result::kRevalidated : Result::kPrivate, std::memory_order_release);
-  notify();
+  notify_readers();
 }
 
 void Fill::publish_error(Error error) {
   if (body_.state() != BodyState::kStreaming) return;
   error_ = std::move(error);
-  break_off(Result::kFailed);
+  abort_body(Result::kFailed);
 }
 
 void Fill::abandon() {
-  if (body_.state() == BodyState::kStreaming) break_off(Result::kPrivate);
+  if (body_.state() == BodyState::kStreaming) abort_body(Result::kPrivate);
 }
 
-void Fill::break_off(Result if_pending) {
-  body_.end(BodyState::kBroken);
+void Fill::abort_body(Result if_pending) {
+  body_.set_final_state(BodyState::kBroken);
   if (view().result == Result::kPending) result_.store(if_pending, std::memory_order_release);
-  notify();
+  notify_readers();
 }
 
-void Fill::append(Slice piece) {
+void Fill::append(SharedBytes piece) {
   if (piece.size == 0) return;
   body_.append(std::move(piece));
-  notify();
+  notify_readers();
 }
 
 void Fill::finish(std::string trailer_block) {
   CHECK(body_.state() == BodyState::kStreaming && view().result != Result::kPending);
   head_.trailer_block = std::move(trailer_block);
-  body_.end(BodyState::kComplete);
-  notify();
+  body_.set_final_state(BodyState::kComplete);
+  notify_readers();
 }
 
-void Fill::attach(FillBoard& board, std::atomic<bool>& posted) {
+void Fill::attach(FillDispatcher& dispatcher, std::atomic<bool>& posted) {
   const MutexLock lock(mutex_);
-  watchers_.push_back({&board, &posted});
+  watchers_.push_back({&dispatcher, &posted});
 }
 
-void Fill::detach(FillBoard& board) {
+void Fill::detach(FillDispatcher& dispatcher) {
   const MutexLock lock(mutex_);
-  std::erase_if(watchers_, [&](const Watcher& watcher) { return watcher.board == &board; });
+  std::erase_if(watchers_, [&](const Watcher& watcher) { return watcher.board == &dispatcher; });
 }
 
-void Fill::notify() {
-  if (!is_shared()) return owner_.dispatch(*this);
+void Fill::notify_readers() {
+  if (!is_shared()) return owner_dispatcher_.dispatch(*this);
   bool has_local_readers = false;
   const std::shared_ptr<Fill> self = shared_from_this();
   {
     const MutexLock lock(mutex_);
     for (const Watcher& watcher : watchers_) {
-      if (watcher.board == &owner_)
+      if (watcher.board == &owner_dispatcher_)
         has_local_readers = true;
       else
         watcher.board->wake(self, *watcher.posted);
     }
   }
-  if (has_local_readers) owner_.dispatch(*self);
+  if (has_local_readers) owner_dispatcher_.dispatch(*self);
 }
 
 }  // namespace meridian::edge

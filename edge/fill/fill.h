@@ -15,7 +15,7 @@
 
 namespace meridian::edge {
 
-class FillBoard;
+class FillDispatcher;
 class FillProducer;
 class FillReader;
 
@@ -31,20 +31,20 @@ class Fill : public std::enable_shared_from_this<Fill> {
     kPrivate,      // only the reader that started the fill may use object(), or else head()
     kFailed,       // there is no head; see error()
   };
-  struct View {
+  struct Status {
     Result result = Result::kPending;
     BodyState body = BodyState::kStreaming;
   };
 
   // `owner` is the board of the producing worker. `began_seq` is the last purge that was applied here before
   // the origin was asked.
-  Fill(std::string key, FillBoard& owner, std::uint64_t began_seq = 0)
-      : key_(std::move(key)), owner_(owner), began_seq_(began_seq), body_(is_shared()) {}
+  Fill(std::string key, FillDispatcher& owner, std::uint64_t began_seq = 0)
+      : key_(std::move(key)), owner_dispatcher_(owner), start_purge_seq_(began_seq), body_(is_shared()) {}
 
   const std::string& key() const { return key_; }
-  FillBoard& owner() const { return owner_; }
-  std::uint64_t began_seq() const { return began_seq_; }
-  View view() const { return {result_.load(std::memory_order_acquire), body_.state()}; }
+  FillDispatcher& owner_dispatcher() const { return owner_dispatcher_; }
+  std::uint64_t start_purge_seq() const { return start_purge_seq_; }
+  Status view() const { return {result_.load(std::memory_order_acquire), body_.state()}; }
   FanoutBuffer& body() { return body_; }
   const FanoutBuffer& body() const { return body_; }
   CollapseHints& hints() { return hints_; }
@@ -68,7 +68,7 @@ class Fill : public std::enable_shared_from_this<Fill> {
   void publish_error(Error error);
   // Ends a fetch that has no readers left. A request that still joins must fetch for itself.
   void abandon();
-  void append(Slice piece);
+  void append(SharedBytes piece);
   // Sets the object that was stored of the whole body. Call this before finish().
   void set_stored_object(Ref<const Object> object) { stored_object_ = std::move(object); }
   void finish(std::string trailer_block);
@@ -85,20 +85,20 @@ class Fill : public std::enable_shared_from_this<Fill> {
   const Ref<const Object>& stored_object() const { return stored_object_; }
 
  private:
-  friend class FillBoard;
+  friend class FillDispatcher;
   struct Watcher {
-    FillBoard* board = nullptr;
+    FillDispatcher* board = nullptr;
     std::atomic<bool>* posted = nullptr;
   };
   bool is_shared() const { return !key_.empty(); }
-  void attach(FillBoard& board, std::atomic<bool>& posted);
-  void detach(FillBoard& board);
-  void break_off(Result if_pending);
-  void notify();
+  void attach(FillDispatcher& dispatcher, std::atomic<bool>& posted);
+  void detach(FillDispatcher& dispatcher);
+  void abort_body(Result if_pending);
+  void notify_readers();
 
   const std::string key_;
-  FillBoard& owner_;
-  const std::uint64_t began_seq_;
+  FillDispatcher& owner_dispatcher_;
+  const std::uint64_t start_purge_seq_;
   FanoutBuffer body_;
   CollapseHints hints_;
   std::atomic<Result> result_{Result::kPending};

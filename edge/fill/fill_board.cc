@@ -6,15 +6,16 @@
 
 namespace meridian::edge {
 
-bool FillBoard::join(const std::shared_ptr<Fill>& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
+bool FillDispatcher::join(const std::shared_ptr<Fill>& fill, FillReader& reader,
+                          FanoutBuffer::Cursor& cursor) {
   if (!fill->body().add_cursor(cursor)) return false;
   if (!fill->is_shared()) {
-    CHECK(fill->sole_reader_ == nullptr && &fill->owner_ == this);
+    CHECK(fill->sole_reader_ == nullptr && &fill->owner_dispatcher_ == this);
     fill->sole_reader_ = &reader;
     return true;
   }
   const auto [at, is_first] = local_.try_emplace(fill.get());
-  Local& local = at->second;
+  LocalReaders& local = at->second;
   if (is_first) {
     fill->attach(*this, local.posted);
     local.fill = fill;
@@ -23,22 +24,22 @@ bool FillBoard::join(const std::shared_ptr<Fill>& fill, FillReader& reader, Fano
   return true;
 }
 
-void FillBoard::leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
+void FillDispatcher::leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor) {
   fill.body().remove_cursor(cursor);
   if (!fill.is_shared()) {
     fill.sole_reader_ = nullptr;
-    return call_producer(fill);
+    return notify_producer(fill);
   }
   const auto found = local_.find(&fill);
   CHECK(found != local_.end());
-  Local& local = found->second;
+  LocalReaders& local = found->second;
   std::replace(local.readers.begin(), local.readers.end(), &reader, static_cast<FillReader*>(nullptr));
   const std::shared_ptr<Fill> keep = local.fill;
-  settle(local);
+  prune_readers(local);
   wake_producer(keep, *this);
 }
 
-void FillBoard::settle(Local& local) {
+void FillDispatcher::prune_readers(LocalReaders& local) {
   if (local.dispatching > 0) return;
   std::erase(local.readers, nullptr);
   if (!local.readers.empty()) return;
@@ -46,7 +47,7 @@ void FillBoard::settle(Local& local) {
   local_.erase(local.fill.get());
 }
 
-void FillBoard::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
+void FillDispatcher::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
   if (posted.exchange(true, std::memory_order_acq_rel)) return;
   loop_.post([this, fill = std::move(fill)] {
     const auto found = local_.find(fill.get());
@@ -57,14 +58,14 @@ void FillBoard::wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted) {
   });
 }
 
-void FillBoard::dispatch(const Fill& fill) {
+void FillDispatcher::dispatch(const Fill& fill) {
   if (!fill.is_shared()) {
     if (fill.sole_reader_ != nullptr) fill.sole_reader_->on_fill_progress();
     return;
   }
   const auto found = local_.find(&fill);
   if (found == local_.end()) return;
-  Local& local = found->second;
+  LocalReaders& local = found->second;
   const std::shared_ptr<Fill> keep = local.fill;
   ++local.dispatching;
   // Readers may join and leave inside the call: those who join now see the state anyway.
@@ -73,19 +74,19 @@ void FillBoard::dispatch(const Fill& fill) {
     if (local.readers[i] != nullptr) local.readers[i]->on_fill_progress();
   }
   --local.dispatching;
-  settle(local);
+  prune_readers(local);
 }
 
-void FillBoard::wake_producer(const std::shared_ptr<Fill>& fill, FillBoard& from) {
-  FillBoard& owner = fill->owner();
+void FillDispatcher::wake_producer(const std::shared_ptr<Fill>& fill, FillDispatcher& from) {
+  FillDispatcher& owner = fill->owner_dispatcher();
   if (&owner == &from) {
-    owner.call_producer(*fill);
+    owner.notify_producer(*fill);
   } else {
-    owner.loop_.post([&owner, fill] { owner.call_producer(*fill); });
+    owner.loop_.post([&owner, fill] { owner.notify_producer(*fill); });
   }
 }
 
-void FillBoard::call_producer(const Fill& fill) {
+void FillDispatcher::notify_producer(const Fill& fill) {
   if (fill.producer_ != nullptr) fill.producer_->on_readers_changed();
 }
 

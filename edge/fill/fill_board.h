@@ -33,23 +33,23 @@ class FillProducer {
 // Which requests of one worker read which fills. A fill wakes each worker once, however many requests there
 // read it: by a direct call on the producer's own worker, by post() on others. Used on its own loop only,
 // except for wake().
-class FillBoard {
+class FillDispatcher {
  public:
-  explicit FillBoard(EventLoop& loop) : loop_(loop) {}
-  FillBoard(const FillBoard&) = delete;
-  FillBoard& operator=(const FillBoard&) = delete;
+  explicit FillDispatcher(EventLoop& loop) : loop_(loop) {}
+  FillDispatcher(const FillDispatcher&) = delete;
+  FillDispatcher& operator=(const FillDispatcher&) = delete;
 
   // False when the fill cannot serve a new reader any more.
   [[nodiscard]] bool join(const std::shared_ptr<Fill>& fill, FillReader& reader,
                           FanoutBuffer::Cursor& cursor);
   void leave(Fill& fill, FillReader& reader, FanoutBuffer::Cursor& cursor);
-  std::size_t fills() const { return local_.size(); }
+  std::size_t fill_count() const { return local_.size(); }
 
   // The producer's side, on the fill's owner.
-  void produce(Fill& fill, FillProducer& producer) { fill.producer_ = &producer; }
-  void stop_producing(Fill& fill) { fill.producer_ = nullptr; }
+  void set_producer(Fill& fill, FillProducer& producer) { fill.producer_ = &producer; }
+  void clear_producer(Fill& fill) { fill.producer_ = nullptr; }
   // From any reader's loop.
-  static void wake_producer(const std::shared_ptr<Fill>& fill, FillBoard& from);
+  static void wake_producer(const std::shared_ptr<Fill>& fill, FillDispatcher& from);
 
   // From any thread; see Fill::notify().
   void wake(std::shared_ptr<Fill> fill, std::atomic<bool>& posted);
@@ -57,17 +57,17 @@ class FillBoard {
   EventLoop& loop() { return loop_; }
 
  private:
-  struct Local {
+  struct LocalReaders {
     std::shared_ptr<Fill> fill;
     std::vector<FillReader*> readers;  // nullptr: left while a dispatch was running
     std::atomic<bool> posted{false};
     int dispatching = 0;
   };
-  void call_producer(const Fill& fill);
-  void settle(Local& local);
+  void notify_producer(const Fill& fill);
+  void prune_readers(LocalReaders& local);
 
   EventLoop& loop_;
-  std::unordered_map<const Fill*, Local> local_;
+  std::unordered_map<const Fill*, LocalReaders> local_;
 };
 
 }  // namespace meridian::edge

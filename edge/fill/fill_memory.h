@@ -11,12 +11,12 @@ namespace meridian::edge {
 
 // The memory that one fetch uses for a body on its way into the cache. Such bodies are not part of a tier
 // yet: `fill_bytes` limits the sum over all fetches.
-class FillMemory {
+class FillMemoryReservation {
  public:
-  explicit FillMemory(const FetchScope& scope) : scope_(scope) {}
-  ~FillMemory() { release(); }
-  FillMemory(const FillMemory&) = delete;
-  FillMemory& operator=(const FillMemory&) = delete;
+  explicit FillMemoryReservation(const FetchScope& scope) : scope_(scope) {}
+  ~FillMemoryReservation() { release(); }
+  FillMemoryReservation(const FillMemoryReservation&) = delete;
+  FillMemoryReservation& operator=(const FillMemoryReservation&) = delete;
 
   // False: all fetches together hold more than they may.
   [[nodiscard]] bool add(std::uint64_t bytes) {
@@ -28,9 +28,9 @@ class FillMemory {
     const std::uint64_t before = held_bytes_;
     release();
     held_bytes_ = bytes;
-    const std::uint64_t in_all =
+    const std::uint64_t total =
         scope_.context.fill_bytes().fetch_add(bytes, std::memory_order_relaxed) + bytes;
-    return bytes <= before || is_within_limit(in_all);
+    return bytes <= before || is_within_limit(total);
   }
   void release() {
     if (held_bytes_ == 0) return;
@@ -38,9 +38,9 @@ class FillMemory {
   }
 
  private:
-  bool is_within_limit(std::uint64_t in_all) const {
-    if (in_all <= scope_.view->table->config().cache.fill_bytes) return true;
-    scope_.context.sheet().add(stats::kLimits, stats::Limit::kFills);
+  bool is_within_limit(std::uint64_t total) const {
+    if (total <= scope_.view->table->config().cache.fill_bytes) return true;
+    scope_.context.counters().add(stats::kLimits, stats::Limit::kFills);
     return false;
   }
 

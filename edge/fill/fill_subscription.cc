@@ -7,17 +7,17 @@ namespace meridian::edge {
 bool FillSubscription::join(std::shared_ptr<Fill> fill, std::uint64_t offset, bool is_leader) {
   CHECK(!is_subscribed());
   cursor_.offset = offset;
-  if (!context_.board().join(fill, reader_, cursor_)) return false;
+  if (!context_.fill_dispatcher().join(fill, reader_, cursor_)) return false;
   fill_ = std::move(fill);
   is_leader_ = is_leader;
-  if (!is_leader) context_.sheet().change(stats::kFollowers, +1);
+  if (!is_leader) context_.counters().change(stats::kFollowers, +1);
   return true;
 }
 
 void FillSubscription::leave_fill() {
-  if (!is_leader_) context_.sheet().change(stats::kFollowers, -1);
+  if (!is_leader_) context_.counters().change(stats::kFollowers, -1);
   const std::shared_ptr<Fill> fill = std::move(fill_);
-  context_.board().leave(*fill, reader_, cursor_);
+  context_.fill_dispatcher().leave(*fill, reader_, cursor_);
   cursor_ = {};
   is_leader_ = false;
 }

@@ -20,10 +20,10 @@ class FillSubscription {
   FillSubscription& operator=(const FillSubscription&) = delete;
 
   // These return false if the fill has already discarded the bytes at `offset`.
-  [[nodiscard]] bool lead(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
+  [[nodiscard]] bool join_as_leader(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
     return join(std::move(fill), offset, true);
   }
-  [[nodiscard]] bool follow(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
+  [[nodiscard]] bool join_as_follower(std::shared_ptr<Fill> fill, std::uint64_t offset = 0) {
     return join(std::move(fill), offset, false);
   }
   void leave() {
@@ -34,13 +34,13 @@ class FillSubscription {
 
   // --- the functions below require is_subscribed(); see FanoutBuffer
   Fill& fill() const { return *fill_; }
-  Fill::View view() const { return fill_->view(); }
+  Fill::Status view() const { return fill_->view(); }
   std::uint64_t offset() const { return cursor_.offset; }
   // Valid after the buffer has reported that it dropped this reader.
   const std::optional<PrefixDigest>& digest() const { return cursor_.digest; }
-  FanoutBuffer::Progress read(Slice* to, std::size_t max) {
-    const FanoutBuffer::Progress progress = fill_->body().read(cursor_, to, max);
-    if (progress.should_wake_producer) FillBoard::wake_producer(fill_, context_.board());
+  FanoutBuffer::ReadResult read(SharedBytes* to, std::size_t max) {
+    const FanoutBuffer::ReadResult progress = fill_->body().read(cursor_, to, max);
+    if (progress.should_wake_producer) FillDispatcher::wake_producer(fill_, context_.fill_dispatcher());
     return progress;
   }
   void seek(std::uint64_t offset) {

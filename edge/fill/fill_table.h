@@ -17,7 +17,7 @@
 namespace meridian::edge {
 
 // Lets a request join any running fill.
-struct AnyFill {
+struct AcceptAnyFill {
   bool operator()(const Fill&) const { return true; }
 };
 
@@ -28,7 +28,7 @@ class FillTable {
   // The running fill for this key (`joined`), or else a new one from `make`, which the caller must produce.
   // A fill that began before the last invalidation of its primary key is not joined, nor is one that
   // `may_join` refuses. Both functions are called under the shard's lock.
-  template <class Make, class MayJoin = AnyFill>
+  template <class Make, class MayJoin = AcceptAnyFill>
   std::shared_ptr<Fill> join_or_start(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
                                       bool& joined, Make&& make, MayJoin&& may_join = MayJoin()) {
     const std::uint32_t now = generation(primary_hash);
@@ -43,11 +43,11 @@ class FillTable {
   std::shared_ptr<Fill> find(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash);
   // Further requests do not join this fill; those that have joined keep it. Does nothing when another fill
   // has taken its place.
-  void close(std::uint64_t hash, const std::string& key, const Fill& fill);
+  void close_to_joiners(std::uint64_t hash, const std::string& key, const Fill& fill);
   // Requests find the running fill under this key too, unless an equally new one is there. `began_at` is the
   // generation of the primary key when the fill began.
-  void adopt(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash, std::uint32_t began_at,
-             std::shared_ptr<Fill> fill);
+  void add_alias_key(std::uint64_t hash, const std::string& key, std::uint64_t primary_hash,
+                     std::uint32_t began_at, std::shared_ptr<Fill> fill);
 
   // Counts the invalidations of the key. A fetch notes the number before it asks the origin, and stores the
   // response only if the number is still the same.
@@ -59,8 +59,8 @@ class FillTable {
   void invalidate(std::uint64_t hash) { generation_at(hash).fetch_add(1, std::memory_order_acq_rel); }
 
   // The kinds of answer to expect from fills that have no head yet.
-  AnswerKinds& kinds() { return kinds_; }
-  HintTable& hints() { return hints_; }
+  CacheabilityPredictor& cacheability_predictor() { return cacheability_predictor_; }
+  EarlyHintsTable& early_hints() { return early_hints_; }
 
  private:
   static constexpr std::size_t kShards = 64;
@@ -80,8 +80,8 @@ class FillTable {
   }
 
   std::array<Shard, kShards> shards_;
-  AnswerKinds kinds_;
-  HintTable hints_;
+  CacheabilityPredictor cacheability_predictor_;
+  EarlyHintsTable early_hints_;
   // Plain numbers are zeroed at once; atomics would be constructed one by one.
   mutable std::vector<std::uint32_t> generations_ = std::vector<std::uint32_t>(kGenerations);
 };

@@ -15,29 +15,30 @@ namespace meridian::edge {
 
 // Decides, when the head of a response arrives, whether the response is stored, under which key, and whether
 // other requests may share it. Notes the result for later requests of the same kind. Lives for one call.
-class HeadIntake {
+class CacheAdmission {
  public:
   // `hints`: nullptr if the response teaches no early hints.
-  HeadIntake(FetchScope& scope, const OriginRequest& request, const ResponseRules& rules, BodyKeeper& keeper,
-             HintLearner* hints)
-      : scope_(scope), request_(request), rules_(rules), keeper_(keeper), hints_(hints) {}
+  CacheAdmission(FetchScope& scope, const OriginRequest& request, const ResponseRules& rules,
+                 CacheBodyWriter& writer, EarlyHintsLearner* hints)
+      : scope_(scope), request_(request), rules_(rules), writer_(writer), hints_(hints) {}
 
   // Writes the head for the fill's readers to the empty `fill_head`, and tells the keeper where the body
   // goes. Returns whether the response may be shared.
-  bool take(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body,
-            FillHead& fill_head);
+  bool evaluate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body,
+                         FillHead& fill_head);
 
  private:
-  void describe(const http::ResponseHead& head, const http::StoreDecision& decision, FillHead& to) const;
+  void build_fill_head(const http::ResponseHead& head, const http::StoreDecision& decision,
+                       FillHead& to) const;
   std::string choose_key(const http::ResponseHead& head, bool is_partial, FillHead& fill_head);
-  void note_kind(bool shareable, std::string_view vary = {}, bool is_guessed = false);
-  void mark_not_shareable(int status, http::NotStored reason);
+  void record_shareability(bool shareable, std::string_view vary = {}, bool is_guessed = false);
+  void mark_not_shareable(int status, http::NotStoredReason reason);
 
   FetchScope& scope_;
   const OriginRequest& request_;
   const ResponseRules& rules_;
-  BodyKeeper& keeper_;
-  HintLearner* const hints_;
+  CacheBodyWriter& writer_;
+  EarlyHintsLearner* const hints_;
 };
 
 }  // namespace meridian::edge

@@ -17,7 +17,7 @@ bool has_link(const std::vector<std::string>& links, std::string_view link) {
 }
 
 // Browsers send these fields for anybody. A stranger's cookies are those that the app does not get.
-bool tells_of_no_person(std::string_view name) {
+bool is_impersonal_header(std::string_view name) {
   constexpr std::string_view kNames[] = {"Accept", "Accept-Encoding", "Accept-Language", "Cookie",
                                          "User-Agent"};
   return http::equals_ignoring_case(name.substr(0, 4), "Sec-") ||
@@ -27,17 +27,18 @@ bool tells_of_no_person(std::string_view name) {
 
 }  // namespace
 
-std::shared_ptr<const PageHints> find_hints(LoopContext& context, const Site& site, const std::string& name) {
-  std::shared_ptr<const PageHints> hints = context.fills().hints().find(name);
+std::shared_ptr<const PageHints> find_early_hints(LoopContext& context, const Site& site,
+                                                  const std::string& name) {
+  std::shared_ptr<const PageHints> hints = context.fills().early_hints().find(name);
   const bool is_good = hints && context.now_s() - hints->learnt_s <= site.config.early_hints.keep_s &&
                        !hints->is_purged(context.purges());
   return is_good ? hints : nullptr;
 }
 
-HintLearner::HintLearner(const FetchScope& scope, const ResponseRules& rules, Visit visit)
+EarlyHintsLearner::EarlyHintsLearner(const FetchScope& scope, const ResponseRules& rules, PageVisit visit)
     : scope_(scope), rules_(rules), visit_(std::move(visit)) {}
 
-void HintLearner::take_links(const http::FieldList& fields) {
+void EarlyHintsLearner::collect_links(const http::FieldList& fields) {
   std::vector<std::string_view> found;
   for (const http::Field& field : fields) {
     if (http::equals_ignoring_case(field.name, "Link")) http::find_hint_links(field.value, found);
@@ -47,17 +48,17 @@ void HintLearner::take_links(const http::FieldList& fields) {
     bytes_ += link.size();
     is_full_ = bytes_ > scope_.site().config.early_hints.size_bytes;
     if (is_full_)
-      scope_.context.sheet().add(stats::kLimits, stats::Limit::kHintsSize);
+      scope_.context.counters().add(stats::kLimits, stats::Limit::kHintsSize);
     else
       links_.emplace_back(link);
   }
 }
 
 // Of a response that may be stored. `private="Link"` and its like take the links out of what is stored.
-bool HintLearner::is_for_everybody(const http::FieldList& response) const {
+bool EarlyHintsLearner::is_same_for_all_users(const http::FieldList& response) const {
   bool varies = false;
   // The selector of rules is part of the page's name.
-  http::for_each_member(rules_.vary_of(response), [&](std::string_view name) {
+  http::for_each_member(rules_.canonical_vary(response), [&](std::string_view name) {
     varies = name != "accept-encoding" && name != http::kSelectorName;
     return !varies;
   });
@@ -68,9 +69,10 @@ bool HintLearner::is_for_everybody(const http::FieldList& response) const {
 }
 
 // Two visitors may send the same header, as those of one tenant do, and one visitor may have two addresses.
-bool HintLearner::is_chosen_by(const http::FieldList& request, const http::FieldList& response) const {
+bool EarlyHintsLearner::varies_by_personal_header(const http::FieldList& request,
+                                                  const http::FieldList& response) const {
   const auto chooses = [&](std::string_view name) {
-    return name == "*" || (request.find(name) != nullptr && !tells_of_no_person(name));
+    return name == "*" || (request.find(name) != nullptr && !is_impersonal_header(name));
   };
   const std::vector<std::string>& keyed = scope_.site().config.cache.key_headers;
   bool is_chosen = std::any_of(keyed.begin(), keyed.end(), chooses);
@@ -84,42 +86,42 @@ bool HintLearner::is_chosen_by(const http::FieldList& request, const http::Field
   return is_chosen;
 }
 
-void HintLearner::take_response(const http::FieldList& request, const http::ResponseHead& head,
-                                bool may_share) {
+void EarlyHintsLearner::learn_from_response(const http::FieldList& request, const http::ResponseHead& head,
+                                            bool may_share) {
   // These say nothing of the page's links.
   if (head.status == 206 || head.status == 304 || head.status >= 500) return;
   // What the response says of caches does not cover the links of a 103 before it.
-  const bool is_public = may_share && scope_.plan.may_store && is_for_everybody(head.fields) &&
-                         (visit_.is_stranger || links_.empty());
-  if (!is_public && (!visit_.is_stranger || is_chosen_by(request, head.fields))) return;
+  const bool is_public = may_share && scope_.plan.may_store && is_same_for_all_users(head.fields) &&
+                         (visit_.is_anonymous || links_.empty());
+  if (!is_public && (!visit_.is_anonymous || varies_by_personal_header(request, head.fields))) return;
   LoopContext& context = scope_.context;
-  take_links(head.fields);
-  if (head.status != 200 || links_.empty()) return context.fills().hints().remove(visit_.name);
+  collect_links(head.fields);
+  if (head.status != 200 || links_.empty()) return context.fills().early_hints().remove(visit_.name);
 
   auto hints = std::make_shared<PageHints>();
   hints->name = visit_.name;
   hints->key = visit_.key;
   hints->site = scope_.site().id;
-  EdgeFields own = scope_.edge_fields ? *scope_.edge_fields : rules_.edge_fields_of(head.fields, {});
+  EdgeOnlyFields own = scope_.edge_fields ? *scope_.edge_fields : rules_.extract_edge_fields(head.fields, {});
   hints->tags = std::move(own.tags);
   // Another edge need not name the tags of a response that nobody stores.
   hints->more_tags = own.more_tags || (scope_.peer != nullptr && !may_share);
-  hints->age = scope_.age();
+  hints->age = scope_.purge_age();
   hints->learnt_s = context.now_s();
   hints->visitor = visit_.visitor;
-  hints->last = std::move(links_);
+  hints->latest_links = std::move(links_);
   if (is_public) {
-    hints->for_anyone = hints->last;
-  } else if (const auto before = find_hints(context, scope_.site(), visit_.name)) {
+    hints->public_links = hints->latest_links;
+  } else if (const auto before = find_early_hints(context, scope_.site(), visit_.name)) {
     const std::vector<std::string>& known =
-        before->visitor != visit_.visitor ? before->last : before->for_anyone;
-    for (const std::string& link : hints->last) {
-      if (has_link(known, link)) hints->for_anyone.push_back(link);
+        before->visitor != visit_.visitor ? before->latest_links : before->public_links;
+    for (const std::string& link : hints->latest_links) {
+      if (has_link(known, link)) hints->public_links.push_back(link);
     }
   }
   const std::size_t gone =
-      context.fills().hints().put(std::move(hints), scope_.view->table->config().cache.hint_bytes);
-  context.sheet().add_n(stats::kLimits, gone, stats::Limit::kHints);
+      context.fills().early_hints().put(std::move(hints), scope_.view->table->config().cache.hint_bytes);
+  context.counters().add_n(stats::kLimits, gone, stats::Limit::kHints);
 }
 
 }  // namespace meridian::edge

@@ -9,7 +9,7 @@ namespace meridian::edge {
 
 // A soft purge counts too, and so does one that may have been forgotten: nobody waits for a lost hint.
 bool PageHints::is_purged(const PurgeIndex& purges) const {
-  return !purges.judge({key, hash_of_key(key), site, {tags, more_tags}}, age).alive();
+  return !purges.check_object({key, hash_of_key(key), site, {tags, more_tags}}, age).is_unpurged();
 }
 
 std::size_t PageHints::footprint_bytes() const {
@@ -17,14 +17,16 @@ std::size_t PageHints::footprint_bytes() const {
   constexpr std::size_t kNodeBytes = 192;
   constexpr std::size_t kTextBytes = sizeof(std::string) + 24;
   std::size_t bytes = sizeof *this + kNodeBytes + name.capacity() + key.capacity() + tags.capacity();
-  for (const std::string& link : last) bytes += kTextBytes + link.size();
-  for (const std::string& link : for_anyone) bytes += kTextBytes + link.size();
+  for (const std::string& link : latest_links) bytes += kTextBytes + link.size();
+  for (const std::string& link : public_links) bytes += kTextBytes + link.size();
   return bytes;
 }
 
-HintTable::Shard& HintTable::shard_of(std::string_view name) { return shards_[hash_bytes(name) % kShards]; }
+EarlyHintsTable::Shard& EarlyHintsTable::shard_of(std::string_view name) {
+  return shards_[hash_bytes(name) % kShards];
+}
 
-std::shared_ptr<const PageHints> HintTable::find(std::string_view name) {
+std::shared_ptr<const PageHints> EarlyHintsTable::find(std::string_view name) {
   Shard& shard = shard_of(name);
   const MutexLock lock(shard.mutex);
   const auto found = shard.by_name.find(name);
@@ -33,28 +35,28 @@ std::shared_ptr<const PageHints> HintTable::find(std::string_view name) {
   return shard.order.front();
 }
 
-std::size_t HintTable::put(std::shared_ptr<const PageHints> hints, std::size_t most_bytes) {
+std::size_t EarlyHintsTable::put(std::shared_ptr<const PageHints> hints, std::size_t max_bytes) {
   Shard& shard = shard_of(hints->name);
   const MutexLock lock(shard.mutex);
   shard.remove(hints->name);
   shard.bytes += hints->footprint_bytes();
   shard.order.push_front(std::move(hints));
   shard.by_name.emplace(shard.order.front()->name, shard.order.begin());
-  std::size_t gone = 0;
-  for (; shard.bytes > most_bytes / kShards; ++gone) shard.remove(shard.order.back()->name);
-  return gone;
+  std::size_t evicted = 0;
+  for (; shard.bytes > max_bytes / kShards; ++evicted) shard.remove(shard.order.back()->name);
+  return evicted;
 }
 
-void HintTable::remove(std::string_view name) {
+void EarlyHintsTable::remove(std::string_view name) {
   Shard& shard = shard_of(name);
   const MutexLock lock(shard.mutex);
   shard.remove(name);
 }
 
-void HintTable::Shard::remove(std::string_view name) {
+void EarlyHintsTable::Shard::remove(std::string_view name) {
   const auto found = by_name.find(name);
   if (found == by_name.end()) return;
-  const Order::iterator place = found->second;
+  const LruList::iterator place = found->second;
   bytes -= (*place)->footprint_bytes();
   by_name.erase(found);
   order.erase(place);

@@ -23,12 +23,12 @@ struct PageHints {
   std::uint32_t site = 0;
   std::string tags;  // TagWords
   bool more_tags = false;
-  PurgeAge age;
+  PurgeLogPosition age;
 
-  std::int64_t learnt_s = 0;            // when the last response came
-  std::uint64_t visitor = 0;            // the visitor who got that response
-  std::vector<std::string> last;        // that response's links
-  std::vector<std::string> for_anyone;  // those of them that are known not to be personal
+  std::int64_t learnt_s = 0;              // when the last response came
+  std::uint64_t visitor = 0;              // the visitor who got that response
+  std::vector<std::string> latest_links;  // that response's links
+  std::vector<std::string> public_links;  // those of them that are known not to be personal
 
   bool is_purged(const PurgeIndex& purges) const;
   std::size_t footprint_bytes() const;
@@ -36,23 +36,23 @@ struct PageHints {
 
 // The hints of the pages that were used last, within a limit of memory. Shared by all workers; thread-safe,
 // sharded. Hits do not use it.
-class HintTable {
+class EarlyHintsTable {
  public:
   // nullptr: nothing is known of the page.
   std::shared_ptr<const PageHints> find(std::string_view name);
   // Replaces the hints of the same page. Returns how many pages had to go to stay within `most_bytes`.
-  std::size_t put(std::shared_ptr<const PageHints> hints, std::size_t most_bytes);
+  std::size_t put(std::shared_ptr<const PageHints> hints, std::size_t max_bytes);
   void remove(std::string_view name);
 
  private:
   static constexpr std::size_t kShards = 8;
-  using Order = std::list<std::shared_ptr<const PageHints>>;  // the one used last comes first
+  using LruList = std::list<std::shared_ptr<const PageHints>>;  // the one used last comes first
   struct Shard {
     void remove(std::string_view name) REQUIRES(mutex);
     // Guards one shard of the hints. Held while a page is found, added or removed.
     Mutex mutex;
-    Order order GUARDED_BY(mutex);
-    std::unordered_map<std::string_view, Order::iterator> by_name GUARDED_BY(mutex);
+    LruList order GUARDED_BY(mutex);
+    std::unordered_map<std::string_view, LruList::iterator> by_name GUARDED_BY(mutex);
     std::size_t bytes GUARDED_BY(mutex) = 0;
   };
   Shard& shard_of(std::string_view name);

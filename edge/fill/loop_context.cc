@@ -11,7 +11,7 @@ namespace meridian::edge {
 namespace {
 
 std::unique_ptr<Resolver> make_resolver(EventLoop& loop, const config::ResolverConfig& config,
-                                        const Shared& shared) {
+                                        const SharedWorkerState& shared) {
   Resolver::Options options = config::resolver_options(config);
   options.on_lookup = shared.on_lookup;
   return Resolver::create(loop, options);
@@ -19,18 +19,18 @@ std::unique_ptr<Resolver> make_resolver(EventLoop& loop, const config::ResolverC
 
 }  // namespace
 
-LoopContext::LoopContext(EventLoop& loop, const Shared& shared, stats::Sheet& sheet,
+LoopContext::LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats::ThreadCounters& counters,
                          const config::ResolverConfig& config, std::function<void()> fetch_ended)
     : loop_(loop),
       shared_(shared),
       miss_ratio_(shared.miss_ratio),
-      sheet_(sheet),
-      board_(loop),
+      counters_(counters),
+      fill_dispatcher_(loop),
       resolver_(make_resolver(loop, config, shared)),
       store_(shared.ram, shared.pages, shared.cold, loop, *resolver_),
       sites_(loop, *resolver_),
       fetches_(loop, std::move(fetch_ended)),
-      ids_(loop.random()) {}
+      id_generator_(loop.random()) {}
 
 LoopContext::~LoopContext() = default;
 
@@ -39,13 +39,13 @@ void LoopContext::log(const std::string& line) const {
   std::fprintf(stderr, "meridian-edge: %s\n", line.c_str());
 }
 
-Recall& LoopContext::take_recall() {
-  if (idle_recalls_.empty()) {
-    recalls_.push_back(std::make_unique<Recall>(*this));
-    return *recalls_.back();
+ColdTierLookup& LoopContext::acquire_cold_lookup() {
+  if (idle_cold_lookups_.empty()) {
+    all_cold_lookups_.push_back(std::make_unique<ColdTierLookup>(*this));
+    return *all_cold_lookups_.back();
   }
-  Recall* const recall = idle_recalls_.back();
-  idle_recalls_.pop_back();
+  ColdTierLookup* const recall = idle_cold_lookups_.back();
+  idle_cold_lookups_.pop_back();
   return *recall;
 }
 

@@ -32,35 +32,35 @@ namespace meridian::edge {
 
 class ControlThread;
 class FleetHealth;
-class FormMaker;
-class HeldCertificates;
-class HotList;
+class VariantEncoder;
+class ManagedCertificates;
+class HotObjectLister;
 class LocalPurges;
 class PasswordChecker;
-class Recall;
+class ColdTierLookup;
 class Tracer;
 struct SteeredRegions;
 namespace limits {
-class RateCounts;
+class RateLimitCounters;
 }
 
 // The state that the loops of one process share. All of it is safe to use from any thread.
-struct Shared {
+struct SharedWorkerState {
   RamTier& ram;
   PurgeIndex& purges;
   MissRatioCurve& miss_ratio;
   ColdTiers& cold;
   FillTable& fills;
-  RecallTable& recalls;
+  ColdTierLookupTable& cold_lookups;
   std::atomic<std::uint64_t>& fill_bytes;  // of bodies on their way into the cache
   std::shared_ptr<PageFile> pages;         // for larger bodies; null where the kernel has none
   LocalPurges& local_purges;               // of an edge without `control`
   ControlThread* control;                  // nullptr: there is none
-  std::function<void(const Resolver::Lookup&)> on_lookup = {};  // see Resolver::Options
-  HotList* hot_list = nullptr;                                  // for other edges; nullptr: they get none
-  FormMaker* form_maker = nullptr;                   // nullptr: stored responses are not compressed
+  std::function<void(const Resolver::LookupOutcome&)> on_lookup = {};  // see Resolver::Options
+  HotObjectLister* hot_list = nullptr;               // for other edges; nullptr: they get none
+  VariantEncoder* variant_encoder = nullptr;         // nullptr: stored responses are not compressed
   PasswordChecker* passwords = nullptr;              // nullptr: nobody can log in
-  HeldCertificates* certificates = nullptr;          // answers challenges; nullptr: nobody does
+  ManagedCertificates* certificates = nullptr;       // answers challenges; nullptr: nobody does
   const FleetHealth* fleet_health = nullptr;         // for the health URL; nullptr: nothing is known
   std::function<void(const std::string&)> log = {};  // empty: standard error
 };
@@ -69,21 +69,21 @@ struct Shared {
 class LoopContext {
  public:
   // `fetch_ended`: see RunningFetches.
-  LoopContext(EventLoop& loop, const Shared& shared, stats::Sheet& sheet,
+  LoopContext(EventLoop& loop, const SharedWorkerState& shared, stats::ThreadCounters& counters,
               const config::ResolverConfig& config, std::function<void()> fetch_ended);
   ~LoopContext();
   LoopContext(const LoopContext&) = delete;
   LoopContext& operator=(const LoopContext&) = delete;
 
   EventLoop& loop() { return loop_; }
-  stats::Sheet& sheet() { return sheet_; }
+  stats::ThreadCounters& counters() { return counters_; }
   std::int64_t now_s() const { return loop_.wall_ms() / 1000; }
   // The start time of this loop. The times of earlier removals are unknown.
-  std::int64_t began_s() const { return began_s_; }
-  std::string_view http_date() { return date_.at(now_s()); }
+  std::int64_t start_time_s() const { return start_time_s_; }
+  std::string_view http_date() { return date_.formatted(now_s()); }
   // For ids and boundaries, which need to be different, not secret.
-  std::uint64_t random() { return ids_.u64(); }
-  QuickRandom& ids() { return ids_; }
+  std::uint64_t random() { return id_generator_.u64(); }
+  QuickRandom& id_generator() { return id_generator_; }
   // Memory for a temporary text, which must be consumed before other code is called.
   std::string& scratch() { return scratch_; }
 
@@ -91,77 +91,79 @@ class LoopContext {
   void log(const std::string& line) const;
 
   CurrentSites& sites() { return sites_; }
-  ClientPlaces& places() { return places_; }
+  ClientLocationCache& client_locations() { return client_locations_; }
   // nullptr: no client is redirected to another region.
   const SteeredRegions* regions() const { return regions_.get(); }
-  void use(std::shared_ptr<const SteeredRegions> regions) { regions_ = std::move(regions); }
+  void attach(std::shared_ptr<const SteeredRegions> regions) { regions_ = std::move(regions); }
   // nullptr: no request is traced.
   Tracer* tracer() const { return tracer_; }
-  void use(Tracer& tracer) { tracer_ = &tracer; }
+  void attach(Tracer& tracer) { tracer_ = &tracer; }
   const std::shared_ptr<SiteView>& view() const { return sites_.view(); }
   // The edge's name in Via and CDN-Loop, and in Cache-Status.
   const std::string& name() const { return view()->table->config().name; }
-  const std::string& cache_name() const { return view()->peers ? view()->peers->table().self() : name(); }
+  const std::string& cache_name() const {
+    return view()->peers ? view()->peers->table().self_name() : name();
+  }
 
   Store& store() { return store_; }
   // Counts a request for a stored response: a hit, or the end of a miss that stored it.
-  void record_use(std::uint64_t hash, const Object& object) {
+  void record_cache_access(std::uint64_t hash, const Object& object) {
     // More RAM would not hold a body that stays on SSD.
-    if (object.detached_body() == nullptr && miss_ratio_.wants(hash)) {
-      miss_ratio_.take(hash, object.footprint_bytes());
+    if (object.detached_body() == nullptr && miss_ratio_.should_sample(hash)) {
+      miss_ratio_.add_sample(hash, object.footprint_bytes());
     }
   }
 
   // nullptr: no rate limit counts.
-  limits::RateCounts* rates() const { return rates_; }
-  void use(limits::RateCounts& rates) { rates_ = &rates; }
-  limits::Pressure& pressure() { return pressure_; }
+  limits::RateLimitCounters* rates() const { return rates_; }
+  void attach(limits::RateLimitCounters& rates) { rates_ = &rates; }
+  limits::ShedLevel& pressure() { return pressure_; }
 
-  FormMaker* form_maker() const { return shared_.form_maker; }
+  VariantEncoder* variant_encoder() const { return shared_.variant_encoder; }
   EncoderPool& encoders() { return encoders_; }
-  SharedForms& shared_forms() { return shared_forms_; }
-  HotForms& hot_forms() { return hot_forms_; }
+  SharedVariantMap& shared_variants() { return shared_variants_; }
+  HotVariantCounter& hot_variants() { return hot_variants_; }
 
   PasswordChecker* passwords() const { return shared_.passwords; }
   ControlThread* control() const { return shared_.control; }
-  HeldCertificates* certificates() const { return shared_.certificates; }
-  HotList* hot_list() const { return shared_.hot_list; }
+  ManagedCertificates* certificates() const { return shared_.certificates; }
+  HotObjectLister* hot_list() const { return shared_.hot_list; }
   LocalPurges& local_purges() { return shared_.local_purges; }
   PurgeIndex& purges() { return shared_.purges; }
 
   FillTable& fills() { return shared_.fills; }
-  FillBoard& board() { return board_; }
+  FillDispatcher& fill_dispatcher() { return fill_dispatcher_; }
   RunningFetches& fetches() { return fetches_; }
   std::atomic<std::uint64_t>& fill_bytes() { return shared_.fill_bytes; }
   const std::shared_ptr<PageFile>& pages() const { return shared_.pages; }
-  RecallTable& recalls() { return shared_.recalls; }
-  Recall& take_recall();
-  void give_recall(Recall& recall) { idle_recalls_.push_back(&recall); }
+  ColdTierLookupTable& cold_lookups() { return shared_.cold_lookups; }
+  ColdTierLookup& acquire_cold_lookup();
+  void release_cold_lookup(ColdTierLookup& recall) { idle_cold_lookups_.push_back(&recall); }
 
  private:
   EventLoop& loop_;
-  Shared shared_;
+  SharedWorkerState shared_;
   MissRatioSampler miss_ratio_;
-  stats::Sheet& sheet_;
-  FillBoard board_;
+  stats::ThreadCounters& counters_;
+  FillDispatcher fill_dispatcher_;
   std::unique_ptr<Resolver> resolver_;
   Store store_;
   CurrentSites sites_;
-  ClientPlaces places_;
+  ClientLocationCache client_locations_;
   std::shared_ptr<const SteeredRegions> regions_;
   Tracer* tracer_ = nullptr;
-  limits::RateCounts* rates_ = nullptr;
-  limits::Pressure pressure_;
-  std::vector<std::unique_ptr<Recall>> recalls_;  // all that this loop has ever made
-  std::vector<Recall*> idle_recalls_;
+  limits::RateLimitCounters* rates_ = nullptr;
+  limits::ShedLevel pressure_;
+  std::vector<std::unique_ptr<ColdTierLookup>> all_cold_lookups_;  // all that this loop has ever made
+  std::vector<ColdTierLookup*> idle_cold_lookups_;
   RunningFetches fetches_;
   http::DateCache date_;
-  QuickRandom ids_;
+  QuickRandom id_generator_;
   std::string scratch_;
   EncoderPool encoders_{loop_};
-  SharedForms shared_forms_;
-  HotForms hot_forms_;
-  const std::int64_t began_s_ = now_s();
+  SharedVariantMap shared_variants_;
+  HotVariantCounter hot_variants_;
+  const std::int64_t start_time_s_ = now_s();
 };
 
 }  // namespace meridian::edge

@@ -15,19 +15,19 @@ namespace {
 // Removes what the success of an unsafe request has made out of date (RFC 9111 section 4.4).
 void invalidate_for(const FetchScope& scope, const OriginRequest& request, const http::ResponseHead& head) {
   LoopContext& context = scope.context;
-  const SiteRules rules(scope.view->table);
-  for (const std::string& url : http::invalidated_keys(request.head_by_key(), head, {})) {
+  const PurgeUrlMapper rules(scope.view->table);
+  for (const std::string& url : http::invalidated_keys(request.head_with_cache_key_host(), head, {})) {
     std::string key;
-    if (!rules.renames(url, key)) key = url;
+    if (!rules.rewrites_query(url, key)) key = url;
     const std::uint64_t hash = hash_of_key(key);
     context.fills().invalidate(hash);
-    context.store().note_removal(hash, context.now_s());
-    remove_all(context.store(), key);
-    context.sheet().add(stats::kInvalidations);
+    context.store().record_removal(hash, context.now_s());
+    remove_with_variants(context.store(), key);
+    context.counters().add(stats::kInvalidations);
   }
   // Other spellings are known by the time of the removal; see CacheLookup.
-  if (!scope.plan.spelled.empty() && http::invalidates(request.head().method, head.status))
-    remove_all(context.store(), scope.plan.spelled);
+  if (!scope.plan.spelled.empty() && http::invalidates_cache(request.head().method, head.status))
+    remove_with_variants(context.store(), scope.plan.spelled);
 }
 
 Error content_range_error() {
@@ -39,31 +39,31 @@ Error content_range_error() {
 
 OriginFetch::OriginFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
                          FetchPlan&& plan, std::shared_ptr<Fill> fill)
-    : RunningFetch(fill->began_seq()),
+    : RunningFetch(fill->start_purge_seq()),
       scope_(context, std::move(view), site_index, std::move(plan), std::move(fill)),
       request_(scope_),
       rules_(scope_, request_),
       revalidation_(scope_, rules_),
-      keeper_(scope_, [this] { on_disk_room(); }) {
-  context.board().produce(*scope_.fill, *this);
+      writer_(scope_, [this] { on_disk_writable(); }) {
+  context.fill_dispatcher().set_producer(*scope_.fill, *this);
 }
 
-OriginFetch::~OriginFetch() { scope_.context.board().stop_producing(*scope_.fill); }
+OriginFetch::~OriginFetch() { scope_.context.fill_dispatcher().clear_producer(*scope_.fill); }
 
 // --- asking
 
-void OriginFetch::start(ClientRequest&& request, FetchAsker* asker) {
-  asker_ = asker;
-  background_ = asker == nullptr;
+void OriginFetch::start(ClientRequest&& request, FetchRequester* requester) {
+  requester_ = requester;
+  background_ = requester == nullptr;
   if (background_)
-    request_.take_for_refresh(std::move(request));
+    request_.set_background_request(std::move(request));
   else
-    request_.take(std::move(request));
-  if (request_.is_pinned()) hints_.reset();
-  revalidation_.check_purges();
+    request_.set_client_request(std::move(request));
+  if (request_.uses_pinned_connection()) hints_.reset();
+  revalidation_.discard_if_purged();
   std::string validators;
   revalidation_.append_validators(validators);
-  if (scope_.plan.own_range) validators.append(*scope_.plan.own_range);
+  if (scope_.plan.range_override) validators.append(*scope_.plan.range_override);
   fetch_ = request_.send(validators, *this);
 }
 
@@ -73,134 +73,138 @@ void OriginFetch::finish_body(std::string_view trailers) {
 }
 
 void OriginFetch::on_request_writable() {
-  if (asker_ != nullptr) asker_->on_request_writable();
+  if (requester_ != nullptr) requester_->on_request_writable();
 }
 
-void OriginFetch::forget_request() {
-  if (asker_ != nullptr && phase_ != Phase::kEnded) request_.keep();
-  asker_ = nullptr;
+void OriginFetch::detach_requester() {
+  if (requester_ != nullptr && phase_ != Phase::kEnded) request_.copy_client_request();
+  requester_ = nullptr;
   if (request_.has_body() && !sent_whole_body_) {
     on_error({ErrorCode::kClosed, ErrorSource::kClient, false,
               "the client closed its connection before it had sent the whole request"});
   }
 }
 
-void OriginFetch::go_on_behind() {
-  request_.keep();
-  asker_ = nullptr;
+void OriginFetch::continue_in_background() {
+  request_.copy_client_request();
+  requester_ = nullptr;
   background_ = true;
 }
 
 // --- the head of the response
 
-void OriginFetch::tell_phases() {
-  if (asker_ != nullptr && fetch_) asker_->on_phases(fetch_->info().phases);
+void OriginFetch::report_timings() {
+  if (requester_ != nullptr && fetch_) requester_->on_phase_durations(fetch_->info().phases);
 }
 
 void OriginFetch::on_informational(const http::ResponseHead& head) {
-  if (hints_ && head.status == 103) hints_->take_links(head.fields);
-  if (asker_ != nullptr) asker_->on_informational(head);
+  if (hints_ && head.status == 103) hints_->collect_links(head.fields);
+  if (requester_ != nullptr) requester_->on_informational(head);
 }
 
-void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) {
-  FetchAsker* const asker = std::exchange(asker_, nullptr);
-  phase_ = Phase::kHeaded;
-  if (asker != nullptr) asker->on_upgraded(head, std::move(stream), std::move(early));
+void OriginFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                              SharedBytes early) {
+  FetchRequester* const requester = std::exchange(requester_, nullptr);
+  phase_ = Phase::kHeadPublished;
+  if (requester != nullptr) requester->on_upgraded(head, std::move(stream), std::move(early));
   end();
 }
 
 // Returns false if the response must not be used.
 bool OriginFetch::check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length) {
-  using Result = http::RangeCheck::Result;
+  using Result = http::RangeResponseCheck::Result;
   const http::Method method = request_.head().method;
   // Upload protocols use Content-Range to report their progress.
   if (method != http::Method::kGet && method != http::Method::kHead) return true;
   const Result result = range_check_.check_head(head, request_.sent_range(), length);
-  if (result == Result::kUnrequested) scope_.range_fault = http::NotStored::kPartial;
-  if (result == Result::kInconsistent) scope_.range_fault = http::NotStored::kContentRange;
+  if (result == Result::kUnrequested) scope_.range_fault = http::NotStoredReason::kPartial;
+  if (result == Result::kInconsistent) scope_.range_fault = http::NotStoredReason::kContentRange;
   return result != Result::kInvalid;
 }
 
 void OriginFetch::on_head(const http::ResponseHead& received, std::optional<std::uint64_t> length,
                           bool no_body) {
   if (!check_range(received, length)) return on_error(content_range_error());
-  const http::ResponseHead& head = range_check_.corrected(received);
-  stats::Sheet& sheet = scope_.context.sheet();
-  scope_.peer = request_.peer_answer();
-  tell_phases();
-  const std::shared_ptr<PeerView>& peers = scope_.context.view()->peers;
+  const http::ResponseHead& head = range_check_.corrected_head(received);
+  stats::ThreadCounters& counters = scope_.context.counters();
+  scope_.peer = request_.peer_response();
+  report_timings();
+  const std::shared_ptr<WorkerPeers>& peers = scope_.context.view()->peers;
   if (scope_.peer != nullptr && !scope_.site().limits.empty() && peers &&
-      peers->table().has_cached(head.fields))
+      peers->table().was_cached_by_peer(head.fields))
     scope_.fill->set_from_cache();
-  if (scope_.peer == nullptr) sheet.observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
-  if (revalidation_.is_conditional() && head.status == 304) return take_not_modified(head);
-  if (scope_.plan.stale && http::may_hide(head.status, times_of(scope_.plan.stale->meta()))) note_failure();
-  if (revalidation_.is_conditional()) sheet.add(stats::kRevalidations, stats::Revalidation::kReplaced);
+  if (scope_.peer == nullptr) counters.observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
+  if (revalidation_.is_conditional() && head.status == 304) return handle_not_modified(head);
+  if (scope_.plan.stale &&
+      http::may_serve_stale_for_status(head.status, stored_times(scope_.plan.stale->meta())))
+    record_revalidation_failure();
+  if (revalidation_.is_conditional()) counters.add(stats::kRevalidations, stats::Revalidation::kReplaced);
   if (scope_.plan.unsafe) invalidate_for(scope_, request_, head);
   if (scope_.plan.validate && request_.head().method == http::Method::kHead)
-    revalidation_.update_by_head(head);
-  const bool shareable = HeadIntake(scope_, request_, rules_, keeper_, hints_.get())
-                             .take(head, length, no_body, scope_.fill->draft_head());
-  if (!shareable) scope_.close_to_askers();
-  phase_ = Phase::kHeaded;
+    revalidation_.apply_head_response(head);
+  const bool shareable = CacheAdmission(scope_, request_, rules_, writer_, hints_.get())
+                             .evaluate_response(head, length, no_body, scope_.fill->draft_head());
+  if (!shareable) scope_.close_to_new_requests();
+  phase_ = Phase::kHeadPublished;
   no_body_ = no_body;
-  scope_.fill->publish_head(shareable, keeper_.is_storing());
-  if (scope_.plan.is_rest && phase_ == Phase::kHeaded) keeper_.share_unstored(SlowReaderBudget::For::kSlow);
+  scope_.fill->publish_head(shareable, writer_.is_storing());
+  if (scope_.plan.is_remainder && phase_ == Phase::kHeadPublished)
+    writer_.share_unstored(SlowReaderBudget::Audience::kSlow);
   if (background_) on_readers_changed();
 }
 
-void OriginFetch::take_not_modified(const http::ResponseHead& head) {
-  scope_.context.sheet().add(stats::kRevalidations, stats::Revalidation::kNotModified);
-  Revalidation::Confirmed confirmed = revalidation_.confirm(head);
+void OriginFetch::handle_not_modified(const http::ResponseHead& head) {
+  scope_.context.counters().add(stats::kRevalidations, stats::Revalidation::kNotModified);
+  Revalidation::NotModifiedResult confirmed = revalidation_.apply_not_modified(head);
   if (!confirmed.object) {
     // Without the stored response there is nothing left to ask about: the next fetch gets all.
-    scope_.context.store().remove_if(*scope_.plan.stale);
+    scope_.context.store().remove_if_current(*scope_.plan.stale);
     scope_.plan.stale_if_error = false;
     return on_error({ErrorCode::kCancelled, ErrorSource::kOrigin, true, confirmed.refusal});
   }
-  scope_.close_to_askers();
+  scope_.close_to_new_requests();
   // The connection is kept: on_done() follows.
-  phase_ = Phase::kSettled;
+  phase_ = Phase::kAllPublished;
   scope_.fill->publish_object(std::move(confirmed.object), 304, confirmed.shareable);
 }
 
 // Stale-if-error (RFC 5861 section 4): a request that may have the stored response in place of this failure
 // takes it. The failure itself must not take that response's place in the store then.
-void OriginFetch::note_failure() {
+void OriginFetch::record_revalidation_failure() {
   // An early fetch asks no origin.
-  if (phase_ != Phase::kAsking || scope_.plan.is_early) return;
+  if (phase_ != Phase::kAwaitingHead || scope_.plan.is_prefetch) return;
   FetchPlan& plan = scope_.plan;
-  scope_.context.sheet().add(stats::kRevalidations, plan.stale_if_error ? stats::Revalidation::kServedStale
-                                                                        : stats::Revalidation::kFailed);
+  scope_.context.counters().add(stats::kRevalidations, plan.stale_if_error ? stats::Revalidation::kServedStale
+                                                                           : stats::Revalidation::kFailed);
   if (plan.stale_if_error) plan.may_store = false;
 }
 
 // --- its body
 
-void OriginFetch::on_body(Slice bytes) {
-  scope_.context.sheet().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
-                               bytes.size);
-  if (!range_check_.add_body(bytes.size)) return on_error(content_range_error());
-  keeper_.append(std::move(bytes));
+void OriginFetch::on_body(SharedBytes bytes) {
+  scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
+                                  bytes.size);
+  if (!range_check_.count_body_bytes(bytes.size)) return on_error(content_range_error());
+  writer_.append(std::move(bytes));
   // Readers have run inside append(), and the last one may have gone.
   if (phase_ == Phase::kEnded || !fetch_) return;
-  if (is_left_) on_readers_changed();
+  if (has_no_readers_) on_readers_changed();
   if (phase_ == Phase::kEnded) return;
-  if (keeper_.lags() || scope_.fill->body().should_pause()) {
+  if (writer_.is_ssd_backlogged() || scope_.fill->body().should_pause()) {
     paused_ = true;
     fetch_->pause();
   }
 }
 
 void OriginFetch::on_readers_changed() {
-  if (phase_ >= Phase::kSettled) return;
+  if (phase_ >= Phase::kAllPublished) return;
   // What an unsafe request changes must be known, even when who asked for it does not wait for the answer.
-  const bool wanted = no_body_ || ((background_ || scope_.plan.unsafe) && phase_ == Phase::kAsking);
+  const bool wanted = no_body_ || ((background_ || scope_.plan.unsafe) && phase_ == Phase::kAwaitingHead);
   if (!wanted && scope_.fill->body().reader_count() == 0) {
-    is_left_ = keeper_.is_storing() && is_worth_finishing();
-    if (!is_left_) return give_up();
+    has_no_readers_ = writer_.is_storing() && is_worth_finishing();
+    if (!has_no_readers_) return abandon_fetch();
   }
-  if (paused_ && !keeper_.lags() && !scope_.fill->body().should_pause()) {
+  if (paused_ && !writer_.is_ssd_backlogged() && !scope_.fill->body().should_pause()) {
     paused_ = false;
     fetch_->resume();
   }
@@ -210,58 +214,58 @@ void OriginFetch::on_readers_changed() {
 bool OriginFetch::is_worth_finishing() const {
   const config::CachePolicyConfig& cache = scope_.site().config.cache;
   const Fill& fill = *scope_.fill;
-  if (background_ || has_all_ || fill.has_served()) return true;
-  if (fill.body().readers_so_far() >= cache.finish_requests) return true;
-  const std::uint64_t come = fill.body().size();
+  if (background_ || has_whole_response_ || fill.has_served()) return true;
+  if (fill.body().total_readers_joined() >= cache.finish_requests) return true;
+  const std::uint64_t received = fill.body().size();
   const std::optional<std::uint64_t>& length = fill.head().length;
-  return (length ? *length - std::min(*length, come) : come) <= cache.finish_missing_bytes;
+  return (length ? *length - std::min(*length, received) : received) <= cache.finish_missing_bytes;
 }
 
-void OriginFetch::give_up() {
-  if (keeper_.is_storing())
-    keeper_.break_off(http::NotStored::kAbandoned);
+void OriginFetch::abandon_fetch() {
+  if (writer_.is_storing())
+    writer_.abandon_incomplete(http::NotStoredReason::kAbandoned);
   else
-    scope_.context.sheet().add(stats::kFills, stats::FillEnd::kAbandoned);
-  scope_.close_to_askers();
+    scope_.context.counters().add(stats::kFills, stats::FillEnd::kAbandoned);
+  scope_.close_to_new_requests();
   scope_.fill->abandon();
   end();
 }
 
-void OriginFetch::on_disk_room() {
-  if (has_all_) return finish();
+void OriginFetch::on_disk_writable() {
+  if (has_whole_response_) return finish();
   on_readers_changed();
 }
 
 // --- how it ends
 
 void OriginFetch::on_done(const http::FieldList& trailers) {
-  if (phase_ == Phase::kSettled) return end();
+  if (phase_ == Phase::kAllPublished) return end();
   if (!no_body_ && !range_check_.is_complete()) return on_error(content_range_error());
   for (const http::Field& field : trailers) http::append_field(trailer_block_, field.name, field.value);
-  has_all_ = true;
+  has_whole_response_ = true;
   finish();
 }
 
 void OriginFetch::finish() {
-  if (!keeper_.finish()) return;  // the disk lags: on_disk_room() follows
-  scope_.close_to_askers();
-  phase_ = Phase::kSettled;
+  if (!writer_.finish()) return;  // the disk lags: on_disk_room() follows
+  scope_.close_to_new_requests();
+  phase_ = Phase::kAllPublished;
   scope_.fill->finish(std::move(trailer_block_));
   end();
 }
 
 void OriginFetch::on_error(const Error& error) {
   if (phase_ == Phase::kEnded) return;
-  if (phase_ == Phase::kSettled) return end();
-  if (phase_ == Phase::kAsking) tell_phases();
-  if (phase_ == Phase::kHeaded && asker_ != nullptr && !keeper_.is_storing()) {
-    trailer_block_ = asker_->trailers_for(error);
+  if (phase_ == Phase::kAllPublished) return end();
+  if (phase_ == Phase::kAwaitingHead) report_timings();
+  if (phase_ == Phase::kHeadPublished && requester_ != nullptr && !writer_.is_storing()) {
+    trailer_block_ = requester_->trailers_for_error(error);
     if (!trailer_block_.empty()) return on_done({});
   }
-  if (scope_.plan.stale) note_failure();
-  keeper_.break_off(http::NotStored::kBroken);
-  phase_ = Phase::kHeaded;
-  scope_.close_to_askers();
+  if (scope_.plan.stale) record_revalidation_failure();
+  writer_.abandon_incomplete(http::NotStoredReason::kBroken);
+  phase_ = Phase::kHeadPublished;
+  scope_.close_to_new_requests();
   scope_.fill->publish_error(error);
   end();
 }
@@ -269,10 +273,10 @@ void OriginFetch::on_error(const Error& error) {
 void OriginFetch::end() {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
-  keeper_.close();
-  if (asker_ != nullptr) std::exchange(asker_, nullptr)->on_fetch_gone();
+  writer_.close();
+  if (requester_ != nullptr) std::exchange(requester_, nullptr)->on_fetch_finished();
   fetch_.reset();
-  scope_.context.fetches().end(*this);
+  scope_.context.fetches().remove_finished(*this);
 }
 
 }  // namespace meridian::edge

@@ -29,7 +29,7 @@ namespace meridian::edge {
 class OriginFetch final : public RunningFetch,
                           public upstream::FetchHandler,
                           public FillProducer,
-                          public Recycled<OriginFetch> {
+                          public FreeListAllocated<OriginFetch> {
  public:
   OriginFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
               FetchPlan&& plan, std::shared_ptr<Fill> fill);
@@ -37,18 +37,18 @@ class OriginFetch final : public RunningFetch,
 
   // Sends `request` to the origin. `asker` gets the events of the fetch; nullptr: no request waits for the
   // response, as in a background refresh.
-  void start(ClientRequest&& request, FetchAsker* asker);
+  void start(ClientRequest&& request, FetchRequester* requester);
   // The same for a response that no client has asked for; `asker` is notified when the fetch is over.
-  void start_early(ClientRequest&& request, FetchAsker& asker) {
+  void start_prefetch(ClientRequest&& request, FetchRequester& requester) {
     start(std::move(request), nullptr);
-    asker_ = &asker;
+    requester_ = &requester;
   }
   // That asker has gone.
-  void leave_alone() { asker_ = nullptr; }
+  void detach_prefetcher() { requester_ = nullptr; }
 
   // Learns the early hints of this page from the response. Call this before start().
-  void learn_hints(HintLearner::Visit visit) {
-    hints_ = std::make_unique<HintLearner>(scope_, rules_, std::move(visit));
+  void learn_hints(EarlyHintsLearner::PageVisit visit) {
+    hints_ = std::make_unique<EarlyHintsLearner>(scope_, rules_, std::move(visit));
   }
 
   // The request's body.
@@ -60,37 +60,38 @@ class OriginFetch final : public RunningFetch,
   // Ends the fetch with an error of the asker.
   void fail(const Error& error) { on_error(error); }
   // The asker has gone. Without the rest of its request's body there is nothing to wait for.
-  void forget_request();
+  void detach_requester();
   // The asker has got the stored response. The fetch continues as a background refresh.
-  void go_on_behind();
+  void continue_in_background();
 
  private:
   // How far the fill is.
   enum class Phase : std::uint8_t {
-    kAsking,   // readers know nothing yet
-    kHeaded,   // readers have the head, or an error
-    kSettled,  // readers have all: only the end of the message is waited for
+    kAwaitingHead,   // readers know nothing yet
+    kHeadPublished,  // readers have the head, or an error
+    kAllPublished,   // readers have all: only the end of the message is waited for
     kEnded,
   };
 
   // upstream::FetchHandler
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override;
+  void on_body(SharedBytes bytes) override;
   void on_done(const http::FieldList& trailers) override;
   void on_error(const Error& error) override;
   void on_request_writable() override;
-  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) override;
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                   SharedBytes early) override;
   // FillProducer
   void on_readers_changed() override;
 
-  void tell_phases();
+  void report_timings();
   bool check_range(const http::ResponseHead& head, std::optional<std::uint64_t> length);
-  void take_not_modified(const http::ResponseHead& head);
-  void note_failure();
+  void handle_not_modified(const http::ResponseHead& head);
+  void record_revalidation_failure();
   bool is_worth_finishing() const;
-  void give_up();
-  void on_disk_room();
+  void abandon_fetch();
+  void on_disk_writable();
   void finish();
   void end();
 
@@ -98,18 +99,18 @@ class OriginFetch final : public RunningFetch,
   OriginRequest request_;
   const ResponseRules rules_;
   Revalidation revalidation_;
-  BodyKeeper keeper_;
-  http::RangeCheck range_check_;
-  std::unique_ptr<HintLearner> hints_;  // nullptr: the response teaches none
-  FetchAsker* asker_ = nullptr;
-  Phase phase_ = Phase::kAsking;
+  CacheBodyWriter writer_;
+  http::RangeResponseCheck range_check_;
+  std::unique_ptr<EarlyHintsLearner> hints_;  // nullptr: the response teaches none
+  FetchRequester* requester_ = nullptr;
+  Phase phase_ = Phase::kAwaitingHead;
   bool background_ = false;       // a refresh: no request waits for it
   bool sent_whole_body_ = false;  // of the request
   bool no_body_ = false;          // the response has none
   bool paused_ = false;
-  bool is_left_ = false;       // all readers have gone, and the fetch continues
-  bool has_all_ = false;       // of the response
-  std::string trailer_block_;  // kept while the disk lags
+  bool has_no_readers_ = false;      // all readers have gone, and the fetch continues
+  bool has_whole_response_ = false;  // of the response
+  std::string trailer_block_;        // kept while the disk lags
   std::unique_ptr<upstream::Fetch> fetch_;
 };
 

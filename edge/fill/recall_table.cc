@@ -7,20 +7,20 @@
 
 namespace meridian::edge {
 
-std::shared_ptr<Fill> RecallTable::join_or_begin(std::uint64_t hash, std::uint32_t generation,
-                                                 FillBoard& board, const void* ticket) {
+std::shared_ptr<Fill> ColdTierLookupTable::join_or_begin(std::uint64_t hash, std::uint32_t generation,
+                                                         FillDispatcher& dispatcher, const void* ticket) {
   Shard& shard = shard_of(hash);
   MutexLock lock(shard.mutex);
   for (Entry& entry : shard.entries) {
     if (entry.hash != hash || entry.generation != generation) continue;
-    if (entry.fill == nullptr) entry.fill = std::make_shared<Fill>("recall", *entry.board);
+    if (entry.fill == nullptr) entry.fill = std::make_shared<Fill>("recall", *entry.dispatcher);
     return entry.fill;
   }
-  shard.entries.push_back({hash, ticket, &board, generation, nullptr});
+  shard.entries.push_back({hash, ticket, &dispatcher, generation, nullptr});
   return nullptr;
 }
 
-std::shared_ptr<Fill> RecallTable::end(std::uint64_t hash, const void* ticket) {
+std::shared_ptr<Fill> ColdTierLookupTable::finish_lookup(std::uint64_t hash, const void* ticket) {
   Shard& shard = shard_of(hash);
   MutexLock lock(shard.mutex);
   const auto entry = std::find_if(shard.entries.begin(), shard.entries.end(),

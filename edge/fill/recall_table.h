@@ -14,22 +14,22 @@ namespace meridian::edge {
 // key. A recall takes an entry in a short list; the fill that informs further requests is made when the first
 // of them joins. Entries are compared by the key's hash alone: a request that gets the object of another key
 // notices the difference, and has only lost a little time. Thread-safe; sharded.
-class RecallTable {
+class ColdTierLookupTable {
  public:
   // The fill to wait for when a recall of the key runs. Empty: none runs, and the caller begins one now,
   // under this ticket, until end(). `generation` is that of the primary key (see FillTable): a recall that
   // began before the last invalidation is not joined. `board` is that of the caller's worker.
-  std::shared_ptr<Fill> join_or_begin(std::uint64_t hash, std::uint32_t generation, FillBoard& board,
-                                      const void* ticket);
+  std::shared_ptr<Fill> join_or_begin(std::uint64_t hash, std::uint32_t generation,
+                                      FillDispatcher& dispatcher, const void* ticket);
   // The recall has ended. Returns the fill that tells the requests that wait; empty: there are none.
-  std::shared_ptr<Fill> end(std::uint64_t hash, const void* ticket);
+  std::shared_ptr<Fill> finish_lookup(std::uint64_t hash, const void* ticket);
 
  private:
   static constexpr std::size_t kShards = 64;
   struct Entry {
     std::uint64_t hash;
     const void* ticket;
-    FillBoard* board;
+    FillDispatcher* dispatcher;
     std::uint32_t generation;
     std::shared_ptr<Fill> fill;
   };

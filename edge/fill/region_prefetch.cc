@@ -9,34 +9,34 @@ namespace meridian::edge {
 namespace {
 
 // All edges of a fleet hear of a drain at the same moment.
-constexpr std::uint64_t kMostFirstMs = 500;
+constexpr std::uint64_t kMaxFirstMs = 500;
 // Until there are sites and other edges.
 constexpr std::int64_t kPrefetchRetryMs = 1000;
 // Memory for all lists together.
-constexpr std::size_t kMostListBytes = std::size_t{16} << 20U;
+constexpr std::size_t kMaxListBytes = std::size_t{16} << 20U;
 // Each takes a round trip, perhaps around the world.
 constexpr std::size_t kFetchesAtOnce = 32;
 // Fetches may begin early by this much: timers are too coarse to space small ones evenly.
 constexpr std::int64_t kEarlyUs = 100'000;
 // Most lines name what other edges of this region own. So many take a fraction of a millisecond.
-constexpr int kLinesInTurn = 64;
+constexpr int kEntriesPerIteration = 64;
 
 }  // namespace
 
-RegionPrefetch::RegionPrefetch(LoopContext& context, DrainedPlace from, Say say)
+RegionPrefetch::RegionPrefetch(LoopContext& context, DrainTarget from, Say say)
     : context_(context),
       from_(std::move(from)),
       say_(std::move(say)),
-      begin_timer_(context.loop(), [this] { begin(); }),
-      timer_(context.loop(), [this] { go_on(); }) {
-  begin_timer_.arm(static_cast<std::int64_t>(context.random() % kMostFirstMs));
+      begin_timer_(context.loop(), [this] { request_hot_lists(); }),
+      timer_(context.loop(), [this] { start_more_fetches(); }) {
+  begin_timer_.arm(static_cast<std::int64_t>(context.random() % kMaxFirstMs));
 }
 
 RegionPrefetch::~RegionPrefetch() = default;
 
 // --- the lists
 
-std::vector<std::uint16_t> RegionPrefetch::edges_in(const PeerTable& table) const {
+std::vector<std::uint16_t> RegionPrefetch::draining_edges(const PeerTable& table) const {
   if (!from_.edge.empty()) {
     const std::optional<std::uint16_t> edge = table.find_edge(from_.region, from_.edge);
     return edge ? std::vector{*edge} : std::vector<std::uint16_t>();
@@ -46,31 +46,33 @@ std::vector<std::uint16_t> RegionPrefetch::edges_in(const PeerTable& table) cons
 }
 
 // An edge that lacks purges cannot judge what others have stored.
-void RegionPrefetch::begin() {
+void RegionPrefetch::request_hot_lists() {
   const SiteView& view = *context_.view();
   const std::vector<std::uint16_t> edges =
-      view.peers ? edges_in(view.peers->table()) : std::vector<std::uint16_t>();
+      view.peers ? draining_edges(view.peers->table()) : std::vector<std::uint16_t>();
   const double share = view.peers ? view.peers->table().config().prefetch : 0;
-  if (edges.empty() || share <= 0 || context_.purges().distrusts()) return begin_timer_.arm(kPrefetchRetryMs);
+  if (edges.empty() || share <= 0 || context_.purges().has_missing_purges())
+    return begin_timer_.arm(kPrefetchRetryMs);
   left_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(view.table->config().cache.ram_bytes));
-  const std::size_t most_bytes = std::min(wire::HotObject::kMostAnswerBytes, kMostListBytes / edges.size());
+  const std::size_t max_bytes = std::min(wire::HotObject::kMaxAnswerBytes, kMaxListBytes / edges.size());
   awaited_ = edges.size();
   for (const std::uint16_t edge : edges)
-    lists_.push_back(std::make_unique<PeerHotList>(view.peers, edge, most_bytes, [this] { on_list(); }));
+    lists_.push_back(
+        std::make_unique<PeerHotListFetch>(view.peers, edge, max_bytes, [this] { on_hot_list_received(); }));
 }
 
-void RegionPrefetch::on_list() {
+void RegionPrefetch::on_hot_list_received() {
   if (--awaited_ == 0) timer_.arm(0);
 }
 
 // --- the responses
 
-void RegionPrefetch::go_on() {
-  collect_ended();
-  for (int i = 0; i < kLinesInTurn && running_.size() < kFetchesAtOnce; ++i) {
+void RegionPrefetch::start_more_fetches() {
+  reap_finished_fetches();
+  for (int i = 0; i < kEntriesPerIteration && running_.size() < kFetchesAtOnce; ++i) {
     const std::int64_t wait_us = next_us_ - kEarlyUs - context_.loop().now_ms() * 1000;
     if (wait_us > 0) return timer_.arm(wait_us / 1000 + 1);
-    if (take_line()) continue;
+    if (process_next_entry()) continue;
     if (running_.empty()) finish();
     return;
   }
@@ -78,21 +80,21 @@ void RegionPrefetch::go_on() {
   if (running_.size() < kFetchesAtOnce) timer_.arm(0);
 }
 
-void RegionPrefetch::collect_ended() {
-  std::erase_if(running_, [this](const std::unique_ptr<Running>& each) {
+void RegionPrefetch::reap_finished_fetches() {
+  std::erase_if(running_, [this](const std::unique_ptr<ActivePrefetch>& each) {
     if (!each->outcome) return false;
-    count(*each->outcome);
+    record_outcome(*each->outcome);
     fetched_bytes_ += each->fetch->bytes();
-    context_.sheet().add_n(stats::kPrefetchedBytes, each->fetch->bytes());
+    context_.counters().add_n(stats::kPrefetchedBytes, each->fetch->bytes());
     return true;
   });
 }
 
 // The lists take turns, so that the first lines of all come first.
-bool RegionPrefetch::take_line() {
+bool RegionPrefetch::process_next_entry() {
   if (left_bytes_ == 0) return false;
   for (std::size_t i = 0; i < lists_.size(); ++i) {
-    PeerHotList& list = *lists_[next_++ % lists_.size()];
+    PeerHotListFetch& list = *lists_[next_++ % lists_.size()];
     const std::optional<std::string_view> line = list.next_line();
     if (!line) continue;
     fetch(list.edge(), *line);
@@ -102,17 +104,17 @@ bool RegionPrefetch::take_line() {
 }
 
 void RegionPrefetch::fetch(const std::string& edge, std::string_view line) {
-  const std::shared_ptr<PeerView>& peers = context_.view()->peers;
+  const std::shared_ptr<WorkerPeers>& peers = context_.view()->peers;
   const auto holder = peers ? peers->table().find_edge(from_.region, edge) : std::nullopt;
   const Result<wire::HotObject> object = wire::parse_hot_object(line);
   if (!holder || !object || object->bytes > left_bytes_) return;
-  auto running = std::make_unique<Running>();
-  running->fetch = std::make_unique<EarlyFetch>(context_, [this, at = running.get()](Outcome outcome) {
+  auto running = std::make_unique<ActivePrefetch>();
+  running->fetch = std::make_unique<PeerPrefetch>(context_, [this, at = running.get()](Outcome outcome) {
     at->outcome = outcome;
     timer_.arm(0);
   });
   const Outcome outcome = running->fetch->start(*object, *holder);
-  if (outcome != Outcome::kRuns) return count(outcome);
+  if (outcome != Outcome::kStarted) return record_outcome(outcome);
   running_.push_back(std::move(running));
   left_bytes_ -= object->bytes;
   const auto rate = static_cast<double>(peers->table().config().prefetch_bytes_per_s);
@@ -120,17 +122,17 @@ void RegionPrefetch::fetch(const std::string& edge, std::string_view line) {
              static_cast<std::int64_t>(static_cast<double>(object->bytes) / rate * 1e6);
 }
 
-void RegionPrefetch::count(Outcome outcome) {
+void RegionPrefetch::record_outcome(Outcome outcome) {
   ++counts_[static_cast<std::size_t>(outcome)];
-  stats::Sheet& sheet = context_.sheet();
-  if (outcome == Outcome::kStored) sheet.add(stats::kPrefetched, stats::Prefetch::kStored);
-  if (outcome == Outcome::kPresent) sheet.add(stats::kPrefetched, stats::Prefetch::kPresent);
-  if (outcome == Outcome::kGone) sheet.add(stats::kPrefetched, stats::Prefetch::kGone);
+  stats::ThreadCounters& counters = context_.counters();
+  if (outcome == Outcome::kStored) counters.add(stats::kPrefetched, stats::Prefetch::kStored);
+  if (outcome == Outcome::kPresent) counters.add(stats::kPrefetched, stats::Prefetch::kPresent);
+  if (outcome == Outcome::kGone) counters.add(stats::kPrefetched, stats::Prefetch::kGone);
 }
 
 void RegionPrefetch::finish() {
   const auto answers =
-      std::count_if(lists_.begin(), lists_.end(), [](const auto& list) { return list->has_answer(); });
+      std::count_if(lists_.begin(), lists_.end(), [](const auto& list) { return list->has_list(); });
   const auto number = [this](Outcome outcome) {
     return std::to_string(counts_[static_cast<std::size_t>(outcome)]);
   };

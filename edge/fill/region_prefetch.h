@@ -19,10 +19,10 @@
 namespace meridian::edge {
 
 // The place that drains: another region, or one edge of this region.
-struct DrainedPlace {
+struct DrainTarget {
   std::string region = {};
   std::string edge = {};  // empty: the whole region
-  auto operator<=>(const DrainedPlace&) const = default;
+  auto operator<=>(const DrainTarget&) const = default;
 };
 
 // Fetches the responses that clients of a draining region or edge request most, before these clients come
@@ -34,39 +34,39 @@ class RegionPrefetch {
  public:
   // Prints a message for operators.
   using Say = std::function<void(const std::string&)>;
-  RegionPrefetch(LoopContext& context, DrainedPlace from, Say say);
+  RegionPrefetch(LoopContext& context, DrainTarget from, Say say);
   ~RegionPrefetch();
   RegionPrefetch(const RegionPrefetch&) = delete;
   RegionPrefetch& operator=(const RegionPrefetch&) = delete;
 
  private:
-  using Outcome = EarlyFetch::Outcome;
-  struct Running {
-    std::unique_ptr<EarlyFetch> fetch;
+  using Outcome = PeerPrefetch::Outcome;
+  struct ActivePrefetch {
+    std::unique_ptr<PeerPrefetch> fetch;
     std::optional<Outcome> outcome = {};  // set when it is over
   };
 
-  void begin();
-  std::vector<std::uint16_t> edges_in(const PeerTable& table) const;
-  void on_list();
-  void go_on();
-  void collect_ended();
+  void request_hot_lists();
+  std::vector<std::uint16_t> draining_edges(const PeerTable& table) const;
+  void on_hot_list_received();
+  void start_more_fetches();
+  void reap_finished_fetches();
   // False: there is no line left, or none may be taken now.
-  bool take_line();
+  bool process_next_entry();
   void fetch(const std::string& edge, std::string_view line);
-  void count(Outcome outcome);
+  void record_outcome(Outcome outcome);
   void finish();
 
   LoopContext& context_;
-  const DrainedPlace from_;
+  const DrainTarget from_;
   const Say say_;
-  std::vector<std::unique_ptr<PeerHotList>> lists_;
+  std::vector<std::unique_ptr<PeerHotListFetch>> lists_;
   std::size_t awaited_ = 0;       // of the lists
   std::size_t next_ = 0;          // the list whose line is next
   std::uint64_t left_bytes_ = 0;  // that may still be fetched
   std::int64_t next_us_ = 0;      // when the rate allows the next fetch
-  std::vector<std::unique_ptr<Running>> running_;
-  std::array<std::uint64_t, EarlyFetch::kOutcomes> counts_{};
+  std::vector<std::unique_ptr<ActivePrefetch>> running_;
+  std::array<std::uint64_t, PeerPrefetch::kOutcomes> counts_{};
   std::uint64_t fetched_bytes_ = 0;
   Timer begin_timer_;
   Timer timer_;

@@ -8,7 +8,7 @@
 namespace meridian::edge {
 namespace {
 
-using upstream::PathFault;
+using upstream::NetworkPathFault;
 
 // After this time without a response, the edge checks whether it can still connect to the origin.
 constexpr std::int64_t kStallCheckMs = 1000;
@@ -36,24 +36,24 @@ ReroutingFetch::ReroutingFetch(const FetchScope& scope, OriginRequest& request,
       is_repeatable_(http::is_safe(direct.head->method) && !direct.has_body),
       stall_timer_(scope.context.loop(), [this] { on_stalled(); }) {
   // Forwarding has already admitted a relayed request.
-  if (request_.is_relayed() || reachability_.admits(is_repeatable_, now_ms())) {
+  if (request_.is_relayed() || reachability_.should_try_direct(is_repeatable_, now_ms())) {
     start_direct(direct);
     return;
   }
-  if (reachability_.fault() == PathFault::kNoConnection) scope_.use().group->probe();
+  if (reachability_.fault() == NetworkPathFault::kNoConnection) scope_.site_state().group->probe();
   if (!start_relay()) start_direct(direct);
 }
 
 void ReroutingFetch::start_direct(const upstream::Request& request) {
   has_tried_direct_ = true;
-  direct_ = scope_.use().group->start(request, *this);
+  direct_ = scope_.site_state().group->start(request, *this);
   stall_timer_.arm(kStallCheckMs);
 }
 
 bool ReroutingFetch::has_relay() {
   if (!body_ || request_.is_relayed() || !reachability_.may_use_relays(now_ms())) return false;
   if (request_.is_from_untrusted_edge()) return false;
-  if (!relays_) relays_ = std::make_unique<HopRoute>(request_.choose_relays());
+  if (!relays_) relays_ = std::make_unique<PeerRoute>(request_.choose_relays());
   return next_relay_ < relays_->size && (next_relay_ == 0 || now_ms() < relays_until_ms_);
 }
 
@@ -66,20 +66,20 @@ bool ReroutingFetch::start_relay() {
 }
 
 // A refused or closed connection fails fast, and is often a brief fault, so its first retries stay local.
-bool ReroutingFetch::replaces_retry(const Error& error) {
+bool ReroutingFetch::has_alternative_path(const Error& error) {
   if (request_.is_relayed()) return true;
   const bool is_slow = error.code == ErrorCode::kTimeout;
   if (next_relay_ > 0) return is_slow;
-  has_skipped_retry_ = (is_slow || reachability_.fault() != PathFault::kNone) && has_relay();
+  has_skipped_retry_ = (is_slow || reachability_.fault() != NetworkPathFault::kNone) && has_relay();
   return has_skipped_retry_;
 }
 
 // When packets are dropped, an established connection looks like a slow origin. A new connection tells them
 // apart. The direct request goes on, because the origin may still answer it.
 void ReroutingFetch::on_stalled() {
-  const bool is_broken = reachability_.fault() == PathFault::kNoConnection;
+  const bool is_broken = reachability_.fault() == NetworkPathFault::kNoConnection;
   if (is_broken && is_repeatable_ && start_relay()) return;
-  if (direct_->info().reused || !direct_->info().is_sent) scope_.use().group->probe();
+  if (direct_->info().reused || !direct_->info().is_sent) scope_.site_state().group->probe();
   stall_timer_.arm(kStallCheckMs);
 }
 
@@ -89,14 +89,14 @@ void ReroutingFetch::send_body(std::string_view bytes) {
   if (body_ && (has_head_ || (body_->size() + bytes.size() > kReplayableBodyBytes && info().is_sent)))
     body_.reset();
   if (body_) body_->append(bytes);
-  active().send_body(bytes);
+  active_fetch().send_body(bytes);
   is_sender_waiting_ = !writable();
 }
 
 void ReroutingFetch::finish_body(std::string_view trailer_block) {
   trailers_.emplace(trailer_block);
   is_sender_waiting_ = false;
-  active().finish_body(trailer_block);
+  active_fetch().finish_body(trailer_block);
 }
 
 void ReroutingFetch::on_request_writable() {
@@ -107,47 +107,47 @@ void ReroutingFetch::on_request_writable() {
 // May destroy this object.
 void ReroutingFetch::replay_body() {
   if (!request_.has_body() || !body_) return;
-  active().send_body(*body_);
-  if (trailers_) return active().finish_body(*trailers_);
+  active_fetch().send_body(*body_);
+  if (trailers_) return active_fetch().finish_body(*trailers_);
   if (is_sender_waiting_ && writable()) on_request_writable();
 }
 
 // --- responses
 
-void ReroutingFetch::accept_direct() {
+void ReroutingFetch::accept_direct_response() {
   has_head_ = true;
   stall_timer_.cancel();
   relay_.reset();
-  reachability_.note_response();
-  if (reachability_.claim_end_report())
+  reachability_.record_response();
+  if (reachability_.should_log_relay_end())
     scope_.context.log("site " + scope_.site().config.name + ": this edge reaches the origin again");
 }
 
 void ReroutingFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length,
                              bool no_body) {
-  accept_direct();
+  accept_direct_response();
   handler_.on_head(head, length, no_body);
 }
 
 void ReroutingFetch::on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
-                                 Slice early) {
-  accept_direct();
+                                 SharedBytes early) {
+  accept_direct_response();
   handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 
-void ReroutingFetch::accept_relay(const http::ResponseHead& head) {
+void ReroutingFetch::accept_relay_response(const http::ResponseHead& head) {
   has_head_ = true;
   direct_.reset();
   if (is_relay_error_page(head)) {
-    scope_.context.sheet().add(stats::kReroutes, stats::RerouteEnd::kFailed);
-    return reachability_.note_relays_failed(now_ms());
+    scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
+    return reachability_.record_relay_failure(now_ms());
   }
-  scope_.context.sheet().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
-  reachability_.note_relayed(now_ms());
+  scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kAnswered);
+  reachability_.record_relay_success(now_ms());
   // One request can make an origin close the connection. This one does not, so the path is at fault.
-  if (direct_fault_ == PathFault::kNoResponse) reachability_.note_fault(direct_fault_, now_ms());
-  if (!reachability_.claim_begin_report(now_ms())) return;
-  const OtherEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
+  if (direct_fault_ == NetworkPathFault::kNoResponse) reachability_.record_fault(direct_fault_, now_ms());
+  if (!reachability_.should_log_relay_start(now_ms())) return;
+  const PeerEdge& relay = scope_.view->peers->table().edges()[relays_->steps[next_relay_ - 1].edge];
   scope_.context.log("site " + scope_.site().config.name + ": this edge cannot reach the origin" +
                      (direct_error_ ? " (" + direct_error_->context + ")" : "") +
                      "; fetching through other regions, such as " + relay.region);
@@ -155,13 +155,13 @@ void ReroutingFetch::accept_relay(const http::ResponseHead& head) {
 
 void ReroutingFetch::RelayHandler::on_head(const http::ResponseHead& head,
                                            std::optional<std::uint64_t> length, bool no_body) {
-  fetch_.accept_relay(head);
+  fetch_.accept_relay_response(head);
   fetch_.handler_.on_head(head, length, no_body);
 }
 
 void ReroutingFetch::RelayHandler::on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
-                                               Slice early) {
-  fetch_.accept_relay(head);
+                                               SharedBytes early) {
+  fetch_.accept_relay_response(head);
   fetch_.handler_.on_upgraded(head, std::move(stream), std::move(early));
 }
 
@@ -172,13 +172,13 @@ void ReroutingFetch::on_error(const Error& error) {
   stall_timer_.cancel();
   direct_error_ = error;
   direct_fault_ = direct_->info().fault;
-  if (direct_fault_ == PathFault::kNoConnection) {
+  if (direct_fault_ == NetworkPathFault::kNoConnection) {
     // One dead server says nothing about the path to the others. The probe tries them.
-    if (!direct_->info().has_untried) reachability_.note_fault(direct_fault_, now_ms());
-    scope_.use().group->probe();
+    if (!direct_->info().has_untried) reachability_.record_fault(direct_fault_, now_ms());
+    scope_.site_state().group->probe();
   }
   if (relay_) return direct_.reset();
-  if (direct_fault_ == PathFault::kNone) return handler_.on_error(error);
+  if (direct_fault_ == NetworkPathFault::kNone) return handler_.on_error(error);
   if (next_relay_ == 0 && start_relay()) {
     direct_.reset();
     return replay_body();
@@ -187,15 +187,15 @@ void ReroutingFetch::on_error(const Error& error) {
   handler_.on_error(error);
 }
 
-bool ReroutingFetch::may_repeat_relayed() const {
+bool ReroutingFetch::may_retry_relayed_request() const {
   if (!body_) return false;
   return relay_->is_unprocessed() ||
          (http::is_idempotent(request_.head().method) && scope_.site().origin_options.retries > 0);
 }
 
 // The edges of a region share their path to the origin.
-void ReroutingFetch::skip_region() {
-  const std::vector<OtherEdge>& edges = scope_.view->peers->table().edges();
+void ReroutingFetch::skip_relays_in_same_region() {
+  const std::vector<PeerEdge>& edges = scope_.view->peers->table().edges();
   const std::string& region = edges[relays_->steps[next_relay_ - 1].edge].region;
   while (next_relay_ < relays_->size && edges[relays_->steps[next_relay_].edge].region == region)
     ++next_relay_;
@@ -203,20 +203,20 @@ void ReroutingFetch::skip_region() {
 
 void ReroutingFetch::on_relay_error(const Error& error) {
   if (has_head_ || error.source == ErrorSource::kClient) return handler_.on_error(error);
-  if (relay_->refusal() == wire::HopRefusal::kUnreachable) {
+  if (relay_->refusal() == wire::PeerRefusalReason::kUnreachable) {
     is_unreachable_for_relay_ = true;
-    skip_region();
+    skip_relays_in_same_region();
   }
-  const bool may_repeat = may_repeat_relayed();
+  const bool may_repeat = may_retry_relayed_request();
   if (may_repeat && start_relay()) return replay_body();
-  scope_.context.sheet().add(stats::kReroutes, stats::RerouteEnd::kFailed);
-  if (is_unreachable_for_relay_) reachability_.note_relays_failed(now_ms());
+  scope_.context.counters().add(stats::kReroutes, stats::RerouteEnd::kFailed);
+  if (is_unreachable_for_relay_) reachability_.record_relay_failure(now_ms());
   if (direct_) return relay_.reset();
   // If the relays were of no use, the retry that they replaced takes place after all.
   const bool owes_retry = std::exchange(has_skipped_retry_, false) && !is_unreachable_for_relay_;
   if (may_repeat && (!has_tried_direct_ || owes_retry)) {
     http::RequestHead head;
-    start_direct(request_.to_origin(head, conditions_));
+    start_direct(request_.build_origin_request(head, conditions_));
     relay_.reset();
     return replay_body();
   }

@@ -19,8 +19,8 @@ namespace meridian::edge {
 class OriginRequest;
 
 // A request to the origin in a fleet of several regions. Takes the direct path, or goes through a relay (an
-// edge of another region) if the direct path fails or is known to be broken. See docs/internals/peer-protocol.md. The handler
-// sees one ordinary fetch. On one loop.
+// edge of another region) if the direct path fails or is known to be broken. See
+// docs/internals/peer-protocol.md. The handler sees one ordinary fetch. On one loop.
 class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHandler {
  public:
   // `direct` is what `request` has built with `conditions`. The constructor does not call the handler.
@@ -28,14 +28,16 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
                  std::string_view conditions, upstream::FetchHandler& handler);
 
   // From on_head() on: returns nullptr if the response came by the direct path.
-  const HopFetch::Answer* answer() const { return relay_ ? relay_->answer() : nullptr; }
+  const PeerFetch::PeerResponseInfo* relay_response() const {
+    return relay_ ? relay_->peer_response() : nullptr;
+  }
 
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
-  bool writable() const override { return active().writable(); }
-  void pause() override { active().pause(); }
-  void resume() override { active().resume(); }
-  const upstream::FetchInfo& info() const override { return active().info(); }
+  bool writable() const override { return active_fetch().writable(); }
+  void pause() override { active_fetch().pause(); }
+  void resume() override { active_fetch().resume(); }
+  const upstream::FetchInfo& info() const override { return active_fetch().info(); }
 
  private:
   // Receives the events of `relay_`.
@@ -44,11 +46,12 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
     explicit RelayHandler(ReroutingFetch& fetch) : fetch_(fetch) {}
     void on_informational(const http::ResponseHead& head) override { fetch_.on_informational(head); }
     void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-    void on_body(Slice bytes) override { fetch_.on_body(std::move(bytes)); }
+    void on_body(SharedBytes bytes) override { fetch_.on_body(std::move(bytes)); }
     void on_done(const http::FieldList& trailers) override { fetch_.on_done(trailers); }
     void on_error(const Error& error) override { fetch_.on_relay_error(error); }
     void on_request_writable() override { fetch_.on_request_writable(); }
-    void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) override;
+    void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                     SharedBytes early) override;
 
    private:
     ReroutingFetch& fetch_;
@@ -57,14 +60,15 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   // The events of `direct_`.
   void on_informational(const http::ResponseHead& head) override { handler_.on_informational(head); }
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override { handler_.on_body(std::move(bytes)); }
+  void on_body(SharedBytes bytes) override { handler_.on_body(std::move(bytes)); }
   void on_done(const http::FieldList& trailers) override { handler_.on_done(trailers); }
   void on_error(const Error& error) override;
   void on_request_writable() override;
-  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) override;
-  bool replaces_retry(const Error& error) override;
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                   SharedBytes early) override;
+  bool has_alternative_path(const Error& error) override;
 
-  upstream::Fetch& active() const { return direct_ ? *direct_ : *relay_; }
+  upstream::Fetch& active_fetch() const { return direct_ ? *direct_ : *relay_; }
   std::int64_t now_ms() const { return scope_.context.loop().now_ms(); }
   void start_direct(const upstream::Request& request);
   bool has_relay();
@@ -72,10 +76,10 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   void replay_body();
   void on_stalled();
   void on_relay_error(const Error& error);
-  bool may_repeat_relayed() const;
-  void skip_region();
-  void accept_direct();
-  void accept_relay(const http::ResponseHead& head);
+  bool may_retry_relayed_request() const;
+  void skip_relays_in_same_region();
+  void accept_direct_response();
+  void accept_relay_response(const http::ResponseHead& head);
 
   const FetchScope& scope_;
   OriginRequest& request_;
@@ -92,15 +96,15 @@ class ReroutingFetch final : public upstream::Fetch, private upstream::FetchHand
   std::optional<std::string> body_ = std::string();
   std::optional<std::string> trailers_;  // set when the body is complete
   std::optional<Error> direct_error_;
-  upstream::PathFault direct_fault_ = upstream::PathFault::kNone;
-  std::unique_ptr<HopRoute> relays_;  // nullptr until they are needed
+  upstream::NetworkPathFault direct_fault_ = upstream::NetworkPathFault::kNone;
+  std::unique_ptr<PeerRoute> relays_;  // nullptr until they are needed
   std::size_t next_relay_ = 0;
   std::int64_t relays_until_ms_ = 0;  // no further relay is asked after this time
   Timer stall_timer_;
   RelayHandler relay_handler_{*this};
   // At least one exists. Both run only while a stalled direct request is hedged.
   std::unique_ptr<upstream::Fetch> direct_;
-  std::unique_ptr<HopFetch> relay_;
+  std::unique_ptr<PeerFetch> relay_;
 };
 
 }  // namespace meridian::edge

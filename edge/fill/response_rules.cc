@@ -27,15 +27,15 @@ void add_plugin_tags(std::string_view value, TagList& to) {
 
 }  // namespace
 
-bool lies_in_request(http::NotStored reason) {
+bool is_caused_by_request(http::NotStoredReason reason) {
   switch (reason) {
-    case http::NotStored::kMethod:
-    case http::NotStored::kRequestBody:
-    case http::NotStored::kRequestNoStore:
-    case http::NotStored::kAuthorization:
-    case http::NotStored::kCookie:
-    case http::NotStored::kSuspectRequest:
-    case http::NotStored::kRequestRefused:
+    case http::NotStoredReason::kMethod:
+    case http::NotStoredReason::kRequestBody:
+    case http::NotStoredReason::kRequestNoStore:
+    case http::NotStoredReason::kAuthorization:
+    case http::NotStoredReason::kCookie:
+    case http::NotStoredReason::kSuspectRequest:
+    case http::NotStoredReason::kRequestRefused:
       return true;
     default:
       return false;
@@ -44,31 +44,32 @@ bool lies_in_request(http::NotStored reason) {
 
 // --- whether it is stored
 
-http::StoreDecision ResponseRules::decide(const http::ResponseHead& head, bool is_update) const {
+http::StoreDecision ResponseRules::decide_storage(const http::ResponseHead& head, bool is_update) const {
   const http::StoreInput input{request_.head(),       head,     request_.has_body(), scope_.context.now_s(),
                                request_.elapsed_ms(), is_update};
-  http::StoreDecision decision = http::decide_store(input, scope_.use().store_policy);
-  if (decision.store()) decision.reason = scope_.range_fault;
-  if (decision.store() && request_.is_pinned()) decision.reason = http::NotStored::kAuthorization;
-  if (scope_.peer != nullptr) apply_peer(decision);
+  http::StoreDecision decision = http::decide_storability(input, scope_.site_state().store_policy);
+  if (decision.is_storable()) decision.reason = scope_.range_fault;
+  if (decision.is_storable() && request_.uses_pinned_connection())
+    decision.reason = http::NotStoredReason::kAuthorization;
+  if (scope_.peer != nullptr) apply_peer_freshness(decision);
   return decision;
 }
 
 // Age and freshness are as the other edge says them: whoever asked the origin has applied the rules, and no
 // rule is applied a second time. What this edge's own rules find against storing still counts.
-void ResponseRules::apply_peer(http::StoreDecision& decision) const {
-  const wire::HopFill& fill = scope_.peer->fill;
+void ResponseRules::apply_peer_freshness(http::StoreDecision& decision) const {
+  const wire::PeerResponseHeader& fill = scope_.peer->fill;
   const auto delay_s =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(scope_.peer->delay_ms / 1000, 0, 86'400));
-  http::StoredTimes& times = decision.times;
+  http::StoredFreshness& times = decision.times;
   times.initial_age_s = fill.age_s > UINT32_MAX - delay_s ? UINT32_MAX : fill.age_s + delay_s;
   times.lifetime_s = fill.lifetime_s;
   times.stale_revalidate_s = fill.stale_revalidate_s;
   times.stale_error_s = fill.stale_error_s;
-  if (!fill.may_keep && decision.store()) decision.reason = http::NotStored::kSite;
+  if (!fill.may_store && decision.is_storable()) decision.reason = http::NotStoredReason::kSite;
 }
 
-bool ResponseRules::keeps_here(std::optional<std::uint64_t> length) const {
+bool ResponseRules::should_store_locally(std::optional<std::uint64_t> length) const {
   if (!scope_.is_hot_copy()) return true;
   const bool fits_ram = !length || *length <= scope_.context.store().max_object_bytes();
   return scope_.view->peers->table().config().hot_copy_s > 0 && fits_ram;
@@ -82,12 +83,12 @@ bool ResponseRules::may_slice(const http::ResponseHead& head) const {
   if (!range || !range->has_range || !range->complete_length) return false;
   const std::uint64_t length = *range->complete_length;
   const bool fits = policy.max_object_bytes == 0 || length <= policy.max_object_bytes;
-  return fits && length >= policy.slice_from_bytes && length <= kMostSlicedBytes;
+  return fits && length >= policy.slice_from_bytes && length <= kMaxSlicedBytes;
 }
 
 // They may have it as far as it is fresh now. What another edge gives that is stale is what may be served
 // while it is asked for again, and then to all.
-bool ResponseRules::may_share(const http::StoredTimes& times) const {
+bool ResponseRules::may_share(const http::StoredFreshness& times) const {
   if (times.has(http::kStoredNoCache)) return false;
   const std::int64_t ttl_s = times.ttl_at(scope_.context.now_s());
   if (ttl_s > 0) return true;
@@ -97,16 +98,16 @@ bool ResponseRules::may_share(const http::StoredTimes& times) const {
 
 // --- its fields
 
-std::string ResponseRules::vary_of(const http::FieldList& fields) const {
+std::string ResponseRules::canonical_vary(const http::FieldList& fields) const {
   std::string names;
-  http::parse_vary(fields, scope_.use().vary_policy, names);
+  http::parse_vary(fields, scope_.site_state().vary_policy, names);
   return names;
 }
 
 // The edge replaces, among others, the origin's id of the request: it would be the first asker's for all.
 void ResponseRules::append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
                                          std::string& lines) const {
-  const http::FieldNames& hidden = scope_.use().hidden_fields;
+  const http::FieldNames& hidden = scope_.site_state().hidden_fields;
   std::optional<http::FieldNames> both;
   if (!strip.empty()) {
     both = hidden;
@@ -120,12 +121,12 @@ void ResponseRules::append_client_fields(const http::ResponseHead& head, std::sp
 // A Location that names the origin is made to name the site, as the client knows it.
 void ResponseRules::rewrite_location(std::string& lines) const {
   http::FieldList fields;
-  http::parse_block(lines, fields);
+  http::parse_header_block(lines, fields);
   const http::Field* location = fields.find(http::FieldId::kLocation);
   if (location == nullptr) return;
-  const http::RequestHead head = request_.head_by_key();
+  const http::RequestHead head = request_.head_with_cache_key_host();
   for (const config::OriginConfig& origin : scope_.site().config.origins) {
-    const auto rest = http::behind_origin_name(location->value, origin.url, head.authority);
+    const auto rest = http::strip_origin_prefix(location->value, origin.url, head.authority);
     if (!rest) continue;
     std::string changed;
     for (const http::Field& field : fields) {
@@ -140,24 +141,26 @@ void ResponseRules::rewrite_location(std::string& lines) const {
 }
 
 // Each field of an update replaces what came in the same field before.
-EdgeFields ResponseRules::edge_fields_of(const http::FieldList& response,
-                                         const EdgeFieldsView& before) const {
-  EdgeFields to;
-  append_own_lines(response, to.lines);
+EdgeOnlyFields ResponseRules::extract_edge_fields(const http::FieldList& response,
+                                                  const EdgeOnlyFieldsView& before) const {
+  EdgeOnlyFields to;
+  append_edge_only_headers(response, to.lines);
   if (to.lines.empty()) to.lines = before.lines;
   TagList tags(scope_.site().config.cache.tags_max);
   if (scope_.peer != nullptr) {
-    to.vouched_seq = scope_.fill->began_seq();
-    if (response.has(http::FieldId::kMeridianTags) && !parse_tag_words(response, tags)) tags.set_more();
+    to.vouched_seq = scope_.fill->start_purge_seq();
+    if (response.has(http::FieldId::kMeridianTags) && !parse_tag_hash_header(response, tags))
+      tags.set_incomplete();
   } else {
     const bool has_plugin_tags = std::any_of(response.begin(), response.end(), is_plugin_tag_field);
     const bool replaces[] = {response.has(http::FieldId::kSurrogateKey) || has_plugin_tags,
                              response.has(http::FieldId::kCacheTag)};
     for (std::size_t i = 0; i < before.tags.size(); ++i) {
-      if (!replaces[static_cast<std::size_t>(field_of(before.tags[i]))]) tags.add_word(before.tags[i]);
+      if (!replaces[static_cast<std::size_t>(tag_source_header(before.tags[i]))])
+        tags.add_hash(before.tags[i]);
     }
     // Which of the two fields had more tags than are kept is not known.
-    if (before.tags.more()) tags.set_more();
+    if (before.tags.is_incomplete()) tags.set_incomplete();
     if (replaces[0] || replaces[1]) {
       for (const http::Field& field : response) {
         if (field.id == http::FieldId::kSurrogateKey) tags.add(TagField::kSurrogateKey, field.value);
@@ -166,37 +169,37 @@ EdgeFields ResponseRules::edge_fields_of(const http::FieldList& response,
       }
     }
   }
-  if (tags.has_overflown()) scope_.context.sheet().add(stats::kLimits, stats::Limit::kTags);
+  if (tags.has_overflowed()) scope_.context.counters().add(stats::kLimits, stats::Limit::kTags);
   to.tags = tags.view().bytes();
-  to.more_tags = tags.view().more();
+  to.more_tags = tags.view().is_incomplete();
   return to;
 }
 
 // What the update does not name stays as it was. The merged head is judged as if it had come as a whole (RFC
 // 9111 section 4.3.4).
-void ResponseRules::update(const Object& stale, const http::FieldList& stored,
-                           const http::ResponseHead& update, Updated& to) const {
+void ResponseRules::merge_headers(const Object& stale, const http::FieldList& stored,
+                                  const http::ResponseHead& update, MergedHead& to) const {
   std::string received;
   append_client_fields(update, {}, received);
   http::FieldList fields;
-  http::parse_block(received, fields);
+  http::parse_header_block(received, fields);
   http::merge_fields(stored, fields, {}, to.lines);
-  to.edge_fields = edge_fields_of(update.fields, edge_fields(stale));
+  to.edge_fields = extract_edge_fields(update.fields, parse_edge_only_fields(stale));
   to.head.status = stale.meta().status;
-  http::parse_block(to.lines, to.head.fields);
+  http::parse_header_block(to.lines, to.head.fields);
   if (update.fields.has(http::FieldId::kAge))
     to.head.fields.add(http::FieldId::kAge, update.fields.value(http::FieldId::kAge));
   http::FieldList own;
-  http::parse_block(to.edge_fields.lines, own);
+  http::parse_header_block(to.edge_fields.lines, own);
   for (const http::Field& field : own) to.head.fields.add(field.id, field.value);
-  to.decision = decide(to.head, true);
+  to.decision = decide_storage(to.head, true);
   if (to.decision.strip.empty()) return;
   // Fields that the merged directives forbid to store, whichever of the two brought them.
   std::string kept;
   http::merge_fields(stored, fields, to.decision.strip, kept);
   to.head.fields.clear();
   to.lines = std::move(kept);
-  http::parse_block(to.lines, to.head.fields);
+  http::parse_header_block(to.lines, to.head.fields);
 }
 
 }  // namespace meridian::edge

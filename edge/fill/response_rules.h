@@ -14,7 +14,7 @@
 namespace meridian::edge {
 
 // Whether a response was not stored because of the request that it answers, and not because of itself.
-bool lies_in_request(http::NotStored reason);
+bool is_caused_by_request(http::NotStoredReason reason);
 
 // Applies the rules of HTTP and the site's configuration to a response: whether it may be stored and for how
 // long, which fields clients get, and which fields only edges keep.
@@ -23,35 +23,35 @@ class ResponseRules {
   ResponseRules(const FetchScope& scope, const OriginRequest& request) : scope_(scope), request_(request) {}
 
   // `is_update`: the head is a stored one as a 304 or a HEAD has updated it.
-  http::StoreDecision decide(const http::ResponseHead& head, bool is_update = false) const;
+  http::StoreDecision decide_storage(const http::ResponseHead& head, bool is_update = false) const;
   // Whether this edge stores a storable response. The key's owner always does.
-  bool keeps_here(std::optional<std::uint64_t> length) const;
+  bool should_store_locally(std::optional<std::uint64_t> length) const;
   // Whether a 206 may begin an object that is held slice by slice.
   bool may_slice(const http::ResponseHead& head) const;
   // Whether requests that come while the fetch runs may have its answer.
-  bool may_share(const http::StoredTimes& times) const;
+  bool may_share(const http::StoredFreshness& times) const;
 
   // The names in Vary, canonical.
-  std::string vary_of(const http::FieldList& fields) const;
+  std::string canonical_vary(const http::FieldList& fields) const;
   // Fields for clients, but for those in `strip` and those that the edge replaces.
   void append_client_fields(const http::ResponseHead& head, std::span<const std::string> strip,
                             std::string& lines) const;
   // Fields for the edge alone. `before`: those of the stored response that this one updates.
-  EdgeFields edge_fields_of(const http::FieldList& response, const EdgeFieldsView& before) const;
+  EdgeOnlyFields extract_edge_fields(const http::FieldList& response, const EdgeOnlyFieldsView& before) const;
 
   // A stored response as a newer answer about the same representation changes it.
-  struct Updated {
-    std::string lines;        // for clients
-    EdgeFields edge_fields;   // for the edge alone
-    http::ResponseHead head;  // both, as the rules see them: views of the two, and of the update's Age
+  struct MergedHead {
+    std::string lines;           // for clients
+    EdgeOnlyFields edge_fields;  // for the edge alone
+    http::ResponseHead head;     // both, as the rules see them: views of the two, and of the update's Age
     http::StoreDecision decision;
   };
   // `stored`: the fields of `stale`, whole.
-  void update(const Object& stale, const http::FieldList& stored, const http::ResponseHead& update,
-              Updated& to) const;
+  void merge_headers(const Object& stale, const http::FieldList& stored, const http::ResponseHead& update,
+                     MergedHead& to) const;
 
  private:
-  void apply_peer(http::StoreDecision& decision) const;
+  void apply_peer_freshness(http::StoreDecision& decision) const;
   void rewrite_location(std::string& lines) const;
 
   const FetchScope& scope_;

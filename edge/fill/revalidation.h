@@ -20,34 +20,34 @@ class Revalidation {
 
   // A purge may have come since the response was looked up. If one has made it stale, tells the purges that
   // it is about to be renewed.
-  Judgement note_purges();
+  PurgeStatus record_purge_status();
   // The same. A response that a hard purge matches is not revalidated.
-  void check_purges();
+  void discard_if_purged();
   // Appends the stored response's validators, if they are sufficient.
   void append_validators(std::string& lines);
   // Whether validators were appended.
   bool is_conditional() const { return is_conditional_; }
 
-  struct Confirmed {
+  struct NotModifiedResult {
     Ref<const Object> object;  // with its new head; empty: the 304 confirms nothing that could be used
     bool shareable = false;    // requests that wait for the fetch may have it
     const char* refusal = "";  // why there is no object
   };
   // The origin has answered 304.
-  Confirmed confirm(const http::ResponseHead& head);
+  NotModifiedResult apply_not_modified(const http::ResponseHead& head);
   // The origin has answered a HEAD request.
-  void update_by_head(const http::ResponseHead& head);
+  void apply_head_response(const http::ResponseHead& head);
 
-  enum class SliceUse : std::uint8_t {
+  enum class SliceSharing : std::uint8_t {
     kForAll,
-    kForAsker,  // the slice answers its request and may not be stored
-    kNone,      // the response may not be stored any more, or is another variant now
+    kForRequester,  // the slice answers its request and may not be stored
+    kNone,          // the response may not be stored any more, or is another variant now
   };
   // The origin has sent a slice of the body. `stored`: the fields of the response, whole.
-  SliceUse update_by_slice(const http::ResponseHead& head, const http::FieldList& stored);
+  SliceSharing apply_slice_response(const http::ResponseHead& head, const http::FieldList& stored);
 
  private:
-  Ref<Object> renewed(const ObjectMeta& meta, std::string_view head) const;
+  Ref<Object> make_freshened_object(const ObjectMeta& meta, std::string_view head) const;
 
   FetchScope& scope_;
   const ResponseRules& rules_;

@@ -12,29 +12,29 @@ RunningFetches::RunningFetches(EventLoop& loop, std::function<void()> ended)
 void RunningFetches::clear() { fetches_.clear(); }
 
 void RunningFetches::add(std::unique_ptr<RunningFetch> fetch) {
-  fetch->place_ = fetches_.size();
+  fetch->index_ = fetches_.size();
   fetches_.push_back(std::move(fetch));
 }
 
-void RunningFetches::end(RunningFetch& fetch) {
-  const std::size_t place = fetch.place_;
+void RunningFetches::remove_finished(RunningFetch& fetch) {
+  const std::size_t place = fetch.index_;
   CHECK(place < fetches_.size() && fetches_[place].get() == &fetch);
   ended_.push_back(std::move(fetches_[place]));
   if (place + 1 != fetches_.size()) {
     fetches_[place] = std::move(fetches_.back());
-    fetches_[place]->place_ = place;
+    fetches_[place]->index_ = place;
   }
   fetches_.pop_back();
   if (ended_.size() > 1) return;
-  loop_.at_end_of_turn([this] {
+  loop_.at_end_of_iteration([this] {
     ended_.clear();
     on_ended_();
   });
 }
 
-std::uint64_t RunningFetches::least_began_seq() const {
+std::uint64_t RunningFetches::min_start_purge_seq() const {
   std::uint64_t least = UINT64_MAX;
-  for (const auto& fetch : fetches_) least = std::min(least, fetch->began_seq_);
+  for (const auto& fetch : fetches_) least = std::min(least, fetch->start_purge_seq_);
   return least;
 }
 

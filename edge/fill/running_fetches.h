@@ -15,15 +15,15 @@ namespace meridian::edge {
 class RunningFetch {
  public:
   // `began_seq`: see Fill::began_seq().
-  explicit RunningFetch(std::uint64_t began_seq) : began_seq_(began_seq) {}
+  explicit RunningFetch(std::uint64_t began_seq) : start_purge_seq_(began_seq) {}
   virtual ~RunningFetch() = default;
   RunningFetch(const RunningFetch&) = delete;
   RunningFetch& operator=(const RunningFetch&) = delete;
 
  private:
   friend class RunningFetches;
-  const std::uint64_t began_seq_;
-  std::size_t place_ = 0;  // among those that run
+  const std::uint64_t start_purge_seq_;
+  std::size_t index_ = 0;  // among those that run
 };
 
 // Owns the fetches that run on one loop. On that loop only.
@@ -35,15 +35,15 @@ class RunningFetches {
   RunningFetches& operator=(const RunningFetches&) = delete;
 
   template <class Fetch>
-  Fetch& run(std::unique_ptr<Fetch> fetch) {
+  Fetch& take_ownership(std::unique_ptr<Fetch> fetch) {
     Fetch& running = *fetch;
     add(std::move(fetch));
     return running;
   }
   // The fetch is over; it is destroyed at the end of the turn.
-  void end(RunningFetch& fetch);
+  void remove_finished(RunningFetch& fetch);
   // The least began_seq() of those that run; UINT64_MAX: there is none.
-  std::uint64_t least_began_seq() const;
+  std::uint64_t min_start_purge_seq() const;
   bool empty() const { return fetches_.empty(); }
   // Ends all at once; with the loop stopped.
   void clear();

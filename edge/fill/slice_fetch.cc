@@ -11,67 +11,70 @@
 namespace meridian::edge {
 
 SliceFetch::SliceFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
-                       FetchPlan&& plan, std::shared_ptr<Fill> fill, const Span& span, bool keep)
-    : RunningFetch(fill->began_seq()),
+                       FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool keep)
+    : RunningFetch(fill->start_purge_seq()),
       scope_(context, std::move(view), site_index, std::move(plan), std::move(fill)),
       span_(span),
-      keep_(keep),
+      may_store_(keep),
       request_(scope_),
       rules_(scope_, request_),
       revalidation_(scope_, rules_),
       memory_(scope_) {
-  context.board().produce(*scope_.fill, *this);
+  context.fill_dispatcher().set_producer(*scope_.fill, *this);
 }
 
-SliceFetch::~SliceFetch() { scope_.context.board().stop_producing(*scope_.fill); }
+SliceFetch::~SliceFetch() { scope_.context.fill_dispatcher().clear_producer(*scope_.fill); }
 
 void SliceFetch::start(ClientRequest&& request) {
-  request_.take_for_refresh(std::move(request));
+  request_.set_background_request(std::move(request));
   // Slices hold the plain body, and another edge would offer a compressed one.
-  if (scope_.site().compresses) request_.remove_kept_field(http::FieldId::kAcceptEncoding);
-  revalidation_.note_purges();
+  if (scope_.site().compresses) request_.remove_header(http::FieldId::kAcceptEncoding);
+  revalidation_.record_purge_status();
   std::string range;
-  append_range(range);
+  append_range_headers(range);
   fetch_ = request_.send(range, *this);
 }
 
-void SliceFetch::append_range(std::string& lines) const {
+void SliceFetch::append_range_headers(std::string& lines) const {
   http::FieldList stored;
   std::string text;
-  http::parse_block(whole_head(*scope_.plan.stale, scope_.context.name(), text), stored);
-  append_slice_request(rest(), strong_validator(stored, scope_.context.now_s()), lines);
+  http::parse_header_block(restore_full_head(*scope_.plan.stale, scope_.context.name(), text), stored);
+  append_slice_request(remaining_range(), strong_validator(stored, scope_.context.now_s()), lines);
 }
 
 // --- the answer
 
 void SliceFetch::on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool) {
-  scope_.peer = request_.peer_answer();
+  scope_.peer = request_.peer_response();
   if (scope_.peer == nullptr)
-    scope_.context.sheet().observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
-  Revalidation::SliceUse use = Revalidation::SliceUse::kForAll;
-  http::RangeCheck check;
-  const bool is_consistent =
-      check.check_head(head, http::RangeUnit::kBytes, length) == http::RangeCheck::Result::kConsistent;
-  const SliceAnswer answer = judge(is_consistent ? check.corrected(head) : head, length, use);
-  if (answer != SliceAnswer::kGood) return refuse(answer);
-  const bool is_for_all = use == Revalidation::SliceUse::kForAll;
+    scope_.context.counters().observe(stats::kOriginFirstByte, request_.elapsed_ms() * 1000);
+  Revalidation::SliceSharing use = Revalidation::SliceSharing::kForAll;
+  http::RangeResponseCheck check;
+  const bool is_consistent = check.check_head(head, http::RangeUnit::kBytes, length) ==
+                             http::RangeResponseCheck::Result::kConsistent;
+  const SliceResponseKind answer =
+      validate_response(is_consistent ? check.corrected_head(head) : head, length, use);
+  if (answer != SliceResponseKind::kGood) return reject_response(answer);
+  const bool is_for_all = use == Revalidation::SliceSharing::kForAll;
   if (!length)
-    unverified_ = Unverified{is_for_all};
-  else if (!headed_)  // a resumed fetch has published its head already
+    unverified_ = BufferedResponse{is_for_all};
+  else if (!is_head_published_)  // a resumed fetch has published its head already
     publish_head(is_for_all);
 }
 
-SliceAnswer SliceFetch::judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,
-                              Revalidation::SliceUse& use) {
+SliceResponseKind SliceFetch::validate_response(const http::ResponseHead& head,
+                                                std::optional<std::uint64_t> length,
+                                                Revalidation::SliceSharing& use) {
   const Object& object = *scope_.plan.stale;
   http::FieldList stored;
   std::string text;
-  http::parse_block(whole_head(object, scope_.context.name(), text), stored);
-  const SliceAnswer answer = judge_slice(head, rest(), stored, object.body_size(), scope_.context.now_s());
-  if (answer != SliceAnswer::kGood) return answer;
-  if (length && *length != rest().size()) return SliceAnswer::kNotSliced;
-  if (!headed_) use = revalidation_.update_by_slice(head, stored);
-  return use == Revalidation::SliceUse::kNone ? SliceAnswer::kChanged : SliceAnswer::kGood;
+  http::parse_header_block(restore_full_head(object, scope_.context.name(), text), stored);
+  const SliceResponseKind answer =
+      classify_slice_response(head, remaining_range(), stored, object.body_size(), scope_.context.now_s());
+  if (answer != SliceResponseKind::kGood) return answer;
+  if (length && *length != remaining_range().size()) return SliceResponseKind::kNotSliced;
+  if (!is_head_published_) use = revalidation_.apply_slice_response(head, stored);
+  return use == Revalidation::SliceSharing::kNone ? SliceResponseKind::kChanged : SliceResponseKind::kGood;
 }
 
 void SliceFetch::publish_head(bool for_all) {
@@ -80,36 +83,36 @@ void SliceFetch::publish_head(bool for_all) {
   head.status = 206;
   head.length = span_.size();
   head.meta = object->meta();
-  head.meta.fill_seq = scope_.age().fill_seq;
-  head.own.tags = scope_.edge_fields->tags;
-  head.own.more_tags = scope_.edge_fields->more_tags;
-  head.may_keep = for_all;
+  head.meta.fill_seq = scope_.purge_age().fill_seq;
+  head.edge_fields.tags = scope_.edge_fields->tags;
+  head.edge_fields.more_tags = scope_.edge_fields->more_tags;
+  head.is_cacheable = for_all;
   head.tier = scope_.tier();
-  head.stored = keep_ && for_all && !scope_.is_hot_copy() && scope_.still_valid();
+  head.stored = may_store_ && for_all && !scope_.is_hot_copy() && scope_.is_still_storable();
   const bool stored = head.stored;
   if (stored) {
-    scope_.context.sheet().change(stats::kFillsRunning, +1);
+    scope_.context.counters().change(stats::kFillsRunning, +1);
     const SliceGrid grid(object->body_size(), scope_.site().config.cache.slice_bytes,
-                         Store::large_of(*object).chunk_bytes);
+                         Store::ssd_object_of(*object).chunk_bytes);
     tee_.emplace(scope_.context.store(), object, grid, span_, head.meta,
-                 [this] { return scope_.still_valid(); });
+                 [this] { return scope_.is_still_storable(); });
   }
   const bool shareable = for_all && !scope_.plan.collapse_key.empty();
-  if (!shareable) scope_.close_to_askers();
-  headed_ = true;
+  if (!shareable) scope_.close_to_new_requests();
+  is_head_published_ = true;
   scope_.fill->publish_head(std::move(head), shareable, stored);
   if (!ended_) on_readers_changed();
 }
 
-void SliceFetch::on_body(Slice bytes) {
-  scope_.context.sheet().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
-                               bytes.size);
+void SliceFetch::on_body(SharedBytes bytes) {
+  scope_.context.counters().add_n(scope_.peer != nullptr ? stats::kPeerBytesIn : stats::kOriginBytesIn,
+                                  bytes.size);
   if (unverified_) {
     unverified_->bytes += bytes.size;
-    if (unverified_->bytes > rest().size()) return refuse(SliceAnswer::kNotSliced);
+    if (unverified_->bytes > remaining_range().size()) return reject_response(SliceResponseKind::kNotSliced);
     return unverified_->pieces.push_back(std::move(bytes));
   }
-  if (bytes.size > rest().size()) {
+  if (bytes.size > remaining_range().size()) {
     return on_error({ErrorCode::kInvalid, ErrorSource::kOrigin, false,
                      "the origin sent more than the range that was asked for"});
   }
@@ -122,18 +125,18 @@ void SliceFetch::on_body(Slice bytes) {
   }
 }
 
-void SliceFetch::append(Slice bytes) {
+void SliceFetch::append(SharedBytes bytes) {
   if (tee_) {
     tee_->append(bytes);
-    if (!memory_.add(bytes.size)) drop(http::NotStored::kFillsFull);
+    if (!memory_.add(bytes.size)) stop_storing(http::NotStoredReason::kFillsFull);
   }
   scope_.fill->append(std::move(bytes));
 }
 
-void SliceFetch::release_unverified() {
-  Unverified answer = *std::exchange(unverified_, std::nullopt);
-  if (!headed_) publish_head(answer.is_for_all);
-  for (Slice& piece : answer.pieces) {
+void SliceFetch::publish_buffered_body() {
+  BufferedResponse answer = *std::exchange(unverified_, std::nullopt);
+  if (!is_head_published_) publish_head(answer.is_for_all);
+  for (SharedBytes& piece : answer.pieces) {
     if (!ended_) append(std::move(piece));
   }
 }
@@ -141,10 +144,10 @@ void SliceFetch::release_unverified() {
 void SliceFetch::on_readers_changed() {
   if (ended_) return;
   // A part that is whole ends in a moment, and leaves a connection that can be used again.
-  const bool wanted = tee_ || !headed_ || rest().size() == 0;
+  const bool wanted = tee_ || !is_head_published_ || remaining_range().size() == 0;
   if (!wanted && scope_.fill->body().reader_count() == 0) {
-    scope_.context.sheet().add(stats::kFills, stats::FillEnd::kAbandoned);
-    scope_.close_to_askers();
+    scope_.context.counters().add(stats::kFills, stats::FillEnd::kAbandoned);
+    scope_.close_to_new_requests();
     scope_.fill->abandon();
     return end();
   }
@@ -157,89 +160,89 @@ void SliceFetch::on_readers_changed() {
 // --- how it ends
 
 void SliceFetch::on_done(const http::FieldList&) {
-  if (!ended_ && unverified_ && unverified_->bytes == rest().size()) release_unverified();
+  if (!ended_ && unverified_ && unverified_->bytes == remaining_range().size()) publish_buffered_body();
   if (ended_) return;
-  if (rest().size() > 0) {
+  if (remaining_range().size() > 0) {
     return on_error({ErrorCode::kClosed, ErrorSource::kOrigin, true,
                      "the origin closed the response before its announced end"});
   }
-  stats::Sheet& sheet = scope_.context.sheet();
-  const bool kept = tee_ && tee_->kept() > 0;
-  if (tee_) sheet.change(stats::kFillsRunning, -1);
+  stats::ThreadCounters& counters = scope_.context.counters();
+  const bool kept = tee_ && tee_->stored_slices() > 0;
+  if (tee_) counters.change(stats::kFillsRunning, -1);
   tee_.reset();
-  sheet.add(stats::kSliceFetches, kept ? stats::SliceEnd::kKept : stats::SliceEnd::kNotKept);
-  scope_.close_to_askers();
+  counters.add(stats::kSliceFetches, kept ? stats::SliceEnd::kKept : stats::SliceEnd::kNotKept);
+  scope_.close_to_new_requests();
   paused_ = false;  // nothing more comes
   scope_.fill->finish({});
   end();
 }
 
 void SliceFetch::on_error(const Error& error) {
-  if (ended_ || resume(error)) return;
-  scope_.context.sheet().add(stats::kSliceFetches, stats::SliceEnd::kFailed);
+  if (ended_ || try_resume(error)) return;
+  scope_.context.counters().add(stats::kSliceFetches, stats::SliceEnd::kFailed);
   fail(error);
 }
 
 // Readers do not notice: they wait for the next byte.
-bool SliceFetch::resume(const Error& error) {
+bool SliceFetch::try_resume(const Error& error) {
   const upstream::GroupOptions& options = scope_.site().origin_options;
   LoopContext& context = scope_.context;
-  const bool had_head = std::exchange(unverified_, std::nullopt).has_value() || headed_;
+  const bool had_head = std::exchange(unverified_, std::nullopt).has_value() || is_head_published_;
   if (!had_head || !error.retryable || resumes_ >= options.retries) return false;
-  if (!upstream::take_retry(*scope_.site().origins, context.loop().now_ms())) return false;
-  context.sheet().add(stats::kSliceResumes);
+  if (!upstream::try_consume_retry(*scope_.site().origins, context.loop().now_ms())) return false;
+  context.counters().add(stats::kSliceResumes);
   scope_.peer = nullptr;
   fetch_.reset();
   paused_ = false;
-  if (!resume_timer_) resume_timer_.emplace(context.loop(), [this] { ask_for_rest(); });
-  constexpr unsigned kMostDoublings = 10;
-  const auto most_ms =
-      static_cast<std::uint64_t>(options.retry_backoff_ms << std::min(resumes_++, kMostDoublings));
-  resume_timer_->arm(static_cast<std::int64_t>(context.random() % (most_ms + 1)));
+  if (!resume_timer_) resume_timer_.emplace(context.loop(), [this] { request_remaining_range(); });
+  constexpr unsigned kMaxDoublings = 10;
+  const auto max_ms =
+      static_cast<std::uint64_t>(options.retry_backoff_ms << std::min(resumes_++, kMaxDoublings));
+  resume_timer_->arm(static_cast<std::int64_t>(context.random() % (max_ms + 1)));
   return true;
 }
 
 // Of the origin itself, whoever was asked before.
-void SliceFetch::ask_for_rest() {
+void SliceFetch::request_remaining_range() {
   std::string range;
-  append_range(range);
+  append_range_headers(range);
   fetch_ = request_.send_to_origin(range, *this);
 }
 
 // Nothing is taken of a body that is not what was asked for.
-void SliceFetch::refuse(SliceAnswer answer) {
-  stats::Sheet& sheet = scope_.context.sheet();
-  if (answer == SliceAnswer::kFailed) {
-    sheet.add(stats::kSliceFetches, stats::SliceEnd::kFailed);
+void SliceFetch::reject_response(SliceResponseKind answer) {
+  stats::ThreadCounters& counters = scope_.context.counters();
+  if (answer == SliceResponseKind::kFailed) {
+    counters.add(stats::kSliceFetches, stats::SliceEnd::kFailed);
     return fail({ErrorCode::kNotFound, ErrorSource::kOrigin, false,
                  "the origin did not send the range that was asked for"});
   }
-  const bool changed = answer == SliceAnswer::kChanged;
-  sheet.add(stats::kSliceFetches, changed ? stats::SliceEnd::kChanged : stats::SliceEnd::kNotSliced);
-  scope_.context.store().drop_sliced(*scope_.plan.stale);
+  const bool changed = answer == SliceResponseKind::kChanged;
+  counters.add(stats::kSliceFetches, changed ? stats::SliceEnd::kChanged : stats::SliceEnd::kNotSliced);
+  scope_.context.store().remove_sliced_object(*scope_.plan.stale);
   fail({ErrorCode::kCancelled, ErrorSource::kOrigin, true,
         changed ? "the content changed at the origin while its ranges were being fetched"
                 : "the origin does not answer range requests for this content"});
 }
 
 void SliceFetch::fail(const Error& error) {
-  if (tee_) drop(http::NotStored::kBroken);
-  headed_ = true;
-  scope_.close_to_askers();
+  if (tee_) stop_storing(http::NotStoredReason::kBroken);
+  is_head_published_ = true;
+  scope_.close_to_new_requests();
   scope_.fill->publish_error(error);
   end();
 }
 
 // The part is not stored; its readers get it none the less.
-void SliceFetch::drop(http::NotStored reason) {
-  stats::Sheet& sheet = scope_.context.sheet();
+void SliceFetch::stop_storing(http::NotStoredReason reason) {
+  stats::ThreadCounters& counters = scope_.context.counters();
   tee_.reset();
-  sheet.change(stats::kFillsRunning, -1);
+  counters.change(stats::kFillsRunning, -1);
   scope_.count_not_stored(reason);
-  sheet.add(stats::kFills,
-            reason == http::NotStored::kBroken ? stats::FillEnd::kBroken : stats::FillEnd::kNotStored);
+  counters.add(stats::kFills, reason == http::NotStoredReason::kBroken ? stats::FillEnd::kBroken
+                                                                       : stats::FillEnd::kNotStored);
   memory_.release();
-  scope_.close_to_askers();
+  scope_.close_to_new_requests();
   scope_.fill->body().stop_retaining();
 }
 
@@ -248,7 +251,7 @@ void SliceFetch::end() {
   if (std::exchange(ended_, true)) return;
   memory_.release();
   fetch_.reset();
-  scope_.context.fetches().end(*this);
+  scope_.context.fetches().remove_finished(*this);
 }
 
 }  // namespace meridian::edge

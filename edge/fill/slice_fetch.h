@@ -27,7 +27,7 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
  public:
   // `plan.stale` is the stored response and `span` the part. `keep`: it may be stored.
   SliceFetch(LoopContext& context, std::shared_ptr<const SiteView> view, std::size_t site_index,
-             FetchPlan&& plan, std::shared_ptr<Fill> fill, const Span& span, bool keep);
+             FetchPlan&& plan, std::shared_ptr<Fill> fill, const ByteSpan& span, bool keep);
   ~SliceFetch() override;
 
   void start(ClientRequest&& request);
@@ -36,45 +36,45 @@ class SliceFetch final : public RunningFetch, public upstream::FetchHandler, pub
   // upstream::FetchHandler
   void on_informational(const http::ResponseHead&) override {}
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override;
+  void on_body(SharedBytes bytes) override;
   void on_done(const http::FieldList& trailers) override;
   void on_error(const Error& error) override;
   void on_request_writable() override {}
-  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, Slice) override {}
+  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
   // FillProducer
   void on_readers_changed() override;
 
   // The span that has not arrived yet.
-  Span rest() const { return {span_.begin + scope_.fill->body().size(), span_.end}; }
-  void append_range(std::string& lines) const;
-  SliceAnswer judge(const http::ResponseHead& head, std::optional<std::uint64_t> length,
-                    Revalidation::SliceUse& use);
+  ByteSpan remaining_range() const { return {span_.begin + scope_.fill->body().size(), span_.end}; }
+  void append_range_headers(std::string& lines) const;
+  SliceResponseKind validate_response(const http::ResponseHead& head, std::optional<std::uint64_t> length,
+                                      Revalidation::SliceSharing& use);
   void publish_head(bool for_all);
-  void append(Slice bytes);
-  void release_unverified();
-  void drop(http::NotStored reason);
-  bool resume(const Error& error);
-  void ask_for_rest();
-  void refuse(SliceAnswer answer);
+  void append(SharedBytes bytes);
+  void publish_buffered_body();
+  void stop_storing(http::NotStoredReason reason);
+  bool try_resume(const Error& error);
+  void request_remaining_range();
+  void reject_response(SliceResponseKind answer);
   void fail(const Error& error);
   void end();
 
   FetchScope scope_;
-  const Span span_;
-  const bool keep_;
+  const ByteSpan span_;
+  const bool may_store_;
   OriginRequest request_;
   const ResponseRules rules_;
   Revalidation revalidation_;
-  FillMemory memory_;
+  FillMemoryReservation memory_;
   std::optional<SliceTee> tee_;  // puts the part into the store; none: it is not stored
   // An answer without Content-Length is held here until its end proves that it has the requested size.
-  struct Unverified {
+  struct BufferedResponse {
     bool is_for_all = false;
-    std::vector<Slice> pieces = {};
+    std::vector<SharedBytes> pieces = {};
     std::uint64_t bytes = 0;
   };
-  std::optional<Unverified> unverified_;
-  bool headed_ = false;  // readers have the head
+  std::optional<BufferedResponse> unverified_;
+  bool is_head_published_ = false;  // readers have the head
   bool paused_ = false;
   bool ended_ = false;
   unsigned resumes_ = 0;

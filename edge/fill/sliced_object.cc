@@ -16,7 +16,7 @@ Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view 
   LoopContext& context = scope.context;
   const config::CachePolicyConfig& policy = scope.site().config.cache;
   const Ref<const Object> old = context.store().find(hash_of_key(key), key);
-  const auto valid = [&scope] { return scope.still_valid(); };
+  const auto valid = [&scope] { return scope.is_still_storable(); };
   http::FieldList stored;
   std::string text;
   std::string lines;
@@ -25,16 +25,16 @@ Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view 
   meta.flags = static_cast<std::uint16_t>(meta.flags & ~http::kStoredPartial);
   const bool is_same_kind = old && old->detached_body() != nullptr && old->body_size() == length &&
                             old->meta().status == 200 && old->meta().site == scope.site().id &&
-                            context.store().judge(*old).verdict != Judgement::kDead;
+                            context.store().check_purges(*old).status != PurgeStatus::kHardPurged;
   if (is_same_kind) {
-    http::parse_block(whole_head(*old, context.name(), text), stored);
+    http::parse_header_block(restore_full_head(*old, context.name(), text), stored);
     if (strong_validator(stored, context.now_s()) == strong_validator(fields, context.now_s())) {
       http::merge_fields(stored, fields, {}, lines);
       meta.fill_seq = std::min(meta.fill_seq, old->meta().fill_seq);
-      EdgeFields own = head.own;
-      join_edge_fields(edge_fields(*old), policy.tags_max, own);
-      const std::string packed = pack_head(lines, own, context.name(), meta);
-      Ref<const Object> fresh = old->with(meta, packed);
+      EdgeOnlyFields own = head.edge_fields;
+      merge_edge_only_fields(parse_edge_only_fields(*old), policy.tags_max, own);
+      const std::string packed = encode_stored_head(lines, own, context.name(), meta);
+      Ref<const Object> fresh = old->with_new_head(meta, packed);
       context.store().replace(*old, fresh, valid);
       return fresh;
     }
@@ -45,8 +45,8 @@ Ref<const Object> begin_sliced_object(const FetchScope& scope, std::string_view 
   for (const http::Field& field : fields) {
     if (field.id != http::FieldId::kContentRange) http::append_field(lines, field.name, field.value);
   }
-  const std::string packed = pack_head(lines, head.own, context.name(), meta);
-  return context.store().begin_sliced(key, meta, packed, length, policy.slice_bytes, old.get(), valid);
+  const std::string packed = encode_stored_head(lines, head.edge_fields, context.name(), meta);
+  return context.store().begin_sliced_object(key, meta, packed, length, policy.slice_bytes, old.get(), valid);
 }
 
 }  // namespace meridian::edge

@@ -11,12 +11,13 @@ namespace meridian::edge {
 // share of the memory for bodies on their way into the cache (FillMemory).
 class SlowReaderBudget {
  public:
-  enum class For : std::uint8_t {
+  enum class Audience : std::uint8_t {
     kAll,   // a reader that is too slow gets the rest from a fetch that such readers share
     kSlow,  // this is such a fetch: it drops few readers, and only stalled ones
   };
   // `total` counts the bytes of all such bodies. The budget is exhausted when it exceeds `max_bytes`.
-  SlowReaderBudget(std::atomic<std::uint64_t>& total, std::uint64_t max_bytes, For readers = For::kAll)
+  SlowReaderBudget(std::atomic<std::uint64_t>& total, std::uint64_t max_bytes,
+                   Audience readers = Audience::kAll)
       : total_(total), max_bytes_(max_bytes), readers_(readers) {}
   ~SlowReaderBudget() { total_.fetch_sub(held_bytes_, std::memory_order_relaxed); }
   SlowReaderBudget(const SlowReaderBudget&) = delete;
@@ -26,22 +27,22 @@ class SlowReaderBudget {
   static constexpr std::uint64_t kShare = 2;
 
   // Sets the memory that the body takes now.
-  void hold(std::uint64_t bytes) {
+  void set_held_bytes(std::uint64_t bytes) {
     total_.fetch_add(bytes - held_bytes_, std::memory_order_relaxed);
     held_bytes_ = bytes;
   }
   bool is_exhausted() const { return total_.load(std::memory_order_relaxed) > max_bytes_; }
-  bool is_for_slow() const { return readers_ == For::kSlow; }
+  bool serves_only_slow_readers() const { return readers_ == Audience::kSlow; }
   // Returns true if one more stalled reader may be dropped. Each dropped reader may cause another fetch.
   bool may_drop(std::size_t dropped, std::size_t joined) const {
     constexpr std::size_t kDroppedShare = 8;
-    return !is_for_slow() || dropped < std::max<std::size_t>(1, joined / kDroppedShare);
+    return !serves_only_slow_readers() || dropped < std::max<std::size_t>(1, joined / kDroppedShare);
   }
 
  private:
   std::atomic<std::uint64_t>& total_;
   const std::uint64_t max_bytes_;
-  const For readers_;
+  const Audience readers_;
   std::uint64_t held_bytes_ = 0;
 };
 

@@ -4,50 +4,51 @@
 
 namespace meridian::edge {
 
-bool SsdBody::append(Slice bytes) {
-  const SsdFill::Write written = ssd_->append(std::move(bytes));
-  if (written == SsdFill::Write::kFailed) return false;
-  if (!body_ && ssd_->large() != nullptr) body_ = DetachedBody::of(ssd_->large());
+bool SsdBodyWriter::append(SharedBytes bytes) {
+  const SsdFill::WriteResult written = ssd_->append(std::move(bytes));
+  if (written == SsdFill::WriteResult::kFailed) return false;
+  if (!body_ && ssd_->ssd_object() != nullptr) body_ = DetachedBody::create(ssd_->ssd_object());
   if (body_) scope_.fill->body().set_backing(body_, ssd_->readable_bytes());
-  if (written == SsdFill::Write::kFull) wait();
+  if (written == SsdFill::WriteResult::kFull) wait_for_disk();
   return true;
 }
 
-SsdFill::Write SsdBody::commit() {
-  const SsdFill::Write written = ssd_->commit([this] { return scope_.still_valid(); });
-  if (written == SsdFill::Write::kFull) wait();
+SsdFill::WriteResult SsdBodyWriter::commit() {
+  const SsdFill::WriteResult written = ssd_->commit([this] { return scope_.is_still_storable(); });
+  if (written == SsdFill::WriteResult::kFull) wait_for_disk();
   return written;
 }
 
-void SsdBody::wait() {
-  if (std::exchange(lags_, true)) return;
+void SsdBodyWriter::wait_for_disk() {
+  if (std::exchange(is_backlogged_, true)) return;
   EventLoop& loop = scope_.context.loop();
-  lags_since_ms_ = loop.now_ms();
-  if (!timer_) timer_.emplace(loop, [this] { look_at_disk(); });
-  timer_->arm(ssd_->patience_ms());
-  ssd_->when_room(loop, [this] {
-    lags_ = false;
+  backlogged_since_ms_ = loop.now_ms();
+  if (!timer_) timer_.emplace(loop, [this] { check_disk_progress(); });
+  timer_->arm(ssd_->stall_check_interval_ms());
+  ssd_->notify_when_writable(loop, [this] {
+    is_backlogged_ = false;
     if (!ssd_) return;
     timer_->cancel();
-    moved_(true);
+    on_wait_ended_(true);
   });
 }
 
 // A disk that moves, however slowly, is waited for. One that hangs is not: it would hold the connection to
 // the origin, and all who read, for as long as it likes.
-void SsdBody::look_at_disk() {
-  if (!lags_) return;
-  const std::int64_t waited_ms = scope_.context.loop().now_ms() - lags_since_ms_;
-  if (!ssd_->disk_hangs() && waited_ms < ssd_->most_patience_ms()) return timer_->arm(ssd_->patience_ms());
-  ssd_->give_up();
-  moved_(false);
+void SsdBodyWriter::check_disk_progress() {
+  if (!is_backlogged_) return;
+  const std::int64_t waited_ms = scope_.context.loop().now_ms() - backlogged_since_ms_;
+  if (!ssd_->is_disk_stalled() && waited_ms < ssd_->max_stall_ms())
+    return timer_->arm(ssd_->stall_check_interval_ms());
+  ssd_->abandon();
+  on_wait_ended_(false);
 }
 
-void SsdBody::close() {
+void SsdBodyWriter::close() {
   scope_.fill->body().set_backing({}, 0);
   body_.reset();
   ssd_.reset();
-  if (std::exchange(lags_, false)) timer_->cancel();
+  if (std::exchange(is_backlogged_, false)) timer_->cancel();
 }
 
 }  // namespace meridian::edge

@@ -15,40 +15,43 @@ namespace meridian::edge {
 
 // A body that is too large for RAM, on its way from the origin to SSD. Memory holds a window of it. Readers
 // that are slower than the window read from the disk, so that no reader waits for another one.
-class SsdBody {
+class SsdBodyWriter {
  public:
   // `moved` is called when a disk that lags has room again (true), or when it is waited for no longer
   // (false).
-  SsdBody(const FetchScope& scope, std::unique_ptr<SsdFill> ssd, std::function<void(bool)> moved)
-      : scope_(scope), ssd_(std::move(ssd)), moved_(std::move(moved)) {}
-  SsdBody(const SsdBody&) = delete;
-  SsdBody& operator=(const SsdBody&) = delete;
+  SsdBodyWriter(const FetchScope& scope, std::unique_ptr<SsdFill> ssd,
+                std::function<void(bool)> on_wait_ended)
+      : scope_(scope), ssd_(std::move(ssd)), on_wait_ended_(std::move(on_wait_ended)) {}
+  SsdBodyWriter(const SsdBodyWriter&) = delete;
+  SsdBodyWriter& operator=(const SsdBodyWriter&) = delete;
 
   // False: SSD does not take the body any more. An empty piece tries again what the disk had no room for.
-  bool append(Slice bytes);
+  bool append(SharedBytes bytes);
   // The body is whole. kFull: to be called again when the disk has moved.
-  SsdFill::Write commit();
+  SsdFill::WriteResult commit();
   // commit() has failed because of a purge or an invalidation.
-  bool is_overtaken() const { return ssd_->overtaken(); }
+  bool was_purged_meanwhile() const { return ssd_->was_superseded(); }
   // Makes the part received so far visible, although the rest will not come. Empty: not possible.
-  Ref<const DetachedBody> publish() { return body_ && ssd_->publish() ? body_ : Ref<const DetachedBody>(); }
+  Ref<const DetachedBody> publish_partial() {
+    return body_ && ssd_->publish() ? body_ : Ref<const DetachedBody>();
+  }
   // Drops the data that is not committed or published. Readers that have fallen behind have nothing left to
   // read from, and are cut.
   void close();
   bool is_open() const { return ssd_ != nullptr; }
   // The disk has no room yet: no more of the body should come.
-  bool lags() const { return lags_; }
+  bool is_backlogged() const { return is_backlogged_; }
 
  private:
-  void wait();
-  void look_at_disk();
+  void wait_for_disk();
+  void check_disk_progress();
 
   const FetchScope& scope_;
   std::unique_ptr<SsdFill> ssd_;
-  const std::function<void(bool)> moved_;
+  const std::function<void(bool)> on_wait_ended_;
   Ref<const DetachedBody> body_;  // where readers that fall behind find it; from the first chunk on
-  bool lags_ = false;
-  std::int64_t lags_since_ms_ = 0;
+  bool is_backlogged_ = false;
+  std::int64_t backlogged_since_ms_ = 0;
   std::optional<Timer> timer_;  // from the first lag on
 };
 

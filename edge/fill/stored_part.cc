@@ -12,30 +12,32 @@ namespace {
 
 // Appends the bytes from `begin` to `end` of the whole body, as far as `stored` has them from `at` on.
 void append_bytes(const Object& stored, std::uint64_t at, std::uint64_t begin, std::uint64_t end,
-                  std::vector<Slice>& to) {
+                  std::vector<SharedBytes>& to) {
   for (std::size_t i = 0; i < stored.piece_count(); ++i) {
-    const Slice piece = stored.piece(i);
+    const SharedBytes piece = stored.piece(i);
     const std::uint64_t from = std::max(begin, at);
     const std::uint64_t until = std::min(end, at + piece.size);
     if (from < until)
-      to.push_back(piece.sub(static_cast<std::size_t>(from - at), static_cast<std::size_t>(until - from)));
+      to.push_back(
+          piece.subrange(static_cast<std::size_t>(from - at), static_cast<std::size_t>(until - from)));
     at += piece.size;
   }
 }
 
 }  // namespace
 
-bool join_parts(const Object& old, const http::FieldList& fields, std::uint64_t most_bytes, Part& part) {
+bool merge_partial_bodies(const Object& old, const http::FieldList& fields, std::uint64_t max_bytes,
+                          PartialBody& part) {
   http::FieldList old_fields;
-  http::parse_block(lines_of(old.head()), old_fields);
+  http::parse_header_block(stored_header_lines(old.head()), old_fields);
   const auto was = http::parse_content_range(old_fields.value(http::FieldId::kContentRange));
-  if (!was || !http::may_combine(fields, old_fields)) return false;
+  if (!was || !http::may_combine_ranges(fields, old_fields)) return false;
   http::ByteRange& now = part.range.range;
   const bool touch = was->range.first <= now.last + 1 && now.first <= was->range.last + 1;
   const std::uint64_t first = std::min(now.first, was->range.first);
   const std::uint64_t last = std::max(now.last, was->range.last);
-  if (!touch || last - first > most_bytes) return false;
-  std::vector<Slice> joined;
+  if (!touch || last - first > max_bytes) return false;
+  std::vector<SharedBytes> joined;
   append_bytes(old, was->range.first, was->range.first, now.first, joined);
   joined.insert(joined.end(), part.body.begin(), part.body.end());
   append_bytes(old, was->range.first, now.last + 1, was->range.last + 1, joined);

@@ -5,12 +5,13 @@
 
 namespace meridian::edge {
 
-StreamedForm::~StreamedForm() {
+StreamingVariant::~StreamingVariant() {
   if (table_ != nullptr) table_->erase({fill_, coding_});
-  if (encoder_) pool_.give_back(coding_, std::move(encoder_));
+  if (encoder_) pool_.release(coding_, std::move(encoder_));
 }
 
-void StreamedForm::share(SharedForms& table, const Fill& fill, std::unique_ptr<SlowReaderBudget> budget) {
+void StreamingVariant::enable_sharing(SharedVariantMap& table, const Fill& fill,
+                                      std::unique_ptr<SlowReaderBudget> budget) {
   table_ = &table;
   fill_ = &fill;
   fill_memory_ = fill.weak_from_this();
@@ -18,26 +19,26 @@ void StreamedForm::share(SharedForms& table, const Fill& fill, std::unique_ptr<S
   table[{fill_, coding_}] = this;
 }
 
-StreamedForm::Piece StreamedForm::take(std::size_t number) {
+StreamingVariant::Piece StreamingVariant::read_piece(std::size_t number) {
   if (table_ != nullptr) return pieces_[number];
   Piece piece = std::move(pieces_.back());
   pieces_.pop_back();
   return piece;
 }
 
-void StreamedForm::make(std::string plain, bool is_last) {
-  CHECK(!is_making_ && encoder_);
-  is_making_ = true;
+void StreamingVariant::compress_next_piece(std::string plain, bool is_last) {
+  CHECK(!is_compressing_ && encoder_);
+  is_compressing_ = true;
   const std::size_t plain_bytes = plain.size();
   pool_.compress({encoder_, std::move(plain), made_ == 0, is_last}, weak_from_this(),
-                 [this, plain_bytes, is_last](std::optional<Slice> coded) {
-                   add({plain_bytes, std::move(coded), is_last});
+                 [this, plain_bytes, is_last](std::optional<SharedBytes> coded) {
+                   add_piece({plain_bytes, std::move(coded), is_last});
                  });
 }
 
-void StreamedForm::add(Piece piece) {
-  is_making_ = false;
-  if (piece.is_last || !piece.coded) pool_.give_back(coding_, std::exchange(encoder_, nullptr));
+void StreamingVariant::add_piece(Piece piece) {
+  is_compressing_ = false;
+  if (piece.is_last || !piece.coded) pool_.release(coding_, std::exchange(encoder_, nullptr));
   pieces_.push_back(std::move(piece));
   ++made_;
   for (const std::function<void()>& made : std::exchange(waiters_, {})) made();

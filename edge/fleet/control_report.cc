@@ -15,19 +15,20 @@ bool is_hit(stats::CacheResult result) {
 }
 
 template <class... L>
-std::uint64_t counted(const stats::Sheet& sheet, stats::Counter<stats::Labels<L...>> counter,
-                      std::type_identity_t<L>... labels) {
-  return sheet.cell(counter.first + stats::Labels<L...>::index(labels...));
+std::uint64_t counter_value(const stats::ThreadCounters& counters,
+                            stats::Counter<stats::Labels<L...>> counter, std::type_identity_t<L>... labels) {
+  return counters.cell(counter.first + stats::Labels<L...>::index(labels...));
 }
 
 template <class B>
-std::uint64_t observed(const stats::Sheet& sheet, stats::Histogram<B, stats::Labels<>> histogram) {
+std::uint64_t histogram_count(const stats::ThreadCounters& counters,
+                              stats::Histogram<B, stats::Labels<>> histogram) {
   std::uint64_t count = 0;
-  for (std::size_t i = 0; i <= B::kBounds.size(); ++i) count += sheet.cell(histogram.first + i);
+  for (std::size_t i = 0; i <= B::kBounds.size(); ++i) count += counters.cell(histogram.first + i);
   return count;
 }
 
-wire::FirstBytes first_bytes(const SiteSums& sums, stats::AnsweredFrom from) {
+wire::FirstByteHistogram first_bytes(const SiteCounterTotals& sums, stats::AnsweredFrom from) {
   using Bounds = stats::buckets::kSiteDuration;
   static_assert(std::equal(Bounds::kBounds.begin(), Bounds::kBounds.end(), wire::kFirstByteBoundsMs.begin(),
                            wire::kFirstByteBoundsMs.end(),
@@ -38,7 +39,7 @@ wire::FirstBytes first_bytes(const SiteSums& sums, stats::AnsweredFrom from) {
   return sums.first_byte[static_cast<std::size_t>(from)].counts;
 }
 
-wire::SiteCounts counts_of(const SiteSums& sums) {
+wire::SiteCounts counts_of(const SiteCounterTotals& sums) {
   wire::SiteCounts counts;
   for (std::size_t i = 0; i < sums.requests.size(); ++i) {
     counts.requests += sums.requests[i];
@@ -68,14 +69,15 @@ std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port) {
          (admin.public_address.empty() ? address.to_string() : admin.public_address);
 }
 
-void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to) {
+void add_request_totals(std::span<const stats::ThreadCounters* const> thread_counters,
+                        wire::EdgeStatusReport& to) {
   using Index = stats::Labels<stats::CacheResult, stats::StatusClass>;
-  for (const stats::Sheet* const sheet : sheets) {
+  for (const stats::ThreadCounters* const counters : thread_counters) {
     for (std::size_t i = 0; i < stats::LabelTraits<stats::CacheResult>::kCount; ++i) {
       const auto result = static_cast<stats::CacheResult>(i);
       for (std::size_t j = 0; j < stats::LabelTraits<stats::StatusClass>::kCount; ++j) {
         const auto status = static_cast<stats::StatusClass>(j);
-        const std::uint64_t count = sheet->cell(stats::kRequests.first + Index::index(result, status));
+        const std::uint64_t count = counters->cell(stats::kRequests.first + Index::index(result, status));
         to.requests += count;
         if (is_hit(result)) to.hits += count;
         if (status == stats::StatusClass::k5xx) to.errors += count;
@@ -84,9 +86,9 @@ void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to) {
   }
 }
 
-std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic) {
-  std::vector<ClientTraffic::Sums> sums;
-  for (const ClientTraffic& each : traffic) each.add_to(sums);
+std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSampler>& traffic) {
+  std::vector<ClientTrafficSampler::AreaTotals> sums;
+  for (const ClientTrafficSampler& each : traffic) each.add_totals_to(sums);
   std::vector<wire::AreaTraffic> areas;
   for (std::size_t i = 0; i < sums.size(); ++i) {
     if (sums[i].requests == 0 && sums[i].round_trips == 0) continue;
@@ -96,28 +98,29 @@ std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic
   return areas;
 }
 
-std::vector<wire::SiteTraffic> site_totals(const SeriesBook& book) {
+std::vector<wire::SiteTraffic> site_totals(const SiteSeriesRegistry& book) {
   std::vector<wire::SiteTraffic> totals;
-  for (const auto& series : book.current()) totals.push_back({series->name(), 0, counts_of(series->sums())});
+  for (const auto& series : book.current_series())
+    totals.push_back({series->name(), 0, counts_of(series->sum_counters())});
   return totals;
 }
 
-OriginCounts origin_counts(std::span<const stats::Sheet* const> sheets) {
+OriginCounts origin_counts(std::span<const stats::ThreadCounters* const> thread_counters) {
   OriginCounts counts;
-  for (const stats::Sheet* const sheet : sheets) {
-    counts.answers += observed(*sheet, stats::kOriginFirstByte);
-    counts.failures += counted(*sheet, stats::kErrorAnswers, stats::Side::kOrigin) +
-                       counted(*sheet, stats::kRevalidations, stats::Revalidation::kFailed) +
-                       counted(*sheet, stats::kRevalidations, stats::Revalidation::kServedStale);
+  for (const stats::ThreadCounters* const counters : thread_counters) {
+    counts.answers += histogram_count(*counters, stats::kOriginFirstByte);
+    counts.failures += counter_value(*counters, stats::kErrorAnswers, stats::Side::kOrigin) +
+                       counter_value(*counters, stats::kRevalidations, stats::Revalidation::kFailed) +
+                       counter_value(*counters, stats::kRevalidations, stats::Revalidation::kServedStale);
   }
   return counts;
 }
 
-std::uint64_t lost_requests(std::span<const stats::Sheet* const> sheets) {
+std::uint64_t failed_cross_region_requests(std::span<const stats::ThreadCounters* const> thread_counters) {
   std::uint64_t lost = 0;
-  for (const stats::Sheet* const sheet : sheets) {
+  for (const stats::ThreadCounters* const counters : thread_counters) {
     for (const stats::HopRole role : {stats::HopRole::kShield, stats::HopRole::kShieldPeer})
-      lost += counted(*sheet, stats::kHops, role, stats::HopEnd::kFailed);
+      lost += counter_value(*counters, stats::kHops, role, stats::HopEnd::kFailed);
   }
   return lost;
 }

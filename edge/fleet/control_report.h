@@ -21,22 +21,23 @@ const std::string& edge_name(const config::EdgeConfig& config);
 std::string metrics_url(const config::AdminConfig& admin, std::uint16_t port);
 
 // Adds the workers' totals of requests, hits and errors to a report. Any thread.
-void add_counts(std::span<const stats::Sheet* const> sheets, wire::Report& to);
+void add_request_totals(std::span<const stats::ThreadCounters* const> thread_counters,
+                        wire::EdgeStatusReport& to);
 
 // Returns the total client traffic of each area that has any. Any thread.
-std::vector<wire::AreaTraffic> areas_of(const std::deque<ClientTraffic>& traffic);
+std::vector<wire::AreaTraffic> traffic_by_area(const std::deque<ClientTrafficSampler>& traffic);
 
 // Returns the totals of each site that has its own metric series, and one entry for all other sites.
 // `span_ms` is 0. Any thread.
-std::vector<wire::SiteTraffic> site_totals(const SeriesBook& book);
+std::vector<wire::SiteTraffic> site_totals(const SiteSeriesRegistry& book);
 
 // The totals of answered and failed origin requests. Any thread.
 struct OriginCounts {
   std::uint64_t answers = 0;
   std::uint64_t failures = 0;
 };
-OriginCounts origin_counts(std::span<const stats::Sheet* const> sheets);
+OriginCounts origin_counts(std::span<const stats::ThreadCounters* const> thread_counters);
 // Returns the total of failed requests to edges of other regions. Any thread.
-std::uint64_t lost_requests(std::span<const stats::Sheet* const> sheets);
+std::uint64_t failed_cross_region_requests(std::span<const stats::ThreadCounters* const> thread_counters);
 
 }  // namespace meridian::edge

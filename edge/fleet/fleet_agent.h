@@ -25,16 +25,16 @@ class FleetAgent {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
   // Everything referenced here outlives the agent.
-  struct Parts {
+  struct Dependencies {
     PurgeIndex& purges;
     FleetSubscriptions& subscriptions;
-    LostRegions& lost_regions;
+    RegionOutageTracker& lost_regions;
     LiveQueryDispatcher& live_queries;
     std::shared_ptr<PeerCredentials> credentials;  // nullptr unless the edge joins a cluster
     // The sources of the reports, which are read on the control thread.
     const WorkerCounters& counters;
-    const SeriesBook& site_series;
-    const FleetSource& fleet_config;
+    const SiteSeriesRegistry& site_series;
+    const FleetConfigLoader& fleet_config;
     std::function<bool()> is_draining;
     std::string version;
     Say say;
@@ -42,7 +42,7 @@ class FleetAgent {
   // Replays the journal into the purge index, so call it before any stored response can be looked up.
   // `config` must have `control`. `is_upgrade` is true if the previous process still runs.
   [[nodiscard]] static Result<std::unique_ptr<FleetAgent>> open(const config::EdgeConfig& config,
-                                                                bool is_upgrade, const Parts& parts);
+                                                                bool is_upgrade, const Dependencies& deps);
   ~FleetAgent() { stop(); }
   FleetAgent(const FleetAgent&) = delete;
   FleetAgent& operator=(const FleetAgent&) = delete;
@@ -55,25 +55,26 @@ class FleetAgent {
 
   // Sets the edges of this region as the source of purges while the control plane is unreachable. `peers` may
   // be nullptr.
-  void use_peers(const PeerTable* peers);
+  void set_peers(const PeerTable* peers);
   // Starts, reconfigures or stops the probes of other regions.
   void configure_observer(const config::EdgeConfig& config);
   void set_admin_port(std::uint16_t port) { reports_.set_admin_port(port); }
   // Claims the PID file once this process is certain to serve.
-  void take_over() { pid_file_.claim(); }
+  void claim_pid_file() { pid_file_.claim(); }
 
   ControlThread& control() { return *control_; }
-  void report(stats::Scrape& to) const;
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
-  FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Parts& parts);
-  probe::ObserverThread::Parts observer_parts(const config::EdgeConfig& config, const Parts& parts);
-  void fill_report(wire::Report& report, const LinkStatus& link);
+  FleetAgent(const config::EdgeConfig& config, bool is_upgrade, const Dependencies& deps);
+  probe::ObserverThread::Dependencies observer_dependencies(const config::EdgeConfig& config,
+                                                            const Dependencies& deps);
+  void fill_report(wire::EdgeStatusReport& report, const ControlLinkStatus& link);
 
-  LostRegions& lost_regions_;
+  RegionOutageTracker& lost_regions_;
   PidFile pid_file_;
   probe::ObserverThread observer_;
-  RegionFollower observed_edges_;
+  ObservedEdgeTracker observed_edges_;
   ReportBuilder reports_;
   std::unique_ptr<ControlThread> control_;
 };

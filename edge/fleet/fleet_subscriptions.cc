@@ -11,11 +11,11 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
     : main_loop_(main_loop),
       callbacks_(std::move(callbacks)),
       config_follower_(edge_name(config), config.region,
-                       [this](std::shared_ptr<const FleetOverlay> overlay) {
+                       [this](std::shared_ptr<const FleetConfigOverlay> overlay) {
                          post([this, overlay = std::move(overlay)] { set_desired_config(overlay); });
                        }),
       map_([this] { post(callbacks_.on_steering); }),
-      news_(edge_name(config), config.region, [this] { post(callbacks_.on_news); }),
+      update_follower_(edge_name(config), config.region, [this] { post(callbacks_.on_fleet_update); }),
       drain_follower_([this](const std::set<std::string>& regions) {
         post([this, regions] {
           draining_regions_ = regions;
@@ -24,7 +24,7 @@ FleetSubscriptions::FleetSubscriptions(EventLoop& main_loop, const config::EdgeC
       }) {}
 
 std::vector<ControlSubscriber*> FleetSubscriptions::subscribers() {
-  return {&config_follower_, &map_, &health_, &news_, &drain_follower_};
+  return {&config_follower_, &map_, &health_, &update_follower_, &drain_follower_};
 }
 
 void FleetSubscriptions::post(std::function<void()> work) {
@@ -35,7 +35,7 @@ void FleetSubscriptions::post(std::function<void()> work) {
 
 // Replaying the journal, at the start or after an upgrade, delivers many versions at once. The callback is
 // deferred so that only the last one is applied.
-void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetOverlay> overlay) {
+void FleetSubscriptions::set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay) {
   desired_config_ = std::move(overlay);
   if (std::exchange(is_config_callback_pending_, true)) return;
   post([this] {

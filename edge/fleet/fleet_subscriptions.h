@@ -26,7 +26,7 @@ class FleetSubscriptions {
   struct Callbacks {
     std::function<void()> on_config;            // desired_config() has changed
     std::function<void()> on_steering;          // steered_regions() may have changed
-    std::function<void()> on_news;              // news() has changed
+    std::function<void()> on_fleet_update;      // news() has changed
     std::function<void()> on_draining_regions;  // draining_regions() has changed
     std::function<void()> on_credentials;       // the certificate for other edges was replaced
   };
@@ -41,29 +41,29 @@ class FleetSubscriptions {
 
   // The fleet configuration that the control plane has assigned to this edge. Returns nullptr if none has
   // arrived.
-  const std::shared_ptr<const FleetOverlay>& desired_config() const { return desired_config_; }
+  const std::shared_ptr<const FleetConfigOverlay>& desired_config() const { return desired_config_; }
   // Returns nullptr if there is no steering map.
   std::shared_ptr<const SteeredRegions> steered_regions() { return map_.regions(); }
   // Any thread may read the flag.
   const std::atomic<bool>& has_steering_map() const { return map_.has_map(); }
   // Any thread may read it.
   const FleetHealth& health() const { return health_; }
-  FleetNews news() const { return news_.news(); }
+  FleetAnnounceState fleet_update() const { return update_follower_.current_state(); }
   const std::set<std::string>& draining_regions() const { return draining_regions_; }
 
  private:
   void post(std::function<void()> work);
-  void set_desired_config(std::shared_ptr<const FleetOverlay> overlay);
+  void set_desired_config(std::shared_ptr<const FleetConfigOverlay> overlay);
 
   EventLoop& main_loop_;
   const Callbacks callbacks_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  FleetFollower config_follower_;
-  MapSight map_;
+  FleetConfigTracker config_follower_;
+  SteeringMapTracker map_;
   FleetHealth health_;
-  NewsFollower news_;
-  DrainedRegions drain_follower_;
-  std::shared_ptr<const FleetOverlay> desired_config_;
+  AnnounceStateTracker update_follower_;
+  RegionDrainTracker drain_follower_;
+  std::shared_ptr<const FleetConfigOverlay> desired_config_;
   bool is_config_callback_pending_ = false;
   std::set<std::string> draining_regions_;
 };

@@ -11,7 +11,7 @@
 
 namespace meridian::edge {
 
-ReportBuilder::ReportBuilder(const config::EdgeConfig& config, Process process, Sources sources)
+ReportBuilder::ReportBuilder(const config::EdgeConfig& config, ProcessInfo process, Sources sources)
     : name_(edge_name(config)),
       region_(config.region),
       admin_(config.admin),
@@ -19,7 +19,7 @@ ReportBuilder::ReportBuilder(const config::EdgeConfig& config, Process process, 
       process_(std::move(process)),
       sources_(std::move(sources)) {}
 
-void ReportBuilder::fill(wire::Report& report) {
+void ReportBuilder::populate(wire::EdgeStatusReport& report) {
   report.edge = name_;
   report.region = region_;
   report.version = process_.version;
@@ -27,13 +27,13 @@ void ReportBuilder::fill(wire::Report& report) {
   report.after_crash = process_.follows_crash;
   report.draining = sources_.is_draining();
   report.load_permille = measure_load();
-  const FleetStatus fleet = sources_.fleet_config.status();
+  const FleetConfigStatus fleet = sources_.fleet_config.status();
   report.config_version = fleet.version;
   report.config_hash = fleet.digest;
   report.refused = fleet.refused;
-  add_counts(sources_.counters.sheets(), report);
+  add_request_totals(sources_.counters.all_counters(), report);
   add_observations(report);
-  add_areas(report);
+  add_area_traffic(report);
   report.metrics = metrics_url(admin_, admin_port_.load(std::memory_order_relaxed));
 }
 
@@ -47,7 +47,7 @@ std::uint64_t ReportBuilder::measure_load() {
   const std::int64_t cpu_us = (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1'000'000 +
                               usage.ru_utime.tv_usec + usage.ru_stime.tv_usec;
   const std::int64_t available_us =
-      (now_us - measured_at_us_) * static_cast<std::int64_t>(sources_.counters.workers());
+      (now_us - measured_at_us_) * static_cast<std::int64_t>(sources_.counters.worker_count());
   if (measured_at_us_ != 0 && available_us > 0) {
     load_permille_ =
         static_cast<std::uint64_t>(std::min<std::int64_t>((cpu_us - cpu_us_) * 1000 / available_us, 1000));
@@ -57,24 +57,25 @@ std::uint64_t ReportBuilder::measure_load() {
   return load_permille_;
 }
 
-void ReportBuilder::add_observations(wire::Report& report) {
-  const std::optional<std::vector<probe::Observer::Seen>> seen = sources_.observer.seen();
+void ReportBuilder::add_observations(wire::EdgeStatusReport& report) {
+  const std::optional<std::vector<probe::RegionObserver::RegionStatus>> seen =
+      sources_.observer.region_statuses();
   if (!seen) return;
-  const OriginCounts counts = origin_counts(sources_.counters.sheets());
-  report.sight.emplace();
-  report.sight->regions = probe::observations(*seen);
-  report.sight->reaches_origin =
-      origin_sight_.take(system_clock().mono_ms(), counts.answers, counts.failures);
+  const OriginCounts counts = origin_counts(sources_.counters.all_counters());
+  report.health_view.emplace();
+  report.health_view->regions = probe::observations(*seen);
+  report.health_view->reaches_origin =
+      origin_reachability_.update(system_clock().mono_ms(), counts.answers, counts.failures);
 }
 
 // The traffic by area is large, so it is included only during every tenth report interval. Each node then
 // receives it about once.
-void ReportBuilder::add_areas(wire::Report& report) {
+void ReportBuilder::add_area_traffic(wire::EdgeStatusReport& report) {
   constexpr std::int64_t kIntervals = 10;
   if (!sources_.has_steering_map) return;
   const std::int64_t now_ms = system_clock().mono_ms();
   if (now_ms - areas_sent_ms_ >= kIntervals * interval_ms_) areas_sent_ms_ = now_ms;
-  if (now_ms - areas_sent_ms_ < interval_ms_) report.areas = areas_of(sources_.counters.traffic());
+  if (now_ms - areas_sent_ms_ < interval_ms_) report.areas = traffic_by_area(sources_.counters.traffic());
 }
 
 }  // namespace meridian::edge

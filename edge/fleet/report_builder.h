@@ -20,38 +20,38 @@ class ReportBuilder {
   // All sources are safe to read from the control thread, and outlive the builder.
   struct Sources {
     const WorkerCounters& counters;
-    const FleetSource& fleet_config;
+    const FleetConfigLoader& fleet_config;
     const probe::ObserverThread& observer;
     const std::atomic<bool>& has_steering_map;
     std::function<bool()> is_draining;
   };
   // The facts that stay the same for the life of the process.
-  struct Process {
+  struct ProcessInfo {
     std::string version;
     std::int64_t started_ms = 0;
     bool follows_crash = false;
   };
   // `config` must have `control`.
-  ReportBuilder(const config::EdgeConfig& config, Process process, Sources sources);
+  ReportBuilder(const config::EdgeConfig& config, ProcessInfo process, Sources sources);
 
   // Any thread. Later reports carry the URL of /metrics at this port.
   void set_admin_port(std::uint16_t port) { admin_port_.store(port, std::memory_order_relaxed); }
-  void fill(wire::Report& report);
+  void populate(wire::EdgeStatusReport& report);
 
  private:
   // The workers' CPU use since the previous measurement, in thousandths of one processor for each worker.
   std::uint64_t measure_load();
-  void add_observations(wire::Report& report);
-  void add_areas(wire::Report& report);
+  void add_observations(wire::EdgeStatusReport& report);
+  void add_area_traffic(wire::EdgeStatusReport& report);
 
   const std::string name_;
   const std::string region_;
   const config::AdminConfig admin_;
   const std::int64_t interval_ms_;
-  const Process process_;
+  const ProcessInfo process_;
   const Sources sources_;
   std::atomic<std::uint16_t> admin_port_{0};
-  OriginSight origin_sight_;
+  OriginReachability origin_reachability_;
   std::int64_t areas_sent_ms_ = 0;
   std::int64_t measured_at_us_ = 0;
   std::int64_t cpu_us_ = 0;  // at that time

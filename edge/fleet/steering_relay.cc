@@ -14,19 +14,19 @@ void SteeringRelay::update_redirects(const config::EdgeConfig& config) {
   std::shared_ptr<const SteeredRegions> regions = is_needed ? subscriptions_.steered_regions() : nullptr;
   if (regions == regions_) return;
   regions_ = std::move(regions);
-  workers_.use_regions(regions_);
+  workers_.set_steered_regions(regions_);
 }
 
 void SteeringRelay::update_prefetch(const SiteTable& sites, std::int64_t wall_ms) {
   const std::set<std::string>& draining = subscriptions_.draining_regions();
   const std::string& own_region = sites.config().region;
-  std::set<DrainedPlace> places;
+  std::set<DrainTarget> places;
   // A region that is draining itself receives no further clients.
   if (!draining.contains(own_region)) {
-    for (const std::string& region : draining) places.insert(DrainedPlace{region});
+    for (const std::string& region : draining) places.insert(DrainTarget{region});
     if (sites.peers()) {
-      for (const std::string& edge : sites.peers()->leaving(wall_ms))
-        places.insert(DrainedPlace{own_region, edge});
+      for (const std::string& edge : sites.peers()->draining_edges(wall_ms))
+        places.insert(DrainTarget{own_region, edge});
     }
   }
   workers_.prefetch_from(std::move(places));

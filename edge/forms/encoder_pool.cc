@@ -7,13 +7,13 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMostIdleEncoders = 8;  // of each coding
+constexpr std::size_t kMaxIdleEncoders = 8;  // of each coding
 
-std::optional<Slice> compress_piece(const EncoderPool::Work& work) {
+std::optional<SharedBytes> compress_piece(const EncoderPool::CompressJob& work) {
   std::string coded;
-  if ((work.is_first && !work.encoder->begin()) || !work.encoder->write(work.plain, work.is_last, coded))
+  if ((work.is_first && !work.encoder->begin_body()) || !work.encoder->write(work.plain, work.is_last, coded))
     return std::nullopt;
-  return Slice::copy_of(coded);
+  return SharedBytes::copy_of(coded);
 }
 
 }  // namespace
@@ -26,7 +26,7 @@ BlockingThread& EncoderPool::thread() {
   return *thread_;
 }
 
-EncoderPool::Encoder EncoderPool::take(coding::Coding coding, std::size_t most) {
+EncoderPool::Encoder EncoderPool::acquire(coding::Coding coding, std::size_t most) {
   if (in_use_ >= most) return nullptr;
   ++in_use_;
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
@@ -36,21 +36,21 @@ EncoderPool::Encoder EncoderPool::take(coding::Coding coding, std::size_t most) 
   return encoder;
 }
 
-void EncoderPool::give_back(coding::Coding coding, Encoder encoder) {
+void EncoderPool::release(coding::Coding coding, Encoder encoder) {
   --in_use_;
   std::vector<Encoder>& idle = idle_[static_cast<std::size_t>(coding)];
-  if (idle.size() < kMostIdleEncoders) return idle.push_back(std::move(encoder));
+  if (idle.size() < kMaxIdleEncoders) return idle.push_back(std::move(encoder));
   // Returning a megabyte to the kernel takes its time too.
-  thread().ask(
+  thread().submit_job(
       [encoder = std::move(encoder)]() mutable { return std::exchange(encoder, nullptr) != nullptr; },
       [](bool) {});
 }
 
-void EncoderPool::compress(Work work, const std::weak_ptr<void>& owner,
-                           std::function<void(std::optional<Slice>)> done) {
-  thread().ask(
+void EncoderPool::compress(CompressJob work, const std::weak_ptr<void>& owner,
+                           std::function<void(std::optional<SharedBytes>)> done) {
+  thread().submit_job(
       [work = std::move(work), owner] { return owner.expired() ? std::nullopt : compress_piece(work); },
-      [owner, done = std::move(done)](std::optional<Slice> coded) {
+      [owner, done = std::move(done)](std::optional<SharedBytes> coded) {
         if (const std::shared_ptr<void> held = owner.lock()) done(std::move(coded));
       });
 }

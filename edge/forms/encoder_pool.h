@@ -30,11 +30,11 @@ class EncoderPool {
 
   using Encoder = std::shared_ptr<coding::StreamEncoder>;
   // Returns nullptr if `most` encoders are in use.
-  Encoder take(coding::Coding coding, std::size_t most);
+  Encoder acquire(coding::Coding coding, std::size_t most);
   // The encoder may still be at work: the thread takes pieces in their order.
-  void give_back(coding::Coding coding, Encoder encoder);
+  void release(coding::Coding coding, Encoder encoder);
 
-  struct Work {
+  struct CompressJob {
     Encoder encoder;
     std::string plain;
     bool is_first = false;  // of its body
@@ -42,7 +42,8 @@ class EncoderPool {
   };
   // Compresses and flushes a piece, and calls `done` on the loop. The argument of `done` is empty if memory
   // is short. Both steps are left out once `owner` is gone.
-  void compress(Work work, const std::weak_ptr<void>& owner, std::function<void(std::optional<Slice>)> done);
+  void compress(CompressJob work, const std::weak_ptr<void>& owner,
+                std::function<void(std::optional<SharedBytes>)> done);
 
  private:
   BlockingThread& thread();

@@ -28,29 +28,31 @@ bool is_encoded(const http::FieldList& response) {
          (response.count(kId) > 1 || !http::equals_ignoring_case(response.value(kId), "identity"));
 }
 
-void FormHead::read(std::string_view block) {
+void VariantHeaders::parse(std::string_view block) {
   fields_.clear();
-  http::parse_block(block, fields_);
+  http::parse_header_block(block, fields_);
 }
 
-bool FormHead::is_compressible() const {
+bool VariantHeaders::is_compressible() const {
   if (is_encoded(fields_) || !coding::is_compressible_type(fields_.value(http::FieldId::kContentType)))
     return false;
   return std::none_of(fields_.begin(), fields_.end(), [](const http::Field& field) {
-    return field.id == http::FieldId::kCacheControl && http::list_has(field.value, "no-transform");
+    return field.id == http::FieldId::kCacheControl && http::list_contains(field.value, "no-transform");
   });
 }
 
-bool FormHead::varies_by(std::string_view name) const {
+bool VariantHeaders::varies_by(std::string_view name) const {
   return fields_.has(http::FieldId::kVary) &&
          std::any_of(fields_.begin(), fields_.end(), [name](const http::Field& field) {
-           return field.id == http::FieldId::kVary && http::list_has(field.value, name);
+           return field.id == http::FieldId::kVary && http::list_contains(field.value, name);
          });
 }
 
-bool FormHead::varies_by_person() const { return varies_by("Cookie") || varies_by("Authorization"); }
+bool VariantHeaders::varies_by_credentials() const {
+  return varies_by("Cookie") || varies_by("Authorization");
+}
 
-std::string_view FormHead::write(const Changes& changes) {
+std::string_view VariantHeaders::serialize(const Changes& changes) {
   const bool is_coded = changes.coding != coding::Coding::kPlain;
   lines_.clear();
   for (const http::Field& field : fields_) {
@@ -58,7 +60,7 @@ std::string_view FormHead::write(const Changes& changes) {
       continue;
     if (field.id == http::FieldId::kEtag && is_coded) {
       lines_.append(field.name).append(": ");
-      coding::append_form_tag(field.value, changes.coding, changes.mark, lines_);
+      coding::append_variant_etag(field.value, changes.coding, changes.mark, lines_);
       lines_.append("\r\n");
     } else {
       const bool is_known = field.id == http::FieldId::kEtag && !changes.known_tag.empty();
@@ -77,7 +79,7 @@ std::string_view FormHead::write(const Changes& changes) {
 }
 
 // In one line, because some caches read only the first.
-void FormHead::append_vary(const Changes& changes) {
+void VariantHeaders::append_vary(const Changes& changes) {
   lines_.append("Vary: ");
   const std::size_t begin = lines_.size();
   const auto add = [&](std::string_view names) {
@@ -103,14 +105,14 @@ void remove_accept_encoding(std::string& names) {
   names = std::move(others);
 }
 
-void append_plain_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                 http::FieldSet& without, std::string& lines) {
+void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                    http::FieldSet& without, std::string& lines) {
   // If-Range stays: a range of the plain form must not continue a compressed one.
   for (const http::FieldId id : {http::FieldId::kIfMatch, http::FieldId::kIfNoneMatch}) {
     if (!request.has(id) || without.has(id)) continue;
     std::string joined;
     lines.append(http::field_name(id)).append(": ");
-    coding::append_origin_tags(request.combined(id, joined), lines);
+    coding::append_origin_etags(request.combined_value(id, joined), lines);
     lines.append("\r\n");
     without.add(id);
   }

@@ -19,15 +19,15 @@ bool is_encoded(const http::FieldList& response);
 bool is_unrepeatable_encoding(const http::FieldList& response);
 
 // The header fields of a response, and those of its forms. Uses its memory again, so a hit allocates nothing.
-class FormHead {
+class VariantHeaders {
  public:
   // `block`, the response's field lines, must outlive the calls below.
-  void read(std::string_view block);
+  void parse(std::string_view block);
   const http::FieldList& fields() const { return fields_; }
   // Whether the fields allow compression and promise a gain.
   bool is_compressible() const;
   // Whether Vary names a field by which the origin knows its visitors.
-  bool varies_by_person() const;
+  bool varies_by_credentials() const;
 
   // How the fields of a form differ from those of the response.
   struct Changes {
@@ -39,7 +39,7 @@ class FormHead {
     std::optional<std::uint64_t> mark = {};  // of a stored form; see coding::append_form_tag()
   };
   // The field lines; valid until the next call.
-  std::string_view write(const Changes& changes);
+  std::string_view serialize(const Changes& changes);
 
  private:
   bool varies_by(std::string_view name) const;
@@ -55,7 +55,7 @@ void remove_accept_encoding(std::string& names);
 // Appends the fields that an origin gets in place of the client's where the edge compresses: it accepts the
 // plain form only, and the tags of forms become the origin's own. Adds the fields that these replace to
 // `without`, and leaves out those that are there already. An Accept-Encoding in the site's `own` stays.
-void append_plain_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
-                                 http::FieldSet& without, std::string& lines);
+void append_identity_request_fields(const http::FieldList& request, const config::HeaderValues::Value& own,
+                                    http::FieldSet& without, std::string& lines);
 
 }  // namespace meridian::edge

@@ -20,38 +20,40 @@ namespace meridian::edge {
 // The threads that make forms of stored responses for all workers. Orders for one response run one after the
 // other, so each form is made once. Orders with the best effort have a thread of their own, and delay no
 // others. Threads start with the first order. Thread-safe; must be destroyed before the loops that it calls.
-class FormMaker {
+class VariantEncoder {
  public:
-  FormMaker(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages)
+  VariantEncoder(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages)
       : ram_(ram), purges_(purges), pages_(std::move(pages)) {}
   // Drops the orders that wait.
-  ~FormMaker();
-  FormMaker(const FormMaker&) = delete;
-  FormMaker& operator=(const FormMaker&) = delete;
+  ~VariantEncoder();
+  VariantEncoder(const VariantEncoder&) = delete;
+  VariantEncoder& operator=(const VariantEncoder&) = delete;
 
   // Takes the result of FormWriter::make(), on the loop that gave the order.
   using Done = std::function<void(Ref<const Object>)>;
   // `done` may be empty. Returns false if the queue is full. An order for the plain form is always taken and
   // goes first, because its client accepts nothing else.
-  [[nodiscard]] bool order(FormOrder order, const config::EdgeConfig& config, EventLoop& loop, Done done);
-  void report(stats::Scrape& to) const;
+  [[nodiscard]] bool submit(EncodingJob order, const config::EdgeConfig& config, EventLoop& loop, Done done);
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   struct Job {
-    FormOrder order;
+    EncodingJob order;
     std::vector<std::pair<EventLoop*, Done>> waiters = {};
     bool is_running = false;
   };
   // The jobs and threads of one effort.
-  struct Lane {
+  struct JobQueue {
     std::list<Job> jobs;
     std::vector<std::thread> threads;
   };
-  Lane& lane_of(coding::Effort effort) REQUIRES(mutex_) { return lanes_[static_cast<std::size_t>(effort)]; }
-  void run(coding::Effort effort);
+  JobQueue& queue_for(coding::CompressionEffort effort) REQUIRES(mutex_) {
+    return queues_[static_cast<std::size_t>(effort)];
+  }
+  void run(coding::CompressionEffort effort);
   // Waits for a job and marks it as running. Returns nullptr when the threads end.
-  Job* take(coding::Effort effort);
-  void end(const Job& job, const Ref<const Object>& form);
+  Job* wait_for_job(coding::CompressionEffort effort);
+  void finish_job(const Job& job, const Ref<const Object>& form);
 
   RamTier& ram_;
   const PurgeIndex& purges_;
@@ -60,7 +62,7 @@ class FormMaker {
   // Guards the jobs. Held while the list of jobs is searched or a thread starts; a job runs outside.
   Mutex mutex_;
   std::array<CondVar, 2> changed_;  // by effort
-  std::array<Lane, 2> lanes_ GUARDED_BY(mutex_);
+  std::array<JobQueue, 2> queues_ GUARDED_BY(mutex_);
   bool is_ending_ GUARDED_BY(mutex_) = false;
 };
 

@@ -8,30 +8,30 @@ namespace meridian::edge {
 
 // Finds the forms that one worker sends often, in a table of fixed size. Forms that share a place take each
 // other's hits away, so a form counts as hot only if it is asked for more often than those others together.
-class HotForms {
+class HotVariantCounter {
  public:
   // Counts a hit of the form with this mark (BodyNote). Returns true at each `hot_after` hits.
   bool count_hit(std::uint64_t mark, std::uint64_t hot_after) {
-    if (places_.empty()) places_.resize(kPlaces);
-    Place& place = places_[mark % kPlaces];
+    if (slots_.empty()) slots_.resize(kSlots);
+    Slot& slot = slots_[mark % kSlots];
     const auto name = static_cast<std::uint32_t>(mark >> 32U);
-    if (place.hits > 0 && place.name != name) {
-      --place.hits;
+    if (slot.hits > 0 && slot.name != name) {
+      --slot.hits;
       return false;
     }
-    place.name = name;
-    if (++place.hits < hot_after) return false;
-    place.hits = 0;
+    slot.name = name;
+    if (++slot.hits < hot_after) return false;
+    slot.hits = 0;
     return true;
   }
 
  private:
-  static constexpr std::size_t kPlaces = 4096;
-  struct Place {
+  static constexpr std::size_t kSlots = 4096;
+  struct Slot {
     std::uint32_t name = 0;
     std::uint32_t hits = 0;
   };
-  std::vector<Place> places_;
+  std::vector<Slot> slots_;
 };
 
 }  // namespace meridian::edge

@@ -22,46 +22,48 @@
 namespace meridian::edge {
 
 // Which form of a body is meant.
-struct FormName {
+struct EncodedVariantId {
   coding::Coding coding = coding::Coding::kPlain;
   coding::Digest dictionary = {};  // of a delta; else all zero
-  bool operator==(const FormName&) const = default;
+  bool operator==(const EncodedVariantId&) const = default;
 };
 
 // The key of a form that the response does not hold itself. `body` is the digest in the response's note.
-void form_key(const Object& response, const coding::Digest& body, const FormName& name, std::string& to);
+void encoded_variant_key(const Object& response, const coding::Digest& body, const EncodedVariantId& name,
+                         std::string& to);
 
-struct FormOrder {
+struct EncodingJob {
   Ref<const Object> response;  // with its whole body in memory
-  FormName name;
-  coding::Effort effort = coding::Effort::kFast;
-  Ref<const Object> old_copy = {};  // for a delta: a response whose body may be the dictionary
+  EncodedVariantId name;
+  coding::CompressionEffort effort = coding::CompressionEffort::kFast;
+  Ref<const Object> dictionary_source = {};  // for a delta: a response whose body may be the dictionary
 };
 
 // Makes forms and stores them. Calls take too long for an event loop. On one thread.
-class FormWriter {
+class VariantWriter {
  public:
   // `pages` may be nullptr. `count` is called for each form that is encoded or decoded.
-  using Count = std::function<void(coding::Coding, coding::Effort)>;
-  FormWriter(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
+  using Count = std::function<void(coding::Coding, coding::CompressionEffort)>;
+  VariantWriter(RamTier& ram, const PurgeIndex& purges, std::shared_ptr<PageFile> pages, Count count)
       : ram_(ram), purges_(purges), pages_(std::move(pages)), count_(std::move(count)) {}
 
   // Returns an object with a body note, whose body is the form; the plain form if the body does not shrink.
   // Makes nothing that RAM has already. Empty: the old copy is not the dictionary, or a coder has failed.
-  Ref<const Object> make(const FormOrder& order);
+  Ref<const Object> create_variant(const EncodingJob& job);
 
  private:
-  std::optional<std::string> plain_body(const Object& response);
-  std::optional<std::string> encode(const FormOrder& order, const std::string& plain);
-  Ref<const Object> find(const FormOrder& order, const coding::Digest& body);
-  Ref<const Object> keep(const FormOrder& order, const BodyNote& note, std::vector<Slice> body);
-  std::vector<Slice> to_stored_body(std::string_view bytes) const;
+  std::optional<std::string> decoded_body(const Object& response);
+  std::optional<std::string> encode(const EncodingJob& job, const std::string& plain);
+  Ref<const Object> find_existing_variant(const EncodingJob& job, const coding::Digest& body);
+  Ref<const Object> store_variant(const EncodingJob& job, const BodyEncodingInfo& note,
+                                  std::vector<SharedBytes> body);
+  std::vector<SharedBytes> to_stored_body(std::string_view bytes) const;
 
   RamTier& ram_;
   const PurgeIndex& purges_;
   const std::shared_ptr<PageFile> pages_;
   const Count count_;
-  coding::Coder coder_;
+  coding::BodyCodec coder_;
 };
 
 }  // namespace meridian::edge

@@ -16,7 +16,7 @@ void answer_probe(http::Exchange& exchange, const wire::EdgeCondition& condition
   start.has_length = true;
   start.length = kBody.size();
   exchange.send_head(start);
-  if (exchange.request().method != http::Method::kHead) exchange.send_body(Slice::copy_of(kBody));
+  if (exchange.request().method != http::Method::kHead) exchange.send_body(SharedBytes::copy_of(kBody));
   exchange.finish();
 }
 

@@ -8,7 +8,7 @@ namespace meridian::edge {
 
 // Returns true for the request of an observer.
 inline bool is_probe(const http::RequestHead& request) {
-  return request.authority == probe::kObservedHost &&
+  return request.authority == probe::kHealthProbeHost &&
          (request.method == http::Method::kGet || request.method == http::Method::kHead);
 }
 

@@ -12,7 +12,7 @@ std::shared_ptr<const FleetState> FleetHealth::state() const {
   return state_;
 }
 
-void FleetHealth::on_members(std::uint64_t, const Members& members, bool) {
+void FleetHealth::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
   edges_.clear();
   verdicts_.clear();
   draining_ = steering::DrainingRegions();
@@ -22,16 +22,16 @@ void FleetHealth::on_members(std::uint64_t, const Members& members, bool) {
                                   : name == "drains"   ? wire::kRegionDrainKind
                                                        : "";
     if (kind.empty()) continue;
-    const Result<wire::Json> json = wire::Json::parse(text, member_limits());
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
     if (!json) continue;
     for (const wire::Json& record : json->items()) apply(kind, record);
   }
   publish();
 }
 
-void FleetHealth::on_change(const wire::Event& delta) {
+void FleetHealth::on_delta(const wire::Event& delta) {
   if (delta.kind != "edge" && delta.kind != "verdict" && delta.kind != wire::kRegionDrainKind) return;
-  const Result<wire::Json> json = wire::Json::parse(delta.body, member_limits());
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
   apply(delta.kind, *json);
   publish();
@@ -39,14 +39,14 @@ void FleetHealth::on_change(const wire::Event& delta) {
 
 void FleetHealth::apply(std::string_view kind, const wire::Json& record) {
   if (kind == "edge") {
-    const wire::FollowedEdge edge = wire::read_followed_edge(record);
-    draining_.take(edge);
+    const wire::EdgeRecordView edge = wire::parse_edge_record_view(record);
+    draining_.apply_edge_update(edge);
     if (edge.is_removed)
       edges_.erase(edge.name);
     else
       edges_.insert_or_assign(edge.name, edge);
   } else if (kind == wire::kRegionDrainKind) {
-    draining_.take_drain(record);
+    draining_.apply_drain_record(record);
   } else if (const Result<wire::Verdict> verdict = wire::parse_verdict(record)) {
     verdicts_.insert_or_assign(verdict->region, *verdict);
   }

@@ -32,14 +32,14 @@ class FleetHealth final : public ControlSubscriber {
   // Never nullptr.
   std::shared_ptr<const FleetState> state() const EXCLUDES(mutex_);
 
-  void on_members(std::uint64_t seq, const Members& members, bool is_other_history) override;
-  void on_change(const wire::Event& delta) override;
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::Event& delta) override;
 
  private:
   void apply(std::string_view kind, const wire::Json& record);
   void publish() EXCLUDES(mutex_);
 
-  std::map<std::string, wire::FollowedEdge> edges_;
+  std::map<std::string, wire::EdgeRecordView> edges_;
   std::map<std::string, wire::Verdict> verdicts_;
   steering::DrainingRegions draining_;
   // Guards the pointer. Held only to copy or replace it.

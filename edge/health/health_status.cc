@@ -10,7 +10,8 @@ namespace {
 
 bool may_serve_site(const config::SiteConfig* site, std::string_view region, geo::Country country) {
   if (site == nullptr || !site->serve_from) return true;
-  return steering::Fence{site->serve_from->regions, site->serve_from->countries}.allows(region, country);
+  return steering::RegionConstraint{site->serve_from->regions, site->serve_from->countries}.allows(region,
+                                                                                                   country);
 }
 
 // The addresses that observers probe, and that faults therefore name.
@@ -50,15 +51,15 @@ HealthStatus status_of_region(const config::EdgeConfig& config, const FleetState
   if (region.verdict.state == wire::RegionState::kDead) return HealthStatus::kRegionDead;
   if (region.verdict.state == wire::RegionState::kIll) return HealthStatus::kRegionIll;
   std::vector<std::string> hosts = probed_hosts(config, name, region);
-  const auto asked =
-      std::find_first_of(query.asked_at.begin(), query.asked_at.end(), hosts.begin(), hosts.end());
-  if (name == config.region && asked != query.asked_at.end()) hosts = {*asked};
+  const auto asked = std::find_first_of(query.checked_addresses.begin(), query.checked_addresses.end(),
+                                        hosts.begin(), hosts.end());
+  if (name == config.region && asked != query.checked_addresses.end()) hosts = {*asked};
   return status_of_hosts(hosts, region.verdict, query.site);
 }
 
 }  // namespace
 
-std::string_view reason_for(HealthStatus status) {
+std::string_view health_status_text(HealthStatus status) {
   switch (status) {
     case HealthStatus::kServing:
       return "ok";
@@ -100,7 +101,7 @@ HealthStatus health_status(const config::EdgeConfig& config, const FleetState& f
   if (status == HealthStatus::kServing) return status;
   // Fail open unless the clients have somewhere to go. That may be another address of this region.
   HealthQuery anywhere = query;
-  anywhere.asked_at.clear();
+  anywhere.checked_addresses.clear();
   for (const auto& [region, country] : config.fleet_regions) {
     if (may_serve_site(query.site, region, country) &&
         status_of_region(config, fleet, region, anywhere) == HealthStatus::kServing)

@@ -25,13 +25,13 @@ enum class HealthStatus : std::uint8_t {
 };
 inline bool is_healthy(HealthStatus status) { return status <= HealthStatus::kLastResort; }
 // The text is public, so it names no region, edge or address.
-std::string_view reason_for(HealthStatus status);
+std::string_view health_status_text(HealthStatus status);
 
 struct HealthQuery {
   const config::SiteConfig* site = nullptr;  // nullptr: the region as a whole
   bool is_edge_only = false;                 // the state of the region is ignored
   // Candidates for the address that the checker used: the Host header and the local address.
-  std::vector<std::string> asked_at = {};
+  std::vector<std::string> checked_addresses = {};
   bool is_stopping = false;
   bool are_verdicts_stale = false;
 };

@@ -15,7 +15,7 @@ namespace {
 constexpr std::int64_t kStaleVerdictMs = 60'000;
 
 bool are_verdicts_stale(const ControlThread* control) {
-  if (control == nullptr || control->is_following()) return false;
+  if (control == nullptr || control->is_caught_up()) return false;
   const std::int64_t silent_ms = control->status().silent_ms;
   return silent_ms < 0 || silent_ms > kStaleVerdictMs;
 }
@@ -34,7 +34,7 @@ void send_health_answer(http::Exchange& exchange, int status, std::string_view r
   start.has_length = true;
   start.length = body.size();
   exchange.send_head(start);
-  if (exchange.request().method != http::Method::kHead) exchange.send_body(Slice::copy_of(body));
+  if (exchange.request().method != http::Method::kHead) exchange.send_body(SharedBytes::copy_of(body));
   exchange.finish();
 }
 
@@ -47,7 +47,7 @@ void answer_health_url(http::Exchange& exchange, const HealthSources& sources) {
   const std::string_view below = rest.substr(0, mark);
   HealthQuery query{
       .is_edge_only = mark != std::string_view::npos && asks_for_edge_only(rest.substr(mark + 1)),
-      .asked_at = {std::string(host_of_url(request.authority)), exchange.local().ip()},
+      .checked_addresses = {std::string(host_of_url(request.authority)), exchange.local().ip()},
       .is_stopping = sources.is_stopping,
       .are_verdicts_stale = are_verdicts_stale(sources.control)};
   if (below.size() > 1 && !sources.config.sites.empty()) {
@@ -56,7 +56,7 @@ void answer_health_url(http::Exchange& exchange, const HealthSources& sources) {
   }
   const auto fleet = sources.fleet != nullptr ? sources.fleet->state() : std::make_shared<const FleetState>();
   const HealthStatus status = health_status(sources.config, *fleet, query);
-  send_health_answer(exchange, is_healthy(status) ? 200 : 503, reason_for(status));
+  send_health_answer(exchange, is_healthy(status) ? 200 : 503, health_status_text(status));
 }
 
 }  // namespace meridian::edge

@@ -13,6 +13,7 @@ namespace meridian::edge {
 // Returns nullopt if the fleet's document has no `health`.
 std::optional<probe::ObserverThread::Settings> observer_settings(const config::EdgeConfig& config);
 
-void report_seen(const std::vector<probe::Observer::Seen>& seen, stats::Scrape& to);
+void report_probe_metrics(const std::vector<probe::RegionObserver::RegionStatus>& seen,
+                          stats::MetricSink& to);
 
 }  // namespace meridian::edge

@@ -2,23 +2,23 @@
 
 namespace meridian::edge {
 
-void RegionFollower::on_members(std::uint64_t, const Members& members, bool) {
+void ObservedEdgeTracker::on_snapshot(std::uint64_t, const SnapshotSections& members, bool) {
   edges_.clear();
   for (const auto& [name, text] : members) {
     if (name != "edges") continue;
-    const Result<wire::Json> json = wire::Json::parse(text, member_limits());
+    const Result<wire::Json> json = wire::Json::parse(text, snapshot_json_limits());
     for (std::size_t i = 0; json && i < json->items().size(); ++i)
-      edges_.take(wire::read_followed_edge(json->items()[i]));
+      edges_.apply_edge_update(wire::parse_edge_record_view(json->items()[i]));
   }
-  changed_(edges_.all());
+  changed_(edges_.participating_edges());
 }
 
-void RegionFollower::on_change(const wire::Event& delta) {
+void ObservedEdgeTracker::on_delta(const wire::Event& delta) {
   if (delta.kind != "edge") return;
-  const Result<wire::Json> json = wire::Json::parse(delta.body, member_limits());
+  const Result<wire::Json> json = wire::Json::parse(delta.body, snapshot_json_limits());
   if (!json) return;
-  edges_.take(wire::read_followed_edge(*json));
-  changed_(edges_.all());
+  edges_.apply_edge_update(wire::parse_edge_record_view(*json));
+  changed_(edges_.participating_edges());
 }
 
 }  // namespace meridian::edge

@@ -10,13 +10,13 @@
 namespace meridian::edge {
 
 // Follows at the control plane which edges take part in observing. On the thread of the control state.
-class RegionFollower final : public ControlSubscriber {
+class ObservedEdgeTracker final : public ControlSubscriber {
  public:
   using Changed = std::function<void(std::vector<probe::ObservedEdge>)>;
-  explicit RegionFollower(Changed changed) : changed_(std::move(changed)) {}
+  explicit ObservedEdgeTracker(Changed changed) : changed_(std::move(changed)) {}
 
-  void on_members(std::uint64_t seq, const Members& members, bool is_other_history) override;
-  void on_change(const wire::Event& delta) override;
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::Event& delta) override;
 
  private:
   const Changed changed_;

@@ -4,29 +4,32 @@
 
 namespace meridian::edge::limits {
 
-bool CountInbox::take(http::Exchange& exchange) {
+bool RateCountReceiver::try_handle(http::Exchange& exchange) {
   const http::RequestHead& request = exchange.request();
-  if (request.method != http::Method::kPost || request.path != wire::LimitCounts::kPath) return false;
-  std::optional<wire::HopAsk> hop = wire::parse_hop_ask(request.fields.value(http::FieldId::kMeridianHop));
+  if (request.method != http::Method::kPost || request.path != wire::RateLimitUsageMessage::kPath)
+    return false;
+  std::optional<wire::PeerRequestHeader> hop =
+      wire::parse_peer_request_header(request.fields.value(http::FieldId::kMeridianHop));
   // What an edge passes on for a client has that client's scheme.
   if (!hop || !hop->scheme.empty() || !exchange.has_request_body()) return false;
-  letters_.emplace_back(*this, exchange, std::move(hop->edge)).read();
+  messages_.emplace_back(*this, exchange, std::move(hop->edge)).start_reading();
   return true;
 }
 
-void CountInbox::Letter::read() {
+void RateCountReceiver::IncomingMessage::start_reading() {
   exchange_.set_handler(this);
   exchange_.read_body();
 }
 
-void CountInbox::Letter::on_request_body(std::string_view bytes, bool last, const http::FieldList&) {
-  if (text_.size() + bytes.size() > wire::LimitCounts::kMostBytes) return answer(413);
+void RateCountReceiver::IncomingMessage::on_request_body(std::string_view bytes, bool last,
+                                                         const http::FieldList&) {
+  if (text_.size() + bytes.size() > wire::RateLimitUsageMessage::kMaxBytes) return respond(413);
   text_.append(bytes);
   if (!last) return exchange_.read_body();
-  answer(inbox_.counts_.receive(edge_, text_, exchange_.loop().now_ms()));
+  respond(inbox_.counts_.receive_counts(edge_, text_, exchange_.loop().now_ms()));
 }
 
-void CountInbox::Letter::answer(int status) {
+void RateCountReceiver::IncomingMessage::respond(int status) {
   http::ResponseStart start;
   start.status = status;
   start.has_length = status != 204;
@@ -34,8 +37,8 @@ void CountInbox::Letter::answer(int status) {
   exchange_.finish();
 }
 
-void CountInbox::Letter::on_closed(bool) {
-  inbox_.letters_.remove_if([self = this](const Letter& letter) { return &letter == self; });
+void RateCountReceiver::IncomingMessage::on_closed(bool) {
+  inbox_.messages_.remove_if([self = this](const IncomingMessage& message) { return &message == self; });
 }
 
 }  // namespace meridian::edge::limits

@@ -10,34 +10,34 @@ namespace meridian::edge::limits {
 
 // Reads the messages in which other edges tell their counts. These are not requests to a site: they are
 // neither logged nor counted, and never refused for overload. One per worker; outlives its connections.
-class CountInbox {
+class RateCountReceiver {
  public:
-  explicit CountInbox(RateCounts& counts) : counts_(counts) {}
+  explicit RateCountReceiver(RateLimitCounters& counts) : counts_(counts) {}
 
   // Answers the exchange if it is such a message. The caller knows that an edge has sent it.
-  bool take(http::Exchange& exchange);
+  bool try_handle(http::Exchange& exchange);
 
  private:
-  class Letter final : public http::ExchangeHandler {
+  class IncomingMessage final : public http::ExchangeHandler {
    public:
-    Letter(CountInbox& inbox, http::Exchange& exchange, std::string edge)
+    IncomingMessage(RateCountReceiver& inbox, http::Exchange& exchange, std::string edge)
         : inbox_(inbox), exchange_(exchange), edge_(std::move(edge)) {}
-    void read();
+    void start_reading();
 
    private:
     void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override;
     void on_drained() override {}
     void on_closed(bool completed) override;
-    void answer(int status);
+    void respond(int status);
 
-    CountInbox& inbox_;
+    RateCountReceiver& inbox_;
     http::Exchange& exchange_;
     const std::string edge_;
     std::string text_;
   };
 
-  RateCounts& counts_;
-  std::list<Letter> letters_;
+  RateLimitCounters& counts_;
+  std::list<IncomingMessage> messages_;
 };
 
 }  // namespace meridian::edge::limits

@@ -15,39 +15,39 @@ namespace meridian::edge::limits {
 
 // Sends this edge's counts to one other edge, one message at a time. A message is sent again until it is
 // answered. Without counts an empty one goes as a sign of life. On one loop.
-class CountSender {
+class RateCountSender {
  public:
-  static constexpr std::size_t kMostWaiting = 65'536;
+  static constexpr std::size_t kMaxWaiting = 65'536;
 
-  CountSender(EventLoop& loop, Resolver& resolver, RegionRoll& roll, std::string edge)
-      : loop_(loop), resolver_(resolver), roll_(roll), edge_(std::move(edge)) {}
+  RateCountSender(EventLoop& loop, Resolver& resolver, RateLimitPeers& roll, std::string edge)
+      : loop_(loop), resolver_(resolver), peers_(roll), edge_(std::move(edge)) {}
 
   // Where the edge is, and the Meridian-Hop by which this one names itself. Before the first send().
-  void use(http::ClientServer server, std::string hop);
+  void configure(http::ServerEndpoint server, std::string hop);
   // Returns how many of the oldest counts that wait were dropped for these.
-  std::size_t add(std::span<const wire::LimitCount> counts);
+  std::size_t enqueue(std::span<const wire::RateLimitUsage> counts);
   // Sends a message if one is due.
-  void send();
+  void send_if_due();
 
  private:
-  struct Waiting {
-    wire::LimitCount count;
+  struct QueuedCount {
+    wire::RateLimitUsage count;
     std::int64_t at_ms;
   };
   void begin_message();
-  void on_answer(int status);
+  void on_response(int status);
 
   EventLoop& loop_;
   Resolver& resolver_;
-  RegionRoll& roll_;
+  RateLimitPeers& peers_;
   const std::string edge_;
   std::string hop_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<Operation> running_;
-  std::deque<Waiting> waiting_;
-  std::vector<Waiting> message_;  // not answered yet
-  std::uint64_t id_ = 0;          // of that message; 0: there is none
-  std::size_t most_counts_ = wire::LimitCounts::kMostCounts;
+  std::deque<QueuedCount> waiting_;
+  std::vector<QueuedCount> message_;  // not answered yet
+  std::uint64_t id_ = 0;              // of that message; 0: there is none
+  std::size_t max_counts_ = wire::RateLimitUsageMessage::kMaxCounts;
   std::int64_t sent_ms_ = INT64_MIN / 2;
 };
 

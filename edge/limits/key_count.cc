@@ -13,11 +13,11 @@ constexpr std::int64_t kLateMs = 1000;
 
 }  // namespace
 
-void KeyCount::advance(const wire::Quota& quota, double share, std::int64_t now_ms) {
+void KeyRateCounter::advance(const wire::RateLimitQuota& quota, double share, std::int64_t now_ms) {
   // Workers read the clock once a turn, so one may be behind another.
   now_ms = std::max(now_ms, now_ms_);
   if (quota_.burst > 0)
-    used_ = std::max(0.0, used_ - static_cast<double>(now_ms - now_ms_) * drained_per_ms());
+    used_ = std::max(0.0, used_ - static_cast<double>(now_ms - now_ms_) * refill_per_ms());
   if ((quota.burst > 0) != (quota_.burst > 0)) *this = {};
   quota_ = quota;
   share_ = share;
@@ -28,24 +28,24 @@ void KeyCount::advance(const wire::Quota& quota, double share, std::int64_t now_
   groups_.erase(groups_.begin(), kept);
 }
 
-double KeyCount::allowed() const {
+double KeyRateCounter::allowed_requests() const {
   return std::max(1.0, std::floor(share_ * (quota_.burst > 0 ? quota_.burst : quota_.requests) + kRounding));
 }
 
-void KeyCount::add(std::int32_t passed, std::int64_t age_ms) {
+void KeyRateCounter::add(std::int32_t passed, std::int64_t age_ms) {
   if (quota_.burst == 0) {
     if (age_ms >= period_ms() || passed == 0) return;
-    return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : take_from_window(-passed);
+    return passed > 0 ? add_to_window(passed, now_ms_ - age_ms) : remove_from_window(-passed);
   }
   // What passed elsewhere at the same moment is a debt. What passed long ago has drained in the meantime.
   if (age_ms < kLateMs || passed < 0)
     used_ = std::max(0.0, used_ + passed);
   else
-    used_ =
-        std::max(used_, std::min(used_ + passed, allowed() - static_cast<double>(age_ms) * drained_per_ms()));
+    used_ = std::max(
+        used_, std::min(used_ + passed, allowed_requests() - static_cast<double>(age_ms) * refill_per_ms()));
 }
 
-void KeyCount::add_to_window(std::int32_t passed, std::int64_t at_ms) {
+void KeyRateCounter::add_to_window(std::int32_t passed, std::int64_t at_ms) {
   // No group may overflow, whatever another edge says.
   if (used_ + passed > INT32_MAX) return;
   used_ += static_cast<double>(passed);
@@ -56,10 +56,10 @@ void KeyCount::add_to_window(std::int32_t passed, std::int64_t at_ms) {
     return;
   }
   groups_.insert(later, {at_ms, 0, passed});
-  if (groups_.size() == kMostGroups) merge_closest();
+  if (groups_.size() == kMaxGroups) merge_closest_groups();
 }
 
-void KeyCount::take_from_window(std::int32_t passed) {
+void KeyRateCounter::remove_from_window(std::int32_t passed) {
   while (passed > 0 && !groups_.empty()) {
     const std::int32_t taken = std::min(passed, groups_.back().requests);
     passed -= taken;
@@ -70,7 +70,7 @@ void KeyCount::take_from_window(std::int32_t passed) {
 }
 
 // Joins the two neighbours that span the least time, which is at most a fifteenth of the period.
-void KeyCount::merge_closest() {
+void KeyRateCounter::merge_closest_groups() {
   const auto span_ms = [this](std::size_t i) {
     const Group& later = groups_[i + 1];
     return std::max<std::int64_t>(later.span_ms, later.last_ms - groups_[i].last_ms + groups_[i].span_ms);
@@ -84,13 +84,13 @@ void KeyCount::merge_closest() {
   groups_.erase(groups_.begin() + static_cast<std::ptrdiff_t>(best));
 }
 
-Standing KeyCount::standing() const {
-  const double remaining = std::max(0.0, std::floor(allowed() - used_ + kRounding));
-  Standing standing{static_cast<std::uint32_t>(remaining), 0};
+QuotaStatus KeyRateCounter::quota_status() const {
+  const double remaining = std::max(0.0, std::floor(allowed_requests() - used_ + kRounding));
+  QuotaStatus standing{static_cast<std::uint32_t>(remaining), 0};
   if (used_ <= kRounding) return standing;
-  double excess = used_ - (allowed() - remaining - 1);
+  double excess = used_ - (allowed_requests() - remaining - 1);
   if (quota_.burst > 0) {
-    standing.wait_ms = static_cast<std::int64_t>(std::ceil((excess - kRounding / 2) / drained_per_ms()));
+    standing.wait_ms = static_cast<std::int64_t>(std::ceil((excess - kRounding / 2) / refill_per_ms()));
     return standing;
   }
   for (auto group = groups_.begin(); group != groups_.end() && excess > 0; ++group) {
@@ -100,6 +100,8 @@ Standing KeyCount::standing() const {
   return standing;
 }
 
-double KeyCount::fullness() const { return std::ceil(std::max(0.0, used_ - kRounding)) / allowed(); }
+double KeyRateCounter::used_fraction() const {
+  return std::ceil(std::max(0.0, used_ - kRounding)) / allowed_requests();
+}
 
 }  // namespace meridian::edge::limits

@@ -17,9 +17,9 @@ namespace {
 
 constexpr std::int64_t kMeasureMs = 200;
 // A lack of descriptors counts when so many looks in a row have found it.
-constexpr std::size_t kDescriptorLooks = 5;
+constexpr std::size_t kDescriptorSamples = 5;
 constexpr double kShrinkFrom = 0.92, kGrowBelow = 0.85;
-constexpr std::uint64_t kLeastCacheBytes = 16 * config::kMiB;
+constexpr std::uint64_t kMinCacheBytes = 16 * config::kMiB;
 constexpr std::int64_t kTrimMs = 2000;
 #ifdef MERIDIAN_SANITIZED
 // Sanitizers make the same queue so much longer.
@@ -30,18 +30,18 @@ constexpr std::int64_t kSlowness = 1;
 
 }  // namespace
 
-OverloadGauge::OverloadGauge(EventLoop& loop, Say say, Cache cache)
+ResourceMonitor::ResourceMonitor(EventLoop& loop, Say say, CacheControls cache)
     : loop_(loop),
       say_(std::move(say)),
       cache_(std::move(cache)),
       statm_fd_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)),
-      timer_(loop, [this] { look(); }) {}
+      timer_(loop, [this] { sample_usage(); }) {}
 
-OverloadGauge::~OverloadGauge() {
+ResourceMonitor::~ResourceMonitor() {
   if (statm_fd_ >= 0) ::close(statm_fd_);
 }
 
-void OverloadGauge::use(const config::EdgeConfig& config) {
+void ResourceMonitor::configure(const config::EdgeConfig& config) {
   const config::OverloadConfig& overload = config.overload;
   is_enabled_ = overload.enabled;
   lag_us_ = overload.lag_ms * 1000 * kSlowness;
@@ -51,29 +51,29 @@ void OverloadGauge::use(const config::EdgeConfig& config) {
   clients_descriptors_ = 1 - config.reserve_share / 2;
   // A reload has given the cache all of `cache.ram`.
   if (cache_bytes_ != UINT64_MAX) cache_.bound(cache_bytes_);
-  look();
+  sample_usage();
 }
 
-void OverloadGauge::look() {
+void ResourceMonitor::sample_usage() {
   timer_.arm(kMeasureMs);
-  memory_ = measure_memory();
-  if (loop_.now_ms() >= next_trim_ms_) free_memory();
+  memory_usage_ = measure_memory();
+  if (loop_.now_ms() >= next_trim_ms_) adjust_cache_limit();
   last_descriptors_.push_back(measure_descriptors());
-  if (last_descriptors_.size() > kDescriptorLooks) last_descriptors_.pop_front();
+  if (last_descriptors_.size() > kDescriptorSamples) last_descriptors_.pop_front();
   descriptors_ = *std::min_element(last_descriptors_.begin(), last_descriptors_.end());
-  pressing_descriptors_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
+  descriptor_pressure_ = descriptors_ >= clients_descriptors_ ? descriptors_.load() : 0;
 }
 
 // An edge whose cache has filled its memory would refuse misses for ever, as only misses evict. What is freed
 // stays with the allocator until that is trimmed.
-void OverloadGauge::free_memory() {
-  const bool is_short = is_enabled_ && memory_ >= kShrinkFrom;
-  const bool may_grow = cache_bytes_ != UINT64_MAX && (!is_enabled_ || memory_ < kGrowBelow);
+void ResourceMonitor::adjust_cache_limit() {
+  const bool is_short = is_enabled_ && memory_usage_ >= kShrinkFrom;
+  const bool may_grow = cache_bytes_ != UINT64_MAX && (!is_enabled_ || memory_usage_ < kGrowBelow);
   if (!is_short && !may_grow) return;
   next_trim_ms_ = loop_.now_ms() + kTrimMs;
   if (is_short) {
     const std::uint64_t held = std::min(cache_bytes_, cache_.held_bytes());
-    cache_bytes_ = std::max({held - held / 10, memory_bytes_ / 10, kLeastCacheBytes});
+    cache_bytes_ = std::max({held - held / 10, memory_bytes_ / 10, kMinCacheBytes});
   } else {
     const bool is_free = !is_enabled_ || cache_bytes_ >= memory_bytes_;
     cache_bytes_ = is_free ? UINT64_MAX : cache_bytes_ + cache_bytes_ / 20;
@@ -83,7 +83,7 @@ void OverloadGauge::free_memory() {
 }
 
 // proc(5): the second number is the resident pages, with those of the file that holds large bodies.
-double OverloadGauge::measure_memory() const {
+double ResourceMonitor::measure_memory() const {
   std::array<char, 128> buffer{};
   const ssize_t size = ::pread(statm_fd_, buffer.data(), buffer.size(), 0);
   if (size <= 0) return 0;
@@ -96,7 +96,7 @@ double OverloadGauge::measure_memory() const {
 }
 
 // By the number that the next connection would get; see lib/net/descriptors.h.
-double OverloadGauge::measure_descriptors() const {
+double ResourceMonitor::measure_descriptors() const {
   if (statm_fd_ < 0) return 0;
   const int next = ::fcntl(statm_fd_, F_DUPFD_CLOEXEC, 0);
   if (next < 0) return 1;
@@ -104,22 +104,22 @@ double OverloadGauge::measure_descriptors() const {
   return std::min(1.0, static_cast<double>(next) / std::max(descriptor_limit_ - kDescriptorsForOperators, 1));
 }
 
-void OverloadGauge::tell(Refusal cause, std::int64_t now_ms) {
-  if (!pacer_.may_tell(now_ms)) return;
+void ResourceMonitor::log_shedding(ShedReason cause, std::int64_t now_ms) {
+  if (!pacer_.should_log(now_ms)) return;
   const std::string_view advice =
-      cause == Refusal::kMemory        ? "give the edge more memory, or lower `cache.ram`"
-      : cause == Refusal::kDescriptors ? "raise the limit on open files (ulimit -n, LimitNOFILE)"
-                                       : "add edges or, if the machine has idle cores, raise `workers`";
-  say_("the edge is overloaded and refuses requests (" + std::string(word_of(cause)) +
+      cause == ShedReason::kMemory        ? "give the edge more memory, or lower `cache.ram`"
+      : cause == ShedReason::kDescriptors ? "raise the limit on open files (ulimit -n, LimitNOFILE)"
+                                          : "add edges or, if the machine has idle cores, raise `workers`";
+  say_("the edge is overloaded and refuses requests (" + std::string(reason_token(cause)) +
        "): " + std::string(advice));
 }
 
-void OverloadGauge::report(stats::Scrape& to) const {
-  std::int64_t most_us = 0;
-  for (const std::atomic<std::int64_t>& lag_us : lags_us_) most_us = std::max(most_us, lag_us.load());
-  to.set(stats::Sourced::kLoopLag, static_cast<double>(most_us) / 1e6);
-  to.set(stats::Sourced::kResourceUse, memory_, {"memory"});
-  to.set(stats::Sourced::kResourceUse, descriptors_, {"descriptors"});
+void ResourceMonitor::report_metrics(stats::MetricSink& to) const {
+  std::int64_t max_us = 0;
+  for (const std::atomic<std::int64_t>& lag_us : lags_us_) max_us = std::max(max_us, lag_us.load());
+  to.set(stats::SourcedMetric::kLoopLag, static_cast<double>(max_us) / 1e6);
+  to.set(stats::SourcedMetric::kResourceUse, memory_usage_, {"memory"});
+  to.set(stats::SourcedMetric::kResourceUse, descriptors_, {"descriptors"});
 }
 
 }  // namespace meridian::edge::limits

@@ -16,42 +16,42 @@ namespace meridian::edge::limits {
 
 // The overload state that all workers share: the settings, and how much of its memory and descriptors the
 // process uses. Measures on the main thread's loop.
-class OverloadGauge {
+class ResourceMonitor {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
   // The cache in RAM, which shrinks when memory is short.
-  struct Cache {
+  struct CacheControls {
     std::function<std::uint64_t()> held_bytes;
     std::function<void(std::uint64_t)> bound;  // to so many bytes, or to `cache.ram` if that is less
   };
-  OverloadGauge(EventLoop& loop, Say say, Cache cache);
-  ~OverloadGauge();
-  OverloadGauge(const OverloadGauge&) = delete;
-  OverloadGauge& operator=(const OverloadGauge&) = delete;
+  ResourceMonitor(EventLoop& loop, Say say, CacheControls cache);
+  ~ResourceMonitor();
+  ResourceMonitor(const ResourceMonitor&) = delete;
+  ResourceMonitor& operator=(const ResourceMonitor&) = delete;
 
-  void use(const config::EdgeConfig& config);
+  void configure(const config::EdgeConfig& config);
   // Where one more worker writes its lag, in microseconds.
   std::atomic<std::int64_t>& add_worker() { return lags_us_.emplace_back(0); }
-  void report(stats::Scrape& to) const;
+  void report_metrics(stats::MetricSink& to) const;
 
   // --- any thread ---
   bool is_enabled() const { return is_enabled_; }
-  OverloadJudge::Bounds bounds() const { return {lag_us_, queue_}; }
-  double memory() const { return memory_; }
+  LoadShedPolicy::Thresholds bounds() const { return {lag_us_, queue_}; }
+  double memory_usage() const { return memory_usage_; }
   // 0 as long as closing idle connections frees enough descriptors; see `reserve`.
-  double descriptors() const { return pressing_descriptors_; }
+  double descriptor_pressure() const { return descriptor_pressure_; }
   // Tells operators, now and then, that requests are refused.
-  void tell(Refusal cause, std::int64_t now_ms);
+  void log_shedding(ShedReason cause, std::int64_t now_ms);
 
  private:
-  void look();
-  void free_memory();
+  void sample_usage();
+  void adjust_cache_limit();
   double measure_memory() const;
   double measure_descriptors() const;
 
   EventLoop& loop_;
   const Say say_;
-  const Cache cache_;
+  const CacheControls cache_;
   std::uint64_t cache_bytes_ = UINT64_MAX;
   const int statm_fd_;  // stays open, as no descriptor may be free when it is needed
   std::uint64_t memory_bytes_ = UINT64_MAX;
@@ -63,10 +63,10 @@ class OverloadGauge {
   std::atomic<bool> is_enabled_{false};
   std::atomic<std::int64_t> lag_us_{0};
   std::atomic<std::uint64_t> queue_{0};
-  std::atomic<double> memory_{0};
+  std::atomic<double> memory_usage_{0};
   std::atomic<double> descriptors_{0};
-  std::atomic<double> pressing_descriptors_{0};
-  Pacer pacer_;
+  std::atomic<double> descriptor_pressure_{0};
+  LogRateLimiter pacer_;
   Timer timer_;
 };
 

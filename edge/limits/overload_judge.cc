@@ -18,7 +18,7 @@ double ramp(double value, double from, double to) {
   return std::clamp((value - from) / (to - from), 0.0, 1.0);
 }
 
-void press(double used, Refusal cause, Pressure& to) {
+void apply_resource_usage(double used, ShedReason cause, ShedLevel& to) {
   to.fewer_streams = used >= (to.fewer_streams ? 0.85 : 0.90);
   to.misses = ramp(used, 0.95, 0.98);
   to.cause = cause;
@@ -26,7 +26,8 @@ void press(double used, Refusal cause, Pressure& to) {
 
 }  // namespace
 
-bool OverloadJudge::take(const Round& round, const Bounds& bounds, std::int64_t now_ms) {
+bool LoadShedPolicy::record_sample(const LoopRoundSample& round, const Thresholds& bounds,
+                                   std::int64_t now_ms) {
   if (bounds.lag_us == 0) {
     lag_ = {};
     return false;
@@ -34,13 +35,13 @@ bool OverloadJudge::take(const Round& round, const Bounds& bounds, std::int64_t 
   const std::uint64_t least = lag_.fewer_streams ? bounds.queue / kCalmFraction : bounds.queue;
   const std::int64_t lag_us = round.requests >= least ? round.work_us : 0;
   if (!lag_.fewer_streams) {
-    watch_for_queue(lag_us, bounds, now_ms);
+    detect_standing_queue(lag_us, bounds, now_ms);
     return lag_us >= bounds.lag_us;
   }
   lags_ += (std::min(static_cast<double>(lag_us) / static_cast<double>(bounds.lag_us), kAllHits) - lags_) / 2;
   severe_us_ = lags_ >= kAllMisses ? severe_us_ + lag_us : 0;
   const bool is_severe = severe_us_ >= kSevereLags * bounds.lag_us;
-  lag_.hits = is_severe ? Pressure::kMostHits * ramp(lags_, kFirstHit, kAllHits) : 0;
+  lag_.hits = is_severe ? ShedLevel::kMaxHits * ramp(lags_, kFirstHit, kAllHits) : 0;
   // The steps end in reverse order: a queue that is short only because hits are refused has no room for
   // misses.
   if (lag_.hits > 0) no_misses_until_ms_ = now_ms + kSevereLags * bounds.lag_us / 1000;
@@ -51,7 +52,8 @@ bool OverloadJudge::take(const Round& round, const Bounds& bounds, std::int64_t 
   return is_busy;
 }
 
-void OverloadJudge::watch_for_queue(std::int64_t lag_us, const Bounds& bounds, std::int64_t now_ms) {
+void LoadShedPolicy::detect_standing_queue(std::int64_t lag_us, const Thresholds& bounds,
+                                           std::int64_t now_ms) {
   const bool is_long = lag_us >= bounds.lag_us;
   standing_us_ = is_long ? standing_us_ + lag_us : 0;
   standing_rounds_ = is_long ? standing_rounds_ + 1 : 0;
@@ -63,16 +65,16 @@ void OverloadJudge::watch_for_queue(std::int64_t lag_us, const Bounds& bounds, s
   standing_rounds_ = 0;
 }
 
-void OverloadJudge::take(double memory, double descriptors) {
-  press(memory, Refusal::kMemory, memory_);
-  memory_.hits = Pressure::kMostHits * ramp(memory, kFullMemory, 1);
+void LoadShedPolicy::record_sample(double memory, double descriptors) {
+  apply_resource_usage(memory, ShedReason::kMemory, memory_);
+  memory_.hits = ShedLevel::kMaxHits * ramp(memory, kFullMemory, 1);
   // A hit needs no descriptor, and neither does a miss that finds an idle connection to its origin.
-  press(descriptors, Refusal::kDescriptors, descriptors_);
+  apply_resource_usage(descriptors, ShedReason::kDescriptors, descriptors_);
   descriptors_.misses /= 2;
 }
 
-Pressure OverloadJudge::pressure() const {
-  return std::max({lag_, memory_, descriptors_}, [](const Pressure& a, const Pressure& b) {
+ShedLevel LoadShedPolicy::shed_level() const {
+  return std::max({lag_, memory_, descriptors_}, [](const ShedLevel& a, const ShedLevel& b) {
     return std::tie(a.hits, a.misses, a.fewer_streams) < std::tie(b.hits, b.misses, b.fewer_streams);
   });
 }

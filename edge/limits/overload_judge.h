@@ -11,13 +11,13 @@ namespace meridian::edge::limits {
 // Lag is the processor time of one round through all waiting work. A process that is stopped, or gets no
 // processor, has none. Only a persistent queue counts: a burst is worked off. The shares that are refused
 // grow with the lag, so the queue settles where the worker is just able to serve the rest.
-class OverloadJudge {
+class LoadShedPolicy {
  public:
-  struct Round {
+  struct LoopRoundSample {
     std::int64_t work_us = 0;
     std::uint64_t requests = 0;  // that ended in it
   };
-  struct Bounds {
+  struct Thresholds {
     std::int64_t lag_us = 0;  // 0: lag does not count
     std::uint64_t queue = 0;
   };
@@ -25,15 +25,15 @@ class OverloadJudge {
   static constexpr double kFullMemory = 0.99;
 
   // Returns whether the queue is long enough that the next round should be measured too.
-  bool take(const Round& round, const Bounds& bounds, std::int64_t now_ms);
+  bool record_sample(const LoopRoundSample& round, const Thresholds& bounds, std::int64_t now_ms);
   // The shares of memory and descriptors that are in use.
-  void take(double memory, double descriptors);
-  Pressure pressure() const;
+  void record_sample(double memory, double descriptors);
+  ShedLevel shed_level() const;
 
  private:
-  void watch_for_queue(std::int64_t lag_us, const Bounds& bounds, std::int64_t now_ms);
+  void detect_standing_queue(std::int64_t lag_us, const Thresholds& bounds, std::int64_t now_ms);
 
-  Pressure lag_, memory_, descriptors_;
+  ShedLevel lag_, memory_, descriptors_;
   std::int64_t standing_us_ = 0;  // work since the queue was last short
   unsigned standing_rounds_ = 0;
   double lags_ = 0;             // smoothed, in multiples of the bound

@@ -14,26 +14,26 @@ namespace meridian::edge::limits {
 // Measures the lag of one worker, and keeps its pressure up to date. Requests pay nothing for that: now and
 // then the watch posts work to its own loop, which waits behind every connection that is ready. On the
 // worker's loop; destroyed only while that does not run.
-class OverloadWatch {
+class WorkerLagMonitor {
  public:
   // `out_of_memory` is called at each look while the process is about to be killed.
-  OverloadWatch(EventLoop& loop, OverloadGauge& gauge, stats::Sheet& sheet, Pressure& pressure,
-                std::function<void()> out_of_memory);
+  WorkerLagMonitor(EventLoop& loop, ResourceMonitor& gauge, stats::ThreadCounters& counters,
+                   ShedLevel& pressure, std::function<void()> out_of_memory);
 
  private:
-  OverloadJudge::Round totals() const;
+  LoadShedPolicy::LoopRoundSample read_cpu_and_requests() const;
   void begin_round();
   void end_round();
-  void apply(const Pressure& pressure);
+  void apply_shed_level(const ShedLevel& pressure);
 
   EventLoop& loop_;
-  OverloadGauge& gauge_;
-  stats::Sheet& sheet_;
-  Pressure& pressure_;
+  ResourceMonitor& resources_;
+  stats::ThreadCounters& counters_;
+  ShedLevel& pressure_;
   const std::function<void()> out_of_memory_;
   std::atomic<std::int64_t>& lag_us_;
-  OverloadJudge judge_;
-  OverloadJudge::Round begun_;
+  LoadShedPolicy policy_;
+  LoadShedPolicy::LoopRoundSample begun_;
   Timer timer_;
 };
 

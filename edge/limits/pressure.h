@@ -5,14 +5,14 @@
 namespace meridian::edge::limits {
 
 // A worker's current steps against overload. Each step begins only when the one before it is taken in full.
-struct Pressure {
+struct ShedLevel {
   // Refusing a hit saves little, so some are always served.
-  static constexpr double kMostHits = 0.9;
+  static constexpr double kMaxHits = 0.9;
 
   bool fewer_streams = false;
   double misses = 0;  // the share that is refused
   double hits = 0;
-  Refusal cause = Refusal::kLag;
+  ShedReason cause = ShedReason::kLag;
 };
 
 }  // namespace meridian::edge::limits

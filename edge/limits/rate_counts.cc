@@ -6,83 +6,86 @@ namespace meridian::edge::limits {
 namespace {
 
 // For so long, and the way there, the other edges do not know of a request.
-constexpr std::int64_t kTellMs = 20;
+constexpr std::int64_t kSendIntervalMs = 20;
 constexpr std::int64_t kPausedMs = 500;
 
 }  // namespace
 
-RateCounts::~RateCounts() {
+RateLimitCounters::~RateLimitCounters() {
   if (!thread_.joinable()) return;
   loop_->stop();
   thread_.join();
 }
 
-Result<void> RateCounts::start() {
+Result<void> RateLimitCounters::start() {
   auto loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
   resolver_ = Resolver::create(*loop_, {});
-  timer_ = std::make_unique<Timer>(*loop_, [this] { tell(); });
+  timer_ = std::make_unique<Timer>(*loop_, [this] { send_counts(); });
   thread_ = std::thread([this] { loop_->run(); });
   return {};
 }
 
-Result<void> RateCounts::use(std::vector<Peer> peers, std::string hop) {
+Result<void> RateLimitCounters::set_peers(std::vector<Peer> peers, std::string hop) {
   if (!thread_.joinable()) {
     if (peers.empty()) return {};
     if (auto started = start(); !started) return started;
   }
-  std::vector<RegionRoll::Member> members;
+  std::vector<RateLimitPeers::Member> members;
   members.reserve(peers.size());
   for (const Peer& peer : peers) members.push_back(peer.member);
-  roll_.use(members, loop_->clock().mono_ms());
+  peer_tracker_.set_members(members, loop_->clock().mono_ms());
   has_peers_.store(!peers.empty(), std::memory_order_relaxed);
-  loop_->post([this, peers = std::move(peers), hop = std::move(hop)] { connect(peers, hop); });
+  loop_->post([this, peers = std::move(peers), hop = std::move(hop)] { update_senders(peers, hop); });
   return {};
 }
 
 // What waits for an edge that stays is still sent to it.
-void RateCounts::connect(const std::vector<Peer>& peers, const std::string& hop) {
-  std::map<std::string, std::unique_ptr<CountSender>> senders;
+void RateLimitCounters::update_senders(const std::vector<Peer>& peers, const std::string& hop) {
+  std::map<std::string, std::unique_ptr<RateCountSender>> senders;
   for (const Peer& peer : peers) {
-    std::unique_ptr<CountSender>& sender = senders[peer.member.name];
+    std::unique_ptr<RateCountSender>& sender = senders[peer.member.name];
     sender = std::move(senders_[peer.member.name]);
-    if (!sender) sender = std::make_unique<CountSender>(*loop_, *resolver_, roll_, peer.member.name);
-    sender->use(peer.server, hop);
+    if (!sender)
+      sender = std::make_unique<RateCountSender>(*loop_, *resolver_, peer_tracker_, peer.member.name);
+    sender->configure(peer.server, hop);
   }
   senders_ = std::move(senders);
-  tell();
+  send_counts();
 }
 
-void RateCounts::tell() {
-  const std::int64_t since_ms = loop_->now_ms() - std::exchange(told_ms_, loop_->now_ms());
-  if (since_ms >= kPausedMs) roll_.note_pause(since_ms, told_ms_);
-  roll_.judge(loop_->now_ms());
-  const std::vector<wire::LimitCount> counts = table_.take_untold();
+void RateLimitCounters::send_counts() {
+  const std::int64_t since_ms = loop_->now_ms() - std::exchange(last_sent_ms_, loop_->now_ms());
+  if (since_ms >= kPausedMs) peer_tracker_.record_process_pause(since_ms, last_sent_ms_);
+  peer_tracker_.update_quota_share(loop_->now_ms());
+  const std::vector<wire::RateLimitUsage> counts = table_.take_unsent_counts();
   for (const auto& [name, sender] : senders_) {
-    dropped_.fetch_add(sender->add(counts), std::memory_order_relaxed);
-    sender->send();
+    dropped_.fetch_add(sender->enqueue(counts), std::memory_order_relaxed);
+    sender->send_if_due();
   }
-  if (!senders_.empty()) timer_->arm(kTellMs);
+  if (!senders_.empty()) timer_->arm(kSendIntervalMs);
 }
 
-int RateCounts::receive(std::string_view edge, std::string_view text, std::int64_t now_ms) {
+int RateLimitCounters::receive_counts(std::string_view edge, std::string_view text, std::int64_t now_ms) {
   if (!has_peers()) return 404;
-  const std::optional<wire::LimitCounts> message = wire::parse_limit_counts(text);
+  const std::optional<wire::RateLimitUsageMessage> message = wire::parse_rate_limit_usage(text);
   if (!message) return 400;
-  const RegionRoll::Message heard = roll_.hear(edge, message->id, now_ms);
+  const RateLimitPeers::MessageStatus heard = peer_tracker_.record_message(edge, message->id, now_ms);
   // This edge has not heard of the other one yet, and so tells it nothing.
-  if (heard == RegionRoll::Message::kOfStranger) return 409;
-  if (heard == RegionRoll::Message::kNew) {
-    for (const wire::LimitCount& count : message->counts) table_.add(count, share(), now_ms);
+  if (heard == RateLimitPeers::MessageStatus::kUnknownSender) return 409;
+  if (heard == RateLimitPeers::MessageStatus::kNew) {
+    for (const wire::RateLimitUsage& count : message->counts)
+      table_.add_peer_count(count, quota_share(), now_ms);
   }
   return 204;
 }
 
-void RateCounts::report(stats::Scrape& to) const {
+void RateLimitCounters::report_metrics(stats::MetricSink& to) const {
   if (!has_peers()) return;
-  to.set(stats::Sourced::kLimitShare, share());
-  to.set(stats::Sourced::kLimitCountsDropped, static_cast<double>(dropped_.load(std::memory_order_relaxed)));
+  to.set(stats::SourcedMetric::kLimitShare, quota_share());
+  to.set(stats::SourcedMetric::kLimitCountsDropped,
+         static_cast<double>(dropped_.load(std::memory_order_relaxed)));
 }
 
 }  // namespace meridian::edge::limits

@@ -20,43 +20,43 @@ namespace meridian::edge::limits {
 // The counts of an edge's rate limits, here and in its region. A thread of its own tells the other
 // edges, so that neither a request nor a reload delays that. The thread begins with the first limit across a
 // region. Created, configured and destroyed on the main thread.
-class RateCounts {
+class RateLimitCounters {
  public:
-  explicit RateCounts(std::size_t most_keys) : table_(most_keys, system_random().u64()) {}
-  ~RateCounts();
-  RateCounts(const RateCounts&) = delete;
-  RateCounts& operator=(const RateCounts&) = delete;
+  explicit RateLimitCounters(std::size_t max_keys) : table_(max_keys, system_random().u64()) {}
+  ~RateLimitCounters();
+  RateLimitCounters(const RateLimitCounters&) = delete;
+  RateLimitCounters& operator=(const RateLimitCounters&) = delete;
 
   struct Peer {
-    RegionRoll::Member member;
-    http::ClientServer server;
+    RateLimitPeers::Member member;
+    http::ServerEndpoint server;
   };
   // The other edges of the region; none where no limit holds across it. `hop`: see CountSender::use().
-  [[nodiscard]] Result<void> use(std::vector<Peer> peers, std::string hop);
-  void report(stats::Scrape& to) const;
+  [[nodiscard]] Result<void> set_peers(std::vector<Peer> peers, std::string hop);
+  void report_metrics(stats::MetricSink& to) const;
 
   // --- any thread ---
-  RateTable& table() { return table_; }
+  RateLimitTable& table() { return table_; }
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
-  double share() const { return roll_.share(); }
+  double quota_share() const { return peer_tracker_.quota_share(); }
   // Takes the message of another edge. Returns the status of the answer.
-  int receive(std::string_view edge, std::string_view text, std::int64_t now_ms);
+  int receive_counts(std::string_view edge, std::string_view text, std::int64_t now_ms);
 
  private:
   [[nodiscard]] Result<void> start();
-  void connect(const std::vector<Peer>& peers, const std::string& hop);
-  void tell();
+  void update_senders(const std::vector<Peer>& peers, const std::string& hop);
+  void send_counts();
 
-  RateTable table_;
-  RegionRoll roll_;
+  RateLimitTable table_;
+  RateLimitPeers peer_tracker_;
   std::atomic<bool> has_peers_{false};
   std::atomic<std::uint64_t> dropped_{0};
   // Used by the thread.
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
-  std::map<std::string, std::unique_ptr<CountSender>> senders_;
+  std::map<std::string, std::unique_ptr<RateCountSender>> senders_;
   std::unique_ptr<Timer> timer_;
-  std::int64_t told_ms_ = 0;
+  std::int64_t last_sent_ms_ = 0;
   std::thread thread_;
 };
 

@@ -28,10 +28,10 @@ std::string scope_of(const config::RuleConfig& rule) {
   std::string scope = "rule";
   for (const std::string& path : rule.paths) scope.append(" ").append(path);
   for (const config::RuleConditionConfig* const condition : {&rule.when, &rule.unless}) {
-    const config::Keys unset = config::keys_of(config::RuleConditionConfig());
+    const config::FlatConfig unset = config::flatten_config(config::RuleConditionConfig());
     scope += '\n';
     // Only what is set: a later release may know more conditions.
-    for (const auto& [key, value] : config::keys_of(*condition)) {
+    for (const auto& [key, value] : config::flatten_config(*condition)) {
       const auto usual = unset.find(key);
       if (usual == unset.end() || usual->second != value) scope.append(key).append("=").append(value) += ' ';
     }
@@ -42,7 +42,8 @@ std::string scope_of(const config::RuleConfig& rule) {
 }  // namespace
 
 // A limit keeps its counts when its number of requests changes.
-std::vector<RateLimit> RateLimit::all_of(const config::SiteConfig& site, const config::RuleConfig* rule) {
+std::vector<RateLimit> RateLimit::build_for_site(const config::SiteConfig& site,
+                                                 const config::RuleConfig* rule) {
   std::vector<RateLimit> limits;
   std::vector<std::string> taken;
   for (const config::LimitConfig& limit : site.limit) {
@@ -51,8 +52,8 @@ std::vector<RateLimit> RateLimit::all_of(const config::SiteConfig& site, const c
     for (const std::string& by : limit.by) identity.append("\n").append(by);
     identity.append("\n").append(std::to_string(limit.rate.period_s));
     identity.append(limit.burst > 0 ? " bucket " : " window ");
-    identity.append(show(config::Choice<config::LimitCount>{}, limit.count));
-    identity.append(show(config::Choice<config::LimitReach>{}, limit.across));
+    identity.append(show(config::Choice<config::RateLimitCountMode>{}, limit.count));
+    identity.append(show(config::Choice<config::RateLimitScope>{}, limit.across));
     while (std::find(taken.begin(), taken.end(), identity) != taken.end()) identity += '+';
     taken.push_back(identity);
     limits.push_back(RateLimit(limit, identity));
@@ -67,22 +68,23 @@ RateLimit::RateLimit(const config::LimitConfig& config, std::string_view identit
       id_(hash_bytes(identity)) {
   for (const std::string& by : config.by) {
     const std::string name = by.substr(by.find(':') + 1);
-    if (by == "client") parts_.push_back({By::kClient, {}});
-    if (by == "path") parts_.push_back({By::kPath, {}});
-    if (by.starts_with("header:")) parts_.push_back({By::kHeader, name});
+    if (by == "client") parts_.push_back({KeySource::kClient, {}});
+    if (by == "path") parts_.push_back({KeySource::kPath, {}});
+    if (by.starts_with("header:")) parts_.push_back({KeySource::kHeader, name});
     if (by.starts_with("claim:")) {
-      parts_.push_back({By::kClaim, name});
+      parts_.push_back({KeySource::kClaim, name});
       stage_ = Stage::kVerified;
     }
   }
-  if (config.count == config::LimitCount::kMisses) stage_ = Stage::kFetch;
+  if (config.count == config::RateLimitCountMode::kMisses) stage_ = Stage::kFetch;
   http::append_field(
       policy_line_, "RateLimit-Policy",
       "\"" + name_ + "\";q=" + std::to_string(quota_.requests) + ";w=" + std::to_string(quota_.period_s));
 }
 
 bool RateLimit::needs_path() const {
-  return std::any_of(parts_.begin(), parts_.end(), [](const Part& part) { return part.by == By::kPath; });
+  return std::any_of(parts_.begin(), parts_.end(),
+                     [](const KeyPart& part) { return part.by == KeySource::kPath; });
 }
 
 bool RateLimit::exempts(const SocketAddress& client) const {
@@ -90,16 +92,16 @@ bool RateLimit::exempts(const SocketAddress& client) const {
                      [&](const Cidr& network) { return network.contains(client); });
 }
 
-std::uint64_t RateLimit::key_of(const Subject& subject, std::string& scratch) const {
+std::uint64_t RateLimit::compute_key(const RequestAttributes& subject, std::string& scratch) const {
   scratch.clear();
   bool has_text = false;
-  for (const Part& part : parts_) {
+  for (const KeyPart& part : parts_) {
     std::string_view text;
-    if (part.by == By::kPath) text = subject.path;
+    if (part.by == KeySource::kPath) text = subject.path;
     // The first line alone, or a client would get a new key with each line that it adds.
-    const http::Field* const field = part.by == By::kHeader ? subject.fields.find(part.name) : nullptr;
+    const http::Field* const field = part.by == KeySource::kHeader ? subject.fields.find(part.name) : nullptr;
     if (field != nullptr) text = field->value;
-    const wire::Json* const claim = part.by == By::kClaim && subject.claims != nullptr
+    const wire::Json* const claim = part.by == KeySource::kClaim && subject.claims != nullptr
                                         ? signing::find_claim(*subject.claims, part.name)
                                         : nullptr;
     if (claim != nullptr) text = claim->text();
@@ -114,17 +116,17 @@ std::uint64_t RateLimit::key_of(const Subject& subject, std::string& scratch) co
   return has_text ? hash_bytes(sha256(scratch), id_) : hash_bytes(scratch, id_);
 }
 
-void RateLimit::describe(const Standing& standing, std::string& lines) const {
+void RateLimit::append_headers(const QuotaStatus& standing, std::string& lines) const {
   if (!config_.headers || !config_.enforce) return;
   lines.append(policy_line_).append("RateLimit: \"").append(name_);
   lines.append("\";r=").append(std::to_string(standing.remaining));
-  lines.append(";t=").append(std::to_string(seconds_for(standing.wait_ms))).append("\r\n");
+  lines.append(";t=").append(std::to_string(ceil_to_seconds(standing.wait_ms))).append("\r\n");
 }
 
 bool has_regional_limits(const config::EdgeConfig& config) {
   const auto has_one = [](const config::SiteConfig& site) {
     return std::any_of(site.limit.begin(), site.limit.end(), [](const config::LimitConfig& limit) {
-      return limit.across == config::LimitReach::kRegion;
+      return limit.across == config::RateLimitScope::kRegion;
     });
   };
   return std::any_of(config.sites.begin(), config.sites.end(), [&](const config::SiteConfig& site) {

@@ -17,12 +17,13 @@ namespace meridian::edge::limits {
 class RateLimit {
  public:
   // The limits of a site. `rule`: the one that has set them; nullptr: the site itself has.
-  static std::vector<RateLimit> all_of(const config::SiteConfig& site, const config::RuleConfig* rule);
+  static std::vector<RateLimit> build_for_site(const config::SiteConfig& site,
+                                               const config::RuleConfig* rule);
 
   // When a request meets the limit: at once, when its claims are verified, or before the origin is asked.
   enum class Stage : std::uint8_t { kRequest, kVerified, kFetch };
   // The facts about a request that a limit can use.
-  struct Subject {
+  struct RequestAttributes {
     const SocketAddress& client;
     const http::FieldList& fields;
     std::string_view path;     // in normal form, without the query; only needed if needs_path()
@@ -38,28 +39,28 @@ class RateLimit {
   bool needs_path() const;
   bool exempts(const SocketAddress& client) const;
   // The same in every edge, and after a reload. Uses the memory of `scratch`.
-  std::uint64_t key_of(const Subject& subject, std::string& scratch) const;
+  std::uint64_t compute_key(const RequestAttributes& subject, std::string& scratch) const;
 
   const std::string& name() const { return name_; }
-  const wire::Quota& quota() const { return quota_; }
-  bool is_regional() const { return config_.across == config::LimitReach::kRegion; }
+  const wire::RateLimitQuota& quota() const { return quota_; }
+  bool is_regional() const { return config_.across == config::RateLimitScope::kRegion; }
   bool is_enforced() const { return config_.enforce; }
   // Appends the field lines that tell a client of this limit, unless it is hidden
   // (draft-ietf-httpapi-ratelimit-headers).
-  void describe(const Standing& standing, std::string& lines) const;
+  void append_headers(const QuotaStatus& standing, std::string& lines) const;
 
  private:
-  enum class By : std::uint8_t { kClient, kHeader, kClaim, kPath };
-  struct Part {
-    By by;
+  enum class KeySource : std::uint8_t { kClient, kHeader, kClaim, kPath };
+  struct KeyPart {
+    KeySource by;
     std::string name;  // of the header or claim
   };
   RateLimit(const config::LimitConfig& config, std::string_view identity);
 
   config::LimitConfig config_;
   std::string name_;
-  wire::Quota quota_;
-  std::vector<Part> parts_;
+  wire::RateLimitQuota quota_;
+  std::vector<KeyPart> parts_;
   std::vector<std::string> paths_;
   Stage stage_ = Stage::kRequest;
   std::uint64_t id_ = 0;
@@ -70,6 +71,6 @@ class RateLimit {
 bool has_regional_limits(const config::EdgeConfig& config);
 
 // Whole seconds, as header fields have them: a client that waits so long has waited long enough.
-constexpr std::int64_t seconds_for(std::int64_t wait_ms) { return (wait_ms + 999) / 1000; }
+constexpr std::int64_t ceil_to_seconds(std::int64_t wait_ms) { return (wait_ms + 999) / 1000; }
 
 }  // namespace meridian::edge::limits

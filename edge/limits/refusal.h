@@ -6,13 +6,13 @@
 
 namespace meridian::edge::limits {
 
-enum class Refusal : std::uint8_t {
+enum class ShedReason : std::uint8_t {
 #define SHED(id, word, status, explanation) id,
 #include "edge/limits/refusal.def"
 #undef SHED
 };
 
-constexpr std::string_view word_of(Refusal refusal) {
+constexpr std::string_view reason_token(ShedReason refusal) {
   constexpr std::string_view kWords[] = {
 #define SHED(id, word, status, explanation) word,
 #include "edge/limits/refusal.def"
@@ -21,7 +21,7 @@ constexpr std::string_view word_of(Refusal refusal) {
   return kWords[static_cast<std::size_t>(refusal)];
 }
 
-constexpr int status_of(Refusal refusal) {
+constexpr int http_status_for(ShedReason refusal) {
   constexpr int kStatuses[] = {
 #define SHED(id, word, status, explanation) status,
 #include "edge/limits/refusal.def"

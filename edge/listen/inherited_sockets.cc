@@ -49,7 +49,7 @@ Result<ListenSocket> InheritedSockets::take_or_open(const SocketAddress& wanted,
     sockets_.erase(it);
     return taken;
   }
-  return ListenSocket::open(wanted, backlog, ListenSocket::Port::kShared);
+  return ListenSocket::open(wanted, backlog, ListenSocket::PortSharing::kShared);
 }
 
 }  // namespace meridian::edge

@@ -10,11 +10,11 @@
 namespace meridian::edge {
 namespace {
 
-std::optional<SniOffer::Host> find_tls_host(const SiteTable& sites, std::string_view host) {
+std::optional<SniSettings::Host> find_tls_host(const SiteTable& sites, std::string_view host) {
   std::size_t index = sites.find(host);
   if (index == SiteTable::kRegionHost) index = sites.find(sites.region_hosts().find(host)->host);
   if (index >= SiteTable::kRegionHost) return std::nullopt;
-  return SniOffer::Host{sites.at(index).client_authority};
+  return SniSettings::Host{sites.at(index).client_authority};
 }
 
 bool had_files_in(const std::string& folder, const CertificateIndex& files) {
@@ -25,7 +25,8 @@ bool had_files_in(const std::string& folder, const CertificateIndex& files) {
 
 }  // namespace
 
-std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& config, bool has_credentials) {
+std::optional<config::ListenConfig> peer_listener_config(const config::EdgeConfig& config,
+                                                         bool has_credentials) {
   if (!config.peers || !(config.peers->tls || has_credentials)) return std::nullopt;
   const config::PeersConfig& peers = *config.peers;
   config::ListenConfig listen;
@@ -43,8 +44,8 @@ std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& conf
   return listen;
 }
 
-Result<std::shared_ptr<TlsServerContext>> edge_listener_tls(const config::ListenConfig& listen,
-                                                            const std::string& client_ca_file) {
+Result<std::shared_ptr<TlsServerContext>> make_peer_listener_tls(const config::ListenConfig& listen,
+                                                                 const std::string& client_ca_file) {
   TlsServerOptions options;
   options.certificate_file = listen.tls->certificate;
   options.key_file = listen.tls->key;
@@ -60,10 +61,10 @@ SniContext::Options sni_options(const config::ListenTlsConfig& tls) {
   return options;
 }
 
-Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig& tls,
-                                                  std::shared_ptr<const SiteTable> sites,
-                                                  const SniOffer* previous) {
-  auto offer = std::make_shared<SniOffer>();
+Result<std::shared_ptr<const SniSettings>> build_sni_config(const config::ListenTlsConfig& tls,
+                                                            std::shared_ptr<const SiteTable> sites,
+                                                            const SniSettings* previous) {
+  auto offer = std::make_shared<SniSettings>();
   offer->has_default = !tls.certificate.empty();
   offer->serves_any_name = offer->has_default && tls.certificates.empty() && tls.folder.empty();
   std::vector<CertificateFiles> files;
@@ -92,7 +93,7 @@ Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig&
     ServerCertificate& first = *offer->files->all().front();
     first.load();
     if (first.state() == ServerCertificate::State::kBroken)
-      return fail(ErrorCode::kTls, ErrorSource::kOperator, first.trouble());
+      return fail(ErrorCode::kTls, ErrorSource::kOperator, first.error_message());
   }
   for (const auto& [region, names] : sites->config().region_host_names)
     offer->balancer_names.insert(offer->balancer_names.end(), names.begin(), names.end());
@@ -103,20 +104,20 @@ Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig&
 }
 
 Result<std::string> read_ticket_secret(const config::EdgeConfig& config) {
-  constexpr std::size_t kLeastBytes = 32, kMostBytes = 4096;
+  constexpr std::size_t kMinBytes = 32, kMaxBytes = 4096;
   if (config.ticket_secret_file.empty()) return std::string();
-  std::string secret(kMostBytes, '\0');
+  std::string secret(kMaxBytes, '\0');
   std::ifstream file(config.ticket_secret_file, std::ios::binary);
-  secret.resize(static_cast<std::size_t>(file.read(secret.data(), kMostBytes).gcount()));
+  secret.resize(static_cast<std::size_t>(file.read(secret.data(), kMaxBytes).gcount()));
   // Some tools append a newline when they copy a file.
   secret.erase(secret.find_last_not_of("\r\n") + 1);
-  if (secret.size() >= kLeastBytes) return secret;
+  if (secret.size() >= kMinBytes) return secret;
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
               "ticket_secret: " + config.ticket_secret_file +
                   " has fewer than 32 bytes; fill it by `openssl rand -base64 48`");
 }
 
-const ServerCertificate* first_to_end(const CertificateIndex& files) {
+const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files) {
   const ServerCertificate* first = nullptr;
   for (const auto& each : files.all()) {
     if (each->state() == ServerCertificate::State::kBroken) continue;
@@ -127,8 +128,8 @@ const ServerCertificate* first_to_end(const CertificateIndex& files) {
 }
 
 std::string certificate_warning(const SocketAddress& listener, const std::string& file,
-                                const Validity& validity, std::int64_t now_ms) {
-  const std::string trouble = config::trouble_of(validity, now_ms);
+                                const ValidityPeriod& validity, std::int64_t now_ms) {
+  const std::string trouble = config::certificate_validity_warning(validity, now_ms);
   if (trouble.empty()) return {};
   return "the certificate of listener " + listener.to_string() + (file.empty() ? " " : " (" + file + ") ") +
          trouble;
@@ -136,18 +137,18 @@ std::string certificate_warning(const SocketAddress& listener, const std::string
 
 std::vector<std::string> certificate_warnings(const SocketAddress& listener, const CertificateIndex& files,
                                               std::int64_t now_ms) {
-  constexpr std::size_t kMostNamed = 20;
-  std::vector<std::string> warnings = files.kept_troubles();
+  constexpr std::size_t kMaxNamed = 20;
+  std::vector<std::string> warnings = files.reload_warnings();
   for (const auto& each : files.all()) {
     std::string warning =
         each->state() == ServerCertificate::State::kBroken
-            ? each->trouble()
+            ? each->error_message()
             : certificate_warning(listener, each->source(), each->summary().validity, now_ms);
     if (!warning.empty()) warnings.push_back(std::move(warning));
   }
-  if (warnings.size() <= kMostNamed) return warnings;
-  const std::size_t more = warnings.size() - kMostNamed;
-  warnings.resize(kMostNamed);
+  if (warnings.size() <= kMaxNamed) return warnings;
+  const std::size_t more = warnings.size() - kMaxNamed;
+  warnings.resize(kMaxNamed);
   warnings.push_back(std::to_string(more) + " more certificates of listener " + listener.to_string() +
                      " need attention; `meridian doctor` names all");
   return warnings;
@@ -157,17 +158,17 @@ Result<std::vector<std::string>> check_certificates(const std::shared_ptr<const 
                                                     std::int64_t now_ms) {
   const config::EdgeConfig& config = sites->config();
   if (const auto secret = read_ticket_secret(config); !secret) return Failure(secret.error());
-  std::vector<std::string> warnings = ListEnds(config).warnings(now_ms);
+  std::vector<std::string> warnings = CrlExpiry(config).warnings(now_ms);
   for (const config::ListenConfig& listen : config.listen) {
     if (!listen.tls) continue;
-    const auto offer = sni_offer(*listen.tls, sites, nullptr);
+    const auto offer = build_sni_config(*listen.tls, sites, nullptr);
     if (!offer) return Failure(offer.error());
     for (const auto& each : (*offer)->files->all()) each->load();
     for (std::string& warning : certificate_warnings(listen.address, *(*offer)->files, now_ms))
       warnings.push_back(std::move(warning));
   }
-  if (const auto for_edges = edge_listener(config, false)) {
-    const auto tls = edge_listener_tls(*for_edges, config.peers->tls->ca_file);
+  if (const auto for_edges = peer_listener_config(config, false)) {
+    const auto tls = make_peer_listener_tls(*for_edges, config.peers->tls->ca_file);
     if (!tls) return Failure(tls.error());
     std::string warning = certificate_warning(for_edges->address, for_edges->tls->certificate,
                                               (*tls)->certificate_validity(), now_ms);

@@ -16,29 +16,29 @@ namespace meridian::edge {
 
 // Returns the listener for other edges, or nullopt if there is none. It requires client certificates, from
 // files or from the cluster CA.
-std::optional<config::ListenConfig> edge_listener(const config::EdgeConfig& config, bool has_credentials);
+std::optional<config::ListenConfig> peer_listener_config(const config::EdgeConfig& config,
+                                                         bool has_credentials);
 
 // Creates the TLS context of that listener from certificate files.
-[[nodiscard]] Result<std::shared_ptr<TlsServerContext>> edge_listener_tls(const config::ListenConfig& listen,
-                                                                          const std::string& client_ca_file);
+[[nodiscard]] Result<std::shared_ptr<TlsServerContext>> make_peer_listener_tls(
+    const config::ListenConfig& listen, const std::string& client_ca_file);
 
 SniContext::Options sni_options(const config::ListenTlsConfig& tls);
 
 // The TLS settings that a listener for clients offers for these sites. `previous` may be nullptr. Fails for a
 // default certificate that cannot be used; other files may be broken.
-[[nodiscard]] Result<std::shared_ptr<const SniOffer>> sni_offer(const config::ListenTlsConfig& tls,
-                                                                std::shared_ptr<const SiteTable> sites,
-                                                                const SniOffer* previous);
+[[nodiscard]] Result<std::shared_ptr<const SniSettings>> build_sni_config(
+    const config::ListenTlsConfig& tls, std::shared_ptr<const SiteTable> sites, const SniSettings* previous);
 
 // Returns "" if the configuration names no file.
 [[nodiscard]] Result<std::string> read_ticket_secret(const config::EdgeConfig& config);
 
 // Returns the usable certificate that expires first, or nullptr if there is none.
-const ServerCertificate* first_to_end(const CertificateIndex& files);
+const ServerCertificate* earliest_expiring_certificate(const CertificateIndex& files);
 
 // Returns a warning about a listener's certificate (see config::trouble_of()), or "" if there is no problem.
 std::string certificate_warning(const SocketAddress& listener, const std::string& file,
-                                const Validity& validity, std::int64_t now_ms);
+                                const ValidityPeriod& validity, std::int64_t now_ms);
 
 // Returns the warnings about all files of a listener, including broken ones. If there are very many, only the
 // first are named.

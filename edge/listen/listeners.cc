@@ -10,16 +10,16 @@
 namespace meridian::edge {
 namespace {
 
-void report_tls(const Listening& entry, std::int64_t now_ms, stats::Scrape& to) {
-  using stats::Sourced;
+void report_tls(const BoundListener& entry, std::int64_t now_ms, stats::MetricSink& to) {
+  using stats::SourcedMetric;
   using State = ServerCertificate::State;
-  const TlsServerContext::Handshakes* const handshakes = entry.handshakes();
+  const TlsServerContext::HandshakeCounters* const handshakes = entry.handshakes();
   if (handshakes == nullptr) return;
-  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->full), {"full"});
-  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
-  to.set(Sourced::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
+  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->full), {"full"});
+  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->resumed), {"resumed"});
+  to.set(SourcedMetric::kHandshakes, static_cast<double>(handshakes->failed), {"failed"});
   if (const std::int64_t until_ms = entry.first_expiry().validity.not_after_ms; until_ms != 0) {
-    to.set(Sourced::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
+    to.set(SourcedMetric::kCertificateLeft, static_cast<double>(until_ms - now_ms) / 1000,
            {entry.sockets->front().address().to_string()});
   }
   if (!entry.offer) return;
@@ -28,21 +28,21 @@ void report_tls(const Listening& entry, std::int64_t now_ms, stats::Scrape& to) 
     return static_cast<double>(std::count_if(files.all().begin(), files.all().end(),
                                              [state](const auto& each) { return each->state() == state; }));
   };
-  to.set(Sourced::kCertificateFiles, count(State::kUnused), {"unused"});
-  to.set(Sourced::kCertificateFiles, count(State::kLoaded), {"loaded"});
-  to.set(Sourced::kCertificateFiles,
-         count(State::kBroken) + static_cast<double>(files.kept_troubles().size()), {"broken"});
+  to.set(SourcedMetric::kCertificateFiles, count(State::kUnused), {"unused"});
+  to.set(SourcedMetric::kCertificateFiles, count(State::kLoaded), {"loaded"});
+  to.set(SourcedMetric::kCertificateFiles,
+         count(State::kBroken) + static_cast<double>(files.reload_warnings().size()), {"broken"});
 }
 
 }  // namespace
 
-const TlsServerContext::Handshakes* Listening::handshakes() const {
-  return sni ? &sni->handshakes() : edge_tls ? &edge_tls->handshakes() : nullptr;
+const TlsServerContext::HandshakeCounters* BoundListener::handshakes() const {
+  return sni ? &sni->handshake_counters() : edge_tls ? &edge_tls->handshake_counters() : nullptr;
 }
 
-Listening::Expiry Listening::first_expiry() const {
+BoundListener::Expiry BoundListener::first_expiry() const {
   if (edge_tls) return {config.tls->certificate, edge_tls->certificate_validity()};
-  const ServerCertificate* const first = offer ? first_to_end(*offer->files) : nullptr;
+  const ServerCertificate* const first = offer ? earliest_expiring_certificate(*offer->files) : nullptr;
   return first == nullptr ? Expiry() : Expiry{first->source(), first->summary().validity};
 }
 
@@ -54,23 +54,26 @@ Listeners::Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> crede
       say_(std::move(say)) {}
 
 // Several listeners can have the same address with port 0. They are matched by their position.
-const Listening* Listeners::predecessor_of(const Listening& entry, const std::vector<Listening>& next) const {
-  const auto is_alike = [&](const Listening& other) { return other.wanted == entry.wanted; };
+const BoundListener* Listeners::predecessor_of(const BoundListener& entry,
+                                               const std::vector<BoundListener>& next) const {
+  const auto is_alike = [&](const BoundListener& other) {
+    return other.configured_address == entry.configured_address;
+  };
   auto earlier = std::count_if(next.data(), &entry, is_alike);
-  for (const Listening& have : *current_) {
+  for (const BoundListener& have : *current_) {
     if (is_alike(have) && earlier-- == 0) return &have;
   }
   return nullptr;
 }
 
-Result<void> Listeners::open_for_clients(Listening& entry, const Listening* old,
+Result<void> Listeners::open_for_clients(BoundListener& entry, const BoundListener* old,
                                          const std::shared_ptr<const SiteTable>& sites) const {
   if (!entry.config.tls) return {};
-  auto offer = sni_offer(*entry.config.tls, sites, old == nullptr ? nullptr : old->offer.get());
+  auto offer = build_sni_config(*entry.config.tls, sites, old == nullptr ? nullptr : old->offer.get());
   if (!offer) return Failure(offer.error());
   entry.offer = *std::move(offer);
   for (const std::string& warning :
-       certificate_warnings(entry.wanted, *entry.offer->files, system_clock().wall_ms()))
+       certificate_warnings(entry.configured_address, *entry.offer->files, system_clock().wall_ms()))
     say_(warning);
   const SniContext::Options options = sni_options(*entry.config.tls);
   if (old != nullptr && old->sni && old->sni->options() == options) {
@@ -83,44 +86,44 @@ Result<void> Listeners::open_for_clients(Listening& entry, const Listening* old,
   return {};
 }
 
-Result<void> Listeners::open_for_edges(Listening& entry, const config::PeersConfig& peers) const {
+Result<void> Listeners::open_for_edges(BoundListener& entry, const config::PeersConfig& peers) const {
   if (!peers.tls) {
-    entry.edge_tls = credentials_->server();
+    entry.edge_tls = credentials_->server_tls();
     return {};
   }
   entry.client_ca_file = peers.tls->ca_file;
-  auto tls = edge_listener_tls(entry.config, entry.client_ca_file);
+  auto tls = make_peer_listener_tls(entry.config, entry.client_ca_file);
   if (!tls) return Failure(tls.error());
   entry.edge_tls = *std::move(tls);
   const std::string warning =
-      certificate_warning(entry.wanted, peers.tls->certificate_file, entry.edge_tls->certificate_validity(),
-                          system_clock().wall_ms());
+      certificate_warning(entry.configured_address, peers.tls->certificate_file,
+                          entry.edge_tls->certificate_validity(), system_clock().wall_ms());
   if (!warning.empty()) say_(warning);
   return {};
 }
 
 // Existing sockets, of this process or of its predecessor, are reused.
-Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
-                                          InheritedSockets& inherited) const {
+Result<Listeners::PendingListeners> Listeners::open(const std::shared_ptr<const SiteTable>& sites,
+                                                    InheritedSockets& inherited) const {
   const config::EdgeConfig& config = sites->config();
   Result<std::string> ticket_secret = read_ticket_secret(config);
   if (!ticket_secret) return Failure(ticket_secret.error());
-  auto made = std::make_shared<std::vector<Listening>>();
+  auto made = std::make_shared<std::vector<BoundListener>>();
   // All addresses are checked before the first is opened, because they may share a port with each other. The
   // check is skipped if this process or its predecessor already listens.
   if (current_->empty() && inherited.empty()) {
     for (const config::ListenConfig& wanted : config.listen) {
-      if (auto free = ListenSocket::check_free(wanted.address); !free) return Failure(free.error());
+      if (auto free = ListenSocket::check_port_unused(wanted.address); !free) return Failure(free.error());
     }
   }
   std::vector<config::ListenConfig> all = config.listen;
-  if (const auto for_edges = edge_listener(config, credentials_ != nullptr)) all.push_back(*for_edges);
+  if (const auto for_edges = peer_listener_config(config, credentials_ != nullptr)) all.push_back(*for_edges);
   for (const config::ListenConfig& wanted : all) {
-    Listening& entry = made->emplace_back();
-    entry.wanted = wanted.address;
+    BoundListener& entry = made->emplace_back();
+    entry.configured_address = wanted.address;
     entry.config = wanted;
     const bool is_for_edges = made->size() > config.listen.size();
-    const Listening* const old = predecessor_of(entry, *made);
+    const BoundListener* const old = predecessor_of(entry, *made);
     const Result<void> opened =
         is_for_edges ? open_for_edges(entry, *config.peers) : open_for_clients(entry, old, sites);
     if (!opened) return Failure(opened.error());
@@ -131,7 +134,7 @@ Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>
     while (sockets.size() < workers_) {
       const SocketAddress& address = sockets.empty() ? wanted.address : sockets.front().address();
       auto socket =
-          ListenSocket::open(address, static_cast<int>(wanted.backlog), ListenSocket::Port::kShared);
+          ListenSocket::open(address, static_cast<int>(wanted.backlog), ListenSocket::PortSharing::kShared);
       if (!socket) {
         why_not = socket.error();
         break;
@@ -147,20 +150,20 @@ Result<Listeners::Opened> Listeners::open(const std::shared_ptr<const SiteTable>
     }
     entry.sockets = std::make_shared<const std::vector<ListenSocket>>(std::move(sockets));
   }
-  return Opened{std::move(made), *std::move(ticket_secret)};
+  return PendingListeners{std::move(made), *std::move(ticket_secret)};
 }
 
-Listeners::Set Listeners::use(Opened next) {
-  const auto files_of = [](const Listening& entry) {
+Listeners::Set Listeners::activate(PendingListeners next) {
+  const auto files_of = [](const BoundListener& entry) {
     return std::tie(entry.config.tls->certificate, entry.config.tls->key, entry.client_ca_file);
   };
   std::vector<std::shared_ptr<const CertificateIndex>> files;
-  for (Listening& entry : *next.set) {
+  for (BoundListener& entry : *next.set) {
     if (entry.sni) {
-      entry.sni->use(entry.offer);
+      entry.sni->set_settings(entry.offer);
       files.push_back(entry.offer->files);
     }
-    const Listening* const old = predecessor_of(entry, *next.set);
+    const BoundListener* const old = predecessor_of(entry, *next.set);
     if (old == nullptr) continue;
     entry.sockets = old->sockets;
     // The old context is kept, so that its TLS sessions can still be resumed. open() has just validated its
@@ -169,13 +172,13 @@ Listeners::Set Listeners::use(Opened next) {
         files_of(*old) == files_of(entry) && old->edge_tls->reload())
       entry.edge_tls = old->edge_tls;
   }
-  store_->use_files(std::move(files), std::move(next.ticket_secret));
+  store_->set_certificate_files(std::move(files), std::move(next.ticket_secret));
   return std::exchange(current_, std::move(next.set));
 }
 
 std::vector<const ListenSocket*> Listeners::sockets() const {
   std::vector<const ListenSocket*> all;
-  for (const Listening& entry : *current_) {
+  for (const BoundListener& entry : *current_) {
     for (const ListenSocket& socket : *entry.sockets) all.push_back(&socket);
   }
   return all;
@@ -183,12 +186,12 @@ std::vector<const ListenSocket*> Listeners::sockets() const {
 
 std::vector<SocketAddress> Listeners::addresses() const {
   std::vector<SocketAddress> all;
-  for (const Listening& entry : *current_) all.push_back(entry.sockets->front().address());
+  for (const BoundListener& entry : *current_) all.push_back(entry.sockets->front().address());
   return all;
 }
 
-void Listeners::report(stats::Scrape& to, std::int64_t now_ms) const {
-  for (const Listening& entry : *current_) report_tls(entry, now_ms, to);
+void Listeners::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
+  for (const BoundListener& entry : *current_) report_tls(entry, now_ms, to);
 }
 
 }  // namespace meridian::edge

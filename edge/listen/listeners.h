@@ -20,24 +20,24 @@
 namespace meridian::edge {
 
 // An address that the edge listens on.
-struct Listening {
-  SocketAddress wanted;  // as configured: the port may be 0
+struct BoundListener {
+  SocketAddress configured_address;  // as configured: the port may be 0
   config::ListenConfig config;
   std::shared_ptr<const std::vector<ListenSocket>> sockets;  // one for each worker
   // Set for a client listener that has TLS.
   std::shared_ptr<SniContext> sni;
-  std::shared_ptr<const SniOffer> offer;
+  std::shared_ptr<const SniSettings> offer;
   // Set for the listener for other edges.
   std::shared_ptr<TlsServerContext> edge_tls;
   std::string client_ca_file;
 
   bool offers_http2() const { return config.tls ? config.tls->http2 : config.h2c; }
   // Returns nullptr if the listener has no TLS.
-  const TlsServerContext::Handshakes* handshakes() const;
+  const TlsServerContext::HandshakeCounters* handshakes() const;
   // The certificate that expires first, among those from files or from the cluster.
   struct Expiry {
     std::string file;
-    Validity validity;  // all zero if there is no certificate
+    ValidityPeriod validity;  // all zero if there is no certificate
   };
   Expiry first_expiry() const;
 };
@@ -46,44 +46,45 @@ struct Listening {
 // main thread; a set is immutable once it is in use, and its sockets close when nobody holds it any more.
 class Listeners {
  public:
-  using Set = std::shared_ptr<std::vector<Listening>>;
+  using Set = std::shared_ptr<std::vector<BoundListener>>;
   using Say = std::function<void(const std::string&)>;
   // `credentials` is nullptr unless the edge joins a cluster.
   Listeners(std::size_t workers, std::shared_ptr<PeerCredentials> credentials,
             std::shared_ptr<CertificateStore> store, Say say);
 
-  struct Opened {
+  struct PendingListeners {
     Set set;
     std::string ticket_secret;
   };
   // Opens the listeners that `sites` configures, each address with a socket for each worker. An address that
   // is already in use gets no new sockets: use() transfers the existing ones.
-  [[nodiscard]] Result<Opened> open(const std::shared_ptr<const SiteTable>& sites,
-                                    InheritedSockets& inherited) const;
+  [[nodiscard]] Result<PendingListeners> open(const std::shared_ptr<const SiteTable>& sites,
+                                              InheritedSockets& inherited) const;
   // Makes `next` the current set, and returns the previous one.
-  Set use(Opened next);
+  Set activate(PendingListeners next);
   // Empties the current set and returns it. The certificate store keeps its files for the remaining
   // connections.
-  Set release() { return std::exchange(current_, std::make_shared<std::vector<Listening>>()); }
+  Set release() { return std::exchange(current_, std::make_shared<std::vector<BoundListener>>()); }
   const Set& current() const { return current_; }
   std::vector<const ListenSocket*> sockets() const;
   std::vector<SocketAddress> addresses() const;
   // Reports TLS handshakes and the state of the certificate files.
-  void report(stats::Scrape& to, std::int64_t now_ms) const;
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 
  private:
   // Returns the current listener whose sockets go to `entry`, an element of `next`, or nullptr if there is
   // none.
-  const Listening* predecessor_of(const Listening& entry, const std::vector<Listening>& next) const;
-  [[nodiscard]] Result<void> open_for_clients(Listening& entry, const Listening* old,
+  const BoundListener* predecessor_of(const BoundListener& entry,
+                                      const std::vector<BoundListener>& next) const;
+  [[nodiscard]] Result<void> open_for_clients(BoundListener& entry, const BoundListener* old,
                                               const std::shared_ptr<const SiteTable>& sites) const;
-  [[nodiscard]] Result<void> open_for_edges(Listening& entry, const config::PeersConfig& peers) const;
+  [[nodiscard]] Result<void> open_for_edges(BoundListener& entry, const config::PeersConfig& peers) const;
 
   const std::size_t workers_;
   const std::shared_ptr<PeerCredentials> credentials_;
   const std::shared_ptr<CertificateStore> store_;
   const Say say_;
-  Set current_ = std::make_shared<std::vector<Listening>>();
+  Set current_ = std::make_shared<std::vector<BoundListener>>();
 };
 
 }  // namespace meridian::edge

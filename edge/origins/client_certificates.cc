@@ -7,25 +7,26 @@ namespace meridian::edge {
 namespace {
 
 // If two origin groups have read one file at different times, the earlier expiry counts.
-void add(const upstream::SharedGroup& origins, std::map<std::string, Validity>& to) {
+void add(const upstream::SharedGroup& origins, std::map<std::string, ValidityPeriod>& to) {
   const std::string& file = origins.options().tls.certificate_file;
   if (file.empty() || origins.tls() == nullptr) return;
-  const Validity validity = origins.tls()->certificate_validity();
+  const ValidityPeriod validity = origins.tls()->certificate_validity();
   const auto [known, is_new] = to.emplace(file, validity);
   if (!is_new && validity.not_after_ms < known->second.not_after_ms) known->second = validity;
 }
 
 }  // namespace
 
-std::map<std::string, Validity> client_certificates(const SiteTable& sites) {
-  std::map<std::string, Validity> found;
+std::map<std::string, ValidityPeriod> client_certificates(const SiteTable& sites) {
+  std::map<std::string, ValidityPeriod> found;
   for (std::size_t i = 0; i < sites.size(); ++i) add(*sites.at(i).origins, found);
-  for (const auto& origins : sites.outcomes().origins_of_rules()) add(*origins, found);
+  for (const auto& origins : sites.effective_sites().rule_origin_groups()) add(*origins, found);
   return found;
 }
 
-std::string certificate_warning(const std::string& file, const Validity& validity, std::int64_t now_ms) {
-  const std::string trouble = config::trouble_of(validity, now_ms);
+std::string certificate_warning(const std::string& file, const ValidityPeriod& validity,
+                                std::int64_t now_ms) {
+  const std::string trouble = config::certificate_validity_warning(validity, now_ms);
   return trouble.empty() ? "" : "the certificate for origins (" + file + ") " + trouble;
 }
 

@@ -18,39 +18,39 @@ namespace meridian::edge {
 
 // Logs and counts failed DNS lookups: the edge keeps using the old addresses, so the failure
 // would otherwise go unnoticed. Any thread.
-class NameLookups {
+class DnsFailureTracker {
  public:
   using Say = std::function<void(const std::string&)>;
-  explicit NameLookups(Say say) : say_(std::move(say)) {}
+  explicit DnsFailureTracker(Say say) : say_(std::move(say)) {}
 
-  void take(const Resolver::Lookup& lookup) EXCLUDES(mutex_);
+  void record_lookup(const Resolver::LookupOutcome& lookup) EXCLUDES(mutex_);
 
-  struct Failing {
+  struct FailingName {
     std::string name;
     std::string why;
     std::optional<std::int64_t> out_of_date_ms;  // of the stale addresses in use; empty: there are none
   };
   // The names that were needed recently and whose last lookup has failed.
-  std::vector<Failing> failing(std::int64_t now_ms) const EXCLUDES(mutex_);
-  void report(stats::Scrape& to, std::int64_t now_ms) const;
+  std::vector<FailingName> failing_names(std::int64_t now_ms) const EXCLUDES(mutex_);
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms) const;
 
   // The limit of remembered names. Failures of further names are only counted.
-  static constexpr std::size_t kMostNames = 100;
+  static constexpr std::size_t kMaxNames = 100;
   static constexpr std::int64_t kRememberMs = 300'000;
 
  private:
-  struct Remembered {
+  struct LastFailure {
     std::string why;
     std::optional<std::int64_t> out_of_date_since_ms;
     std::int64_t last_ms = 0;
   };
 
   const Say say_;
-  Pacer pacer_;
+  LogRateLimiter pacer_;
   std::array<std::atomic<std::uint64_t>, 3> counts_{};  // by Resolver::Lookup::End, without kFound
   // Guards the last failure of each name. Held to note a lookup, or to copy the list.
   mutable Mutex mutex_;
-  std::map<std::string, Remembered, std::less<>> failures_ GUARDED_BY(mutex_);
+  std::map<std::string, LastFailure, std::less<>> failures_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

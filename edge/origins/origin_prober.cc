@@ -4,10 +4,10 @@
 
 namespace meridian::edge {
 
-void OriginProber::use(const config::EdgeConfig& config) {
-  board_->set_edges(config.edges);
-  if (thread_.joinable()) return loop_->post([this] { prober_->look(); });
-  if (board_->all().empty()) return;
+void OriginProber::configure(const config::EdgeConfig& config) {
+  health_registry_->set_edge_count(config.edges);
+  if (thread_.joinable()) return loop_->post([this] { prober_->sync_checks(); });
+  if (health_registry_->servers_in_use().empty()) return;
   if (const auto started = start(config.resolver); !started)
     say_("cannot probe origins: " + started.error().context);
 }
@@ -17,9 +17,9 @@ Result<void> OriginProber::start(const config::ResolverConfig& config) {
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
   Resolver::Options options = config::resolver_options(config);
-  options.on_lookup = [this](const Resolver::Lookup& lookup) { lookups_.take(lookup); };
+  options.on_lookup = [this](const Resolver::LookupOutcome& lookup) { lookups_.record_lookup(lookup); };
   resolver_ = Resolver::create(*loop_, options);
-  prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *board_, say_);
+  prober_ = std::make_unique<upstream::HealthProber>(*loop_, *resolver_, *health_registry_, say_);
   thread_ = std::thread([this] { loop_->run(); });
   return {};
 }

@@ -21,23 +21,24 @@ class OriginProber {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
   // `lookups` must outlive the prober.
-  OriginProber(NameLookups& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
+  OriginProber(DnsFailureTracker& lookups, Say say) : lookups_(lookups), say_(std::move(say)) {}
   ~OriginProber() { stop(); }
   OriginProber(const OriginProber&) = delete;
   OriginProber& operator=(const OriginProber&) = delete;
 
   // The results of the probes, for the sites' groups of origins.
-  const std::shared_ptr<upstream::HealthBoard>& board() const { return board_; }
+  const std::shared_ptr<upstream::ServerHealthRegistry>& health_registry() const { return health_registry_; }
   // Call it after the site table of this configuration has been built.
-  void use(const config::EdgeConfig& config);
+  void configure(const config::EdgeConfig& config);
   void stop();
 
  private:
   [[nodiscard]] Result<void> start(const config::ResolverConfig& config);
 
-  NameLookups& lookups_;
+  DnsFailureTracker& lookups_;
   const Say say_;
-  const std::shared_ptr<upstream::HealthBoard> board_ = std::make_shared<upstream::HealthBoard>();
+  const std::shared_ptr<upstream::ServerHealthRegistry> health_registry_ =
+      std::make_shared<upstream::ServerHealthRegistry>();
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<Resolver> resolver_;
   std::unique_ptr<upstream::HealthProber> prober_;

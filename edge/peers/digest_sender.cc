@@ -33,10 +33,10 @@ void DigestSender::send_head(const http::ResponseStart& start) {
   std::string lines;
   for (const std::string_view block : start.blocks) lines.append(block);
   http::FieldList fields;
-  http::parse_block(lines, fields);
+  http::parse_header_block(lines, fields);
   const std::string_view value = fields.value(http::FieldId::kMeridianFill);
   // The requesting edge does not read the body of a refusal.
-  std::optional<wire::HopFill> fill = wire::parse_hop_fill(value);
+  std::optional<wire::PeerResponseHeader> fill = wire::parse_peer_response_header(value);
   if (!fill) return inner_->send_head(start);
 
   // A multipart body can be resumed only at certain offsets, and take_back() may stop at any.
@@ -51,10 +51,10 @@ void DigestSender::send_head(const http::ResponseStart& start) {
   chunked.length = 0;
   encoder_.emplace();
   inner_->send_head(chunked);
-  if (queued_bytes() >= kHighWater) wait_for_room(kHighWater / 4);
+  if (queued_bytes() >= kHighWater) notify_when_drained_to(kHighWater / 4);
 }
 
-void DigestSender::send_body(Slice bytes) {
+void DigestSender::send_body(SharedBytes bytes) {
   if (!encoder_) return inner_->send_body(std::move(bytes));
   if (bytes.size == 0) return;
   pending_bytes_ += bytes.size;
@@ -74,11 +74,11 @@ void DigestSender::finish(std::string_view trailer_block) {
 
 void DigestSender::flush() {
   while (!pending_.empty() && inner_->queued_bytes() < kRecordsAheadBytes) {
-    Slice& next = pending_.front();
+    SharedBytes& next = pending_.front();
     const std::size_t size = std::min(next.size, wire::kMaxRecordPayloadBytes);
-    send_record(next.sub(0, size));
+    send_record(next.subrange(0, size));
     pending_bytes_ -= size;
-    next = next.sub(size, next.size - size);
+    next = next.subrange(size, next.size - size);
     if (next.size == 0) pending_.pop_front();
   }
   if (!pending_.empty() || !trailers_) return;
@@ -88,14 +88,14 @@ void DigestSender::flush() {
   inner_->finish(trailers);
 }
 
-void DigestSender::send_record(Slice payload) {
+void DigestSender::send_record(SharedBytes payload) {
   const wire::RecordHeader header = encoder_->header_for(payload.view());
-  inner_->send_body(Slice::copy_of({header.data(), header.size()}));
+  inner_->send_body(SharedBytes::copy_of({header.data(), header.size()}));
   if (payload.size > 0) inner_->send_body(std::move(payload));
 }
 
-void DigestSender::wait_for_room(std::size_t queued) {
-  if (!encoder_) return inner_->wait_for_room(queued);
+void DigestSender::notify_when_drained_to(std::size_t queued) {
+  if (!encoder_) return inner_->notify_when_drained_to(queued);
   low_water_ = queued;
   request_drained();
 }
@@ -103,24 +103,24 @@ void DigestSender::wait_for_room(std::size_t queued) {
 // Asks the connection for the next on_drained() that this object or its handler needs.
 void DigestSender::request_drained() {
   if (!pending_.empty())
-    inner_->wait_for_room(kRecordsAheadBytes / 2);
+    inner_->notify_when_drained_to(kRecordsAheadBytes / 2);
   else if (low_water_)
-    inner_->wait_for_room(*low_water_);
+    inner_->notify_when_drained_to(*low_water_);
 }
 
-std::size_t DigestSender::take_back(std::size_t bytes) {
-  if (!encoder_) return inner_->take_back(bytes);
+std::size_t DigestSender::withdraw_body_bytes(std::size_t bytes) {
+  if (!encoder_) return inner_->withdraw_body_bytes(bytes);
   const std::size_t taken = can_take_back_ ? std::min(bytes, pending_bytes_) : 0;
   pending_bytes_ -= taken;
   for (std::size_t left = taken; left > 0;) {
-    Slice& last = pending_.back();
+    SharedBytes& last = pending_.back();
     const std::size_t size = std::min(left, last.size);
     last.size -= size;
     left -= size;
     if (last.size == 0) pending_.pop_back();
   }
-  for (Slice& piece : pending_) piece = Slice::copy_of(piece.view());
-  inner_->take_back(0);
+  for (SharedBytes& piece : pending_) piece = SharedBytes::copy_of(piece.view());
+  inner_->withdraw_body_bytes(0);
   if (taken > 0) trailers_.reset();
   if (!trailers_) low_water_ = queued_bytes() / 2;
   request_drained();
@@ -132,9 +132,9 @@ void DigestSender::abort() {
   inner_->abort();
 }
 
-void DigestSender::truncate() {
+void DigestSender::truncate_response() {
   discard();
-  inner_->truncate();
+  inner_->truncate_response();
 }
 
 void DigestSender::discard() {

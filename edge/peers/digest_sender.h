@@ -32,13 +32,13 @@ class DigestSender final : public http::Exchange, private http::ExchangeHandler 
 
   void set_handler(http::ExchangeHandler* handler) override { handler_ = handler; }
   void send_head(const http::ResponseStart& start) override;
-  void send_body(Slice bytes) override;
+  void send_body(SharedBytes bytes) override;
   void finish(std::string_view trailer_block) override;
   std::size_t queued_bytes() const override { return pending_bytes_ + inner_->queued_bytes(); }
-  void wait_for_room(std::size_t queued) override;
-  std::size_t take_back(std::size_t bytes) override;
+  void notify_when_drained_to(std::size_t queued) override;
+  std::size_t withdraw_body_bytes(std::size_t bytes) override;
   void abort() override;
-  void truncate() override;
+  void truncate_response() override;
 
   const http::RequestHead& request() const override { return inner_->request(); }
   EventLoop& loop() override { return inner_->loop(); }
@@ -49,11 +49,11 @@ class DigestSender final : public http::Exchange, private http::ExchangeHandler 
   bool has_request_body() const override { return inner_->has_request_body(); }
   std::optional<std::uint64_t> request_length() const override { return inner_->request_length(); }
   void read_body() override { inner_->read_body(); }
-  void allow_body_pause(std::int64_t ms) override { inner_->allow_body_pause(ms); }
+  void set_body_timeout(std::int64_t ms) override { inner_->set_body_timeout(ms); }
   void send_informational(int status, std::string_view block) override {
     inner_->send_informational(status, block);
   }
-  void close_after() override { inner_->close_after(); }
+  void close_after_response() override { inner_->close_after_response(); }
   Tunnel upgrade(const http::ResponseStart& start) override { return inner_->upgrade(start); }
   std::uint64_t bytes_sent() const override { return inner_->bytes_sent(); }
   std::uint64_t body_bytes_sent() const override { return inner_->body_bytes_sent(); }
@@ -67,14 +67,14 @@ class DigestSender final : public http::Exchange, private http::ExchangeHandler 
   void on_closed(bool completed) override;
 
   void flush();
-  void send_record(Slice payload);
+  void send_record(SharedBytes payload);
   void request_drained();
   void discard();
 
   http::Exchange* inner_ = nullptr;
   http::ExchangeHandler* handler_ = nullptr;
   std::optional<wire::RecordEncoder> encoder_;  // set while the body is sent as records
-  std::deque<Slice> pending_;                   // body bytes that are in no record yet
+  std::deque<SharedBytes> pending_;             // body bytes that are in no record yet
   std::size_t pending_bytes_ = 0;
   bool can_take_back_ = false;
   std::optional<std::size_t> low_water_;  // the handler waits until at most so many bytes are queued

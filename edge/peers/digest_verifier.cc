@@ -26,7 +26,7 @@ void DigestVerifier::on_head(const http::ResponseHead& head, std::optional<std::
   handler_.on_head(plain, length_, false);
 }
 
-void DigestVerifier::on_body(Slice bytes) {
+void DigestVerifier::on_body(SharedBytes bytes) {
   if (has_ended_) return;
   const wire::RecordError error = decoder_.add(bytes, verified_);
   if (error != wire::RecordError::kNone) return fail(error);
@@ -53,7 +53,7 @@ void DigestVerifier::fail(wire::RecordError error) {
 void DigestVerifier::deliver() {
   const std::weak_ptr<bool> alive = alive_;
   while (!has_ended_ && !is_paused_ && !verified_.empty()) {
-    Slice next = std::move(verified_.front());
+    SharedBytes next = std::move(verified_.front());
     verified_.pop_front();
     handler_.on_body(std::move(next));
     if (alive.expired()) return;
@@ -66,7 +66,7 @@ void DigestVerifier::deliver() {
   has_ended_ = true;
   const std::string block = *std::move(trailers_);
   http::FieldList trailers;
-  http::parse_block(block, trailers);
+  http::parse_header_block(block, trailers);
   handler_.on_done(trailers);
 }
 

@@ -33,11 +33,11 @@ class DigestVerifier final : public upstream::FetchHandler {
 
   void on_informational(const http::ResponseHead& head) override { handler_.on_informational(head); }
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override;
+  void on_body(SharedBytes bytes) override;
   void on_done(const http::FieldList& trailers) override;
   void on_error(const Error& error) override;
   void on_request_writable() override {}
-  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, Slice) override {}
+  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
 
  private:
   void deliver();
@@ -48,12 +48,12 @@ class DigestVerifier final : public upstream::FetchHandler {
   const std::optional<std::uint64_t> length_;
   const OnFailure on_failure_;
   wire::RecordDecoder decoder_;
-  std::deque<Slice> verified_;           // not delivered yet, because the handler has paused
+  std::deque<SharedBytes> verified_;     // not delivered yet, because the handler has paused
   std::optional<std::string> trailers_;  // set once the whole body is verified
   bool is_paused_ = false;
   bool is_fetch_paused_ = false;
   bool has_ended_ = false;  // the handler has had on_done() or on_error()
-  Soon resumed_;
+  DeferredCall resumed_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

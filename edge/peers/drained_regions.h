@@ -12,17 +12,17 @@ namespace meridian::edge {
 
 // Follows in the control plane's stream which regions drain (`meridian region drain`). On the thread of the
 // control state.
-class DrainedRegions final : public ControlSubscriber {
+class RegionDrainTracker final : public ControlSubscriber {
  public:
   // Takes the names of all that drain, whenever that changes.
   using Changed = std::function<void(const std::set<std::string>&)>;
-  explicit DrainedRegions(Changed changed) : changed_(std::move(changed)) {}
+  explicit RegionDrainTracker(Changed changed) : changed_(std::move(changed)) {}
 
-  void on_members(std::uint64_t seq, const Members& members, bool is_other_history) override;
-  void on_change(const wire::Event& delta) override;
+  void on_snapshot(std::uint64_t seq, const SnapshotSections& members, bool is_other_history) override;
+  void on_delta(const wire::Event& delta) override;
 
  private:
-  void use(steering::DrainingRegions now);
+  void set_regions(steering::DrainingRegions now);
 
   const Changed changed_;
   steering::DrainingRegions regions_;

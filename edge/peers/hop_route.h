@@ -12,7 +12,8 @@
 #include "lib/wire/hop.h"
 #include "lib/wire/ring.h"
 
-// Which edges are asked for a key, in which order, before the origin is: docs/internals/peer-protocol.md, as pure functions.
+// Which edges are asked for a key, in which order, before the origin is: docs/internals/peer-protocol.md, as
+// pure functions.
 namespace meridian::edge {
 
 // The edges of one region as an edge sees them. Immutable.
@@ -20,15 +21,15 @@ struct RegionRing {
   static constexpr std::uint16_t kSelf = 0xffff;
 
   std::string name;
-  wire::Ring ring;
-  std::vector<std::uint16_t> edges;       // by place in the ring: the number of the edge; kSelf for this one
-  std::optional<wire::Ring::Index> self;  // this edge's place, if it is in the ring
+  wire::RendezvousHash ring;
+  std::vector<std::uint16_t> edges;  // by place in the ring: the number of the edge; kSelf for this one
+  std::optional<wire::RendezvousHash::Index> self;  // this edge's place, if it is in the ring
 };
 
 // The regions of a fleet, of which one stands in for a region that is lost: for each key another one, so that
 // none gets all of its work, and every edge chooses the same one.
-struct StandIns {
-  wire::Ring ring;                         // of regions
+struct FallbackRegions {
+  wire::RendezvousHash ring;               // of regions
   std::vector<const RegionRing*> regions;  // by place in the ring; nullptr: the one that this edge is in
 };
 
@@ -39,50 +40,50 @@ struct EdgeState {
   bool is_drained = false;    // the edge is unusable only because its region is drained
 };
 
-struct RouteQuestion {
-  std::uint64_t hash = 0;                     // Ring::hash_of() the primary key
-  wire::HopRole came = wire::HopRole::kNone;  // the role that the request came to this edge in
-  const RegionRing* own = nullptr;            // this edge's region; nullptr: it has no other edge
-  const RegionRing* shield = nullptr;         // the site's shield, when that is another region
-  double shield_share = 1;                    // of the keys for which the shield is asked; 0: it is lost
-  const StandIns* stand_ins = nullptr;        // nullptr: nobody stands in
+struct RouteQuery {
+  std::uint64_t hash = 0;  // Ring::hash_of() the primary key
+  wire::PeerRequestRole incoming_role =
+      wire::PeerRequestRole::kNone;            // the role that the request came to this edge in
+  const RegionRing* own = nullptr;             // this edge's region; nullptr: it has no other edge
+  const RegionRing* shield = nullptr;          // the site's shield, when that is another region
+  double shield_share = 1;                     // of the keys for which the shield is asked; 0: it is lost
+  const FallbackRegions* fallbacks = nullptr;  // nullptr: nobody stands in
   // Without another region as shield: the part of the keys for which this region asks the origin by itself.
   // For the others the region asks its stand-in from the time while it was lost.
   double own_share = 1;
   // Whether the site may be served from this region (`serve_from`). Empty: from all.
   std::function<bool(const RegionRing&)> may_serve = {};
-  std::int64_t wall_ms = wire::Ring::kSettled;  // the time, which decides who owns a key for now
-  unsigned choices = 2;                         // of each region
+  std::int64_t wall_ms = wire::RendezvousHash::kSettled;  // the time, which decides who owns a key for now
+  unsigned choices = 2;                                   // of each region
   double load_bound = 1.25;
-  std::uint32_t load_least = 0;
+  std::uint32_t load_min = 0;
 };
 
-struct HopStep {
-  wire::HopRole role = wire::HopRole::kNone;
+struct PeerRouteStep {
+  wire::PeerRequestRole role = wire::PeerRequestRole::kNone;
   std::uint16_t edge = 0;
-  bool from_store = false;  // the edge is to answer from what it has stored, or not at all
-  bool operator==(const HopStep&) const = default;
+  bool is_cache_only = false;  // the edge is to answer from what it has stored, or not at all
+  bool operator==(const PeerRouteStep&) const = default;
 };
 
 // Edges in the order in which they are asked; behind them comes the origin.
-struct HopRoute {
-  static constexpr std::size_t kMostChoices = 8;
+struct PeerRoute {
+  static constexpr std::size_t kMaxChoices = 8;
 
-  std::array<HopStep, 3 * kMostChoices> steps = {};
+  std::array<PeerRouteStep, 3 * kMaxChoices> steps = {};
   std::size_t size = 0;
   // How many edges are skipped, as their breaker is open or their load too high.
   unsigned broken = 0;
   unsigned loaded = 0;
 
-  std::span<const HopStep> view() const { return {steps.data(), size}; }
+  std::span<const PeerRouteStep> view() const { return {steps.data(), size}; }
 };
 
 // `state_of` is asked about the edges of the regions in question.
-HopRoute choose_route(const RouteQuestion& question, const std::function<EdgeState(std::uint16_t)>& state_of);
+PeerRoute choose_route(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
 // The edges of other regions through which to fetch if this edge cannot reach the origin. The regions come in
 // the order of the key's stand-ins, so that all edges choose the same one. The shield, if any, is first, and
 // drained regions are last.
-HopRoute choose_relays(const RouteQuestion& question,
-                       const std::function<EdgeState(std::uint16_t)>& state_of);
+PeerRoute choose_relays(const RouteQuery& query, const std::function<EdgeState(std::uint16_t)>& state_of);
 
 }  // namespace meridian::edge

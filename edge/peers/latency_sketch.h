@@ -14,44 +14,44 @@ namespace meridian::edge {
 // calls may lose a count or halve twice, which changes a percentile only slightly.
 class LatencySketch {
  public:
-  static constexpr std::uint32_t kLeastSamples = 32;
-  static constexpr std::uint32_t kMostSamples = 2048;
+  static constexpr std::uint32_t kMinSamples = 32;
+  static constexpr std::uint32_t kMaxSamples = 2048;
 
   void add(std::int64_t took_us) {
-    counts_[step_of(took_us)].fetch_add(1, std::memory_order_relaxed);
-    if (samples_.fetch_add(1, std::memory_order_relaxed) + 1 >= kMostSamples) halve();
+    counts_[bucket_index(took_us)].fetch_add(1, std::memory_order_relaxed);
+    if (samples_.fetch_add(1, std::memory_order_relaxed) + 1 >= kMaxSamples) halve_counts();
   }
   // The latency that `share` of them did not exceed, rounded up to a step; nothing while they are too few.
   std::optional<std::int64_t> percentile_us(double share) const {
     std::uint64_t total = 0;
     for (const auto& count : counts_) total += count.load(std::memory_order_relaxed);
-    if (total < kLeastSamples) return std::nullopt;
+    if (total < kMinSamples) return std::nullopt;
     const double wanted = share * static_cast<double>(total);
     std::uint64_t seen = 0;
-    for (std::size_t step = 0; step < kSteps; ++step) {
-      seen += counts_[step].load(std::memory_order_relaxed);
-      if (static_cast<double>(seen) >= wanted) return end_of(step);
+    for (std::size_t bucket = 0; bucket < kBuckets; ++bucket) {
+      seen += counts_[bucket].load(std::memory_order_relaxed);
+      if (static_cast<double>(seen) >= wanted) return bucket_upper_bound_us(bucket);
     }
-    return end_of(kSteps - 1);
+    return bucket_upper_bound_us(kBuckets - 1);
   }
 
  private:
   static constexpr unsigned kFirstBit = 6;  // 64 us
-  static constexpr std::size_t kSteps = 80;
+  static constexpr std::size_t kBuckets = 80;
 
-  static std::size_t step_of(std::int64_t took_us) {
+  static std::size_t bucket_index(std::int64_t took_us) {
     const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(took_us, 1));
     const auto bit = static_cast<unsigned>(std::bit_width(us)) - 1;
     if (bit < kFirstBit) return 0;
     const std::uint64_t quarter = (us >> (bit - 2)) & 3U;
-    return std::min<std::size_t>((bit - kFirstBit) * 4 + quarter + 1, kSteps - 1);
+    return std::min<std::size_t>((bit - kFirstBit) * 4 + quarter + 1, kBuckets - 1);
   }
   // The first microsecond that is beyond the step.
-  static std::int64_t end_of(std::size_t step) {
-    const std::size_t power = kFirstBit + step / 4;
-    return static_cast<std::int64_t>((std::uint64_t{4} + step % 4) << (power - 2));
+  static std::int64_t bucket_upper_bound_us(std::size_t bucket) {
+    const std::size_t power = kFirstBit + bucket / 4;
+    return static_cast<std::int64_t>((std::uint64_t{4} + bucket % 4) << (power - 2));
   }
-  void halve() {
+  void halve_counts() {
     std::uint32_t total = 0;
     for (auto& count : counts_) {
       const std::uint32_t half = count.load(std::memory_order_relaxed) / 2;
@@ -61,7 +61,7 @@ class LatencySketch {
     samples_.store(total, std::memory_order_relaxed);
   }
 
-  std::array<std::atomic<std::uint32_t>, kSteps> counts_{};
+  std::array<std::atomic<std::uint32_t>, kBuckets> counts_{};
   std::atomic<std::uint32_t> samples_{0};
 };
 

@@ -17,42 +17,42 @@ namespace meridian::edge {
 
 // The responses that the clients of another edge request most, as that edge lists them when it is asked
 // (wire::HotObject). An edge that does not answer is asked again a few times. On one loop.
-class PeerHotList final : private upstream::FetchHandler {
+class PeerHotListFetch final : private upstream::FetchHandler {
  public:
   // Reads at most the first `most_bytes` of the list. `done` is called once, never inside the constructor,
   // and must not destroy this.
-  PeerHotList(std::shared_ptr<PeerView> peers, std::uint16_t edge, std::size_t most_bytes,
-              std::function<void()> done);
+  PeerHotListFetch(std::shared_ptr<WorkerPeers> peers, std::uint16_t edge, std::size_t max_bytes,
+                   std::function<void()> done);
 
   const std::string& edge() const { return peers_->table().edges()[edge_].name; }
   // False: the edge has not answered, or does not know the question.
-  bool has_answer() const { return has_answer_; }
+  bool has_list() const { return has_list_; }
   // From `done` on: the lines one after the other; nothing after the last one.
   std::optional<std::string_view> next_line();
 
  private:
   void on_informational(const http::ResponseHead&) override {}
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override;
+  void on_body(SharedBytes bytes) override;
   void on_done(const http::FieldList& trailers) override;
   void on_error(const Error& error) override;
   void on_request_writable() override {}
-  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, Slice) override {}
-  void ask();
-  void fail();
+  void on_upgraded(const http::ResponseHead&, std::unique_ptr<Stream>, SharedBytes) override {}
+  void send_request();
+  void retry_or_give_up();
   void end();
 
-  const std::shared_ptr<PeerView> peers_;
+  const std::shared_ptr<WorkerPeers> peers_;
   const std::uint16_t edge_;
-  const std::size_t most_bytes_;
+  const std::size_t max_bytes_;
   const std::function<void()> done_;
   unsigned tries_ = 0;
   int status_ = 0;
-  bool has_answer_ = false;
+  bool has_list_ = false;
   std::string text_;
   std::size_t next_ = 0;  // of the text
   std::unique_ptr<upstream::Fetch> fetch_;
-  Timer again_;
+  Timer retry_timer_;
 };
 
 }  // namespace meridian::edge

@@ -10,9 +10,9 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kMostEdges = RegionRing::kSelf;
+constexpr std::size_t kMaxEdges = RegionRing::kSelf;
 // How often an edge may say that it is at it, before it must have been at it for too long.
-constexpr unsigned kMostSigns = 100'000;
+constexpr unsigned kMaxHeartbeats = 100'000;
 constexpr std::size_t kLineBytes = std::size_t{256} << 10U;
 constexpr std::size_t kHeaderBytes = (std::size_t{1} << 20U) + (std::size_t{64} << 10U);
 constexpr std::size_t kHeaderCount = 1100;
@@ -38,10 +38,10 @@ upstream::GroupOptions group_options(const config::PeersConfig& peers, const con
   to.breaker_span_ms = peers.breaker_span_ms;
   to.breaker_open_ms = peers.breaker_open_ms;
   to.last_resort = false;
-  to.interim_responses = kMostSigns;
+  to.interim_responses = kMaxHeartbeats;
   if (credentials != nullptr) {
-    to.tls_context = credentials->client();
-    to.tls_server_name = wire::certificate_name(edge.name);
+    to.tls_context = credentials->client_tls();
+    to.tls_server_name = wire::edge_certificate_name(edge.name);
   } else if (peers.tls) {
     to.tls.ca_file = peers.tls->ca_file;
     to.tls.certificate_file = peers.tls->certificate_file;
@@ -73,7 +73,7 @@ const config::PeerConfig* named(const std::vector<config::PeerConfig>& edges, co
 Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfig& config,
                                                          const PeerTable* previous,
                                                          std::shared_ptr<const PeerCredentials> credentials,
-                                                         LostRegions* lost) {
+                                                         RegionOutageTracker* lost) {
   const bool shielded = std::any_of(config.sites.begin(), config.sites.end(),
                                     [](const config::SiteConfig& site) { return !site.shield.empty(); });
   if (!config.peers && !shielded) return std::shared_ptr<const PeerTable>();
@@ -84,15 +84,15 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
   if (!table->config_.tls) table->credentials_ = std::move(credentials);
   const double budget = table->config_.hedge_budget;
   const bool same_budget = previous != nullptr && previous->config_.hedge_budget == budget;
-  table->counts_ = same_budget ? previous->counts_ : std::make_shared<HopCounts>(budget);
+  table->counts_ = same_budget ? previous->counts_ : std::make_shared<PeerRequestCounts>(budget);
   if (config.peers) {
     std::vector<config::PeerConfig> edges = config.peers->members;
     for (const config::PeerConfig& former : config.peers->former) {
-      if (edges.size() < wire::Ring::kMostMembers) edges.push_back(former);
+      if (edges.size() < wire::RendezvousHash::kMaxMembers) edges.push_back(former);
     }
     auto ring = table->make_ring(config.region, edges, true, previous);
     if (!ring) return Failure(std::move(ring.error()));
-    table->own_ = *std::move(ring);
+    table->own_ring_ = *std::move(ring);
   }
   for (const config::RegionConfig& region : config.regions) {
     // The own one is what `peers` says.
@@ -104,22 +104,22 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
   // Without `health` earlier verdicts no longer count. Nor does one on this region for those within it: when
   // it returns, each of its edges would ask the origin by itself.
   if (lost != nullptr && config.health) {
-    table->sight_ = lost->find(config.region);
-    for (OtherEdge& edge : table->edges_) {
-      if (edge.region != config.region) edge.sight = lost->find(edge.region);
+    table->availability_ = lost->find(config.region);
+    for (PeerEdge& edge : table->edges_) {
+      if (edge.region != config.region) edge.availability = lost->find(edge.region);
     }
   }
-  for (OtherEdge& edge : table->edges_) {
+  for (PeerEdge& edge : table->edges_) {
     if (lost != nullptr && edge.region != config.region) edge.drain = lost->find_drain(edge.region);
   }
-  table->make_stand_ins();
+  table->build_fallback_ring();
   table->make_shield_monitors(config, previous);
-  table->believed_ = table->config_.trusted;
-  for (const OtherEdge& edge : table->edges_) {
+  table->trusted_networks_ = table->config_.trusted;
+  for (const PeerEdge& edge : table->edges_) {
     if (table->config_.tls || table->credentials_ || !table->config_.trusted.empty()) break;
     auto network = Cidr::parse(edge.address.ip());
     if (!network) return Failure(std::move(network.error()));
-    table->believed_.push_back(*network);
+    table->trusted_networks_.push_back(*network);
   }
   return table;
 }
@@ -127,14 +127,15 @@ Result<std::shared_ptr<const PeerTable>> PeerTable::make(const config::EdgeConfi
 Result<std::unique_ptr<RegionRing>> PeerTable::make_ring(const std::string& name,
                                                          const std::vector<config::PeerConfig>& edges,
                                                          bool is_own, const PeerTable* previous) {
-  std::vector<wire::RingMember> members;
+  std::vector<wire::RendezvousMember> members;
   members.reserve(edges.size());
   for (const config::PeerConfig& edge : edges)
     members.push_back({edge.name, edge.weight, edge.since_ms, edge.until_ms});
-  auto region = std::make_unique<RegionRing>(RegionRing{name, wire::Ring(members, config_.ramp_ms), {}, {}});
+  auto region =
+      std::make_unique<RegionRing>(RegionRing{name, wire::RendezvousHash(members, config_.ramp_ms), {}, {}});
   for (const config::PeerConfig& edge : edges) {
-    if (is_own && edge.name == self()) {
-      region->self = static_cast<wire::Ring::Index>(region->edges.size());
+    if (is_own && edge.name == self_name()) {
+      region->self = static_cast<wire::RendezvousHash::Index>(region->edges.size());
       region->edges.push_back(RegionRing::kSelf);
       continue;
     }
@@ -146,14 +147,14 @@ Result<std::unique_ptr<RegionRing>> PeerTable::make_ring(const std::string& name
 
 Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::string& region,
                                  const PeerTable* previous) {
-  if (edges_.size() == kMostEdges)
+  if (edges_.size() == kMaxEdges)
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator, "`peers` and `regions` name too many edges");
   const config::PeerConfig* self = named(config_.members, config_.self);
   const upstream::GroupOptions options =
       group_options(config_, from, self == nullptr ? SocketAddress() : self->address, credentials_.get());
-  OtherEdge edge{from.name, region, from.address, nullptr, nullptr, nullptr, from.until_ms};
+  PeerEdge edge{from.name, region, from.address, nullptr, nullptr, nullptr, from.until_ms};
   for (std::size_t i = 0; previous != nullptr && i < previous->edges_.size(); ++i) {
-    const OtherEdge& old = previous->edges_[i];
+    const PeerEdge& old = previous->edges_[i];
     if (old.name != from.name || old.region != region) continue;
     edge.latency = old.latency;
     edge.suspended_until_ms = old.suspended_until_ms;
@@ -175,11 +176,11 @@ Result<void> PeerTable::add_edge(const config::PeerConfig& from, const std::stri
 
 // By the number of their edges, so that a small region does not get the work of a large one. All edges count
 // alike, or they would not think of the same region.
-void PeerTable::make_stand_ins() {
+void PeerTable::build_fallback_ring() {
   const auto member = [](const std::string& name, std::size_t edges) {
-    return wire::RingMember{name, static_cast<unsigned>(std::clamp<std::size_t>(edges, 1, 1000))};
+    return wire::RendezvousMember{name, static_cast<unsigned>(std::clamp<std::size_t>(edges, 1, 1000))};
   };
-  std::vector<wire::RingMember> members = {member(region_, own_ ? config_.members.size() : 1)};
+  std::vector<wire::RendezvousMember> members = {member(region_, own_ring_ ? config_.members.size() : 1)};
   std::vector<const RegionRing*> regions = {nullptr};
   for (const auto& region : regions_) {
     if (region->edges.empty()) continue;
@@ -187,12 +188,13 @@ void PeerTable::make_stand_ins() {
     regions.push_back(region.get());
   }
   if (members.size() > 1)
-    stand_ins_ = std::make_unique<const StandIns>(StandIns{wire::Ring(members), std::move(regions)});
+    fallbacks_ = std::make_unique<const FallbackRegions>(
+        FallbackRegions{wire::RendezvousHash(members), std::move(regions)});
 }
 
 void PeerTable::make_shield_monitors(const config::EdgeConfig& config, const PeerTable* previous) {
   for (const config::SiteConfig& site : config.sites) {
-    if (shield_of(site) == nullptr) continue;
+    if (shield_ring(site) == nullptr) continue;
     const std::pair key(site.name, site.shield);
     const bool is_known = previous != nullptr && previous->shield_monitors_.contains(key);
     shield_monitors_[key] = is_known ? previous->shield_monitors_.at(key) : std::make_shared<ShieldMonitor>();
@@ -205,21 +207,21 @@ ShieldMonitor* PeerTable::shield_monitor(const config::SiteConfig& site) const {
   return found == shield_monitors_.end() ? nullptr : found->second.get();
 }
 
-void PeerTable::add_shield(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
-                           RouteQuestion& to) const {
-  to.stand_ins = stand_ins_.get();
+void PeerTable::add_shield_to_query(const RegionRing* shield, bool may_refill, std::int64_t now_ms,
+                                    RouteQuery& to) const {
+  to.fallbacks = fallbacks_.get();
   if (shield == nullptr) {
-    if (may_refill && sight_ != nullptr) to.own_share = sight_->own_share(now_ms);
+    if (may_refill && availability_ != nullptr) to.own_share = availability_->direct_origin_share(now_ms);
     return;
   }
   to.shield = shield;
   if (shield->edges.empty()) return;
-  const OtherEdge& edge = edges_[shield->edges.front()];
-  if (edge.sight != nullptr) to.shield_share = edge.sight->share(now_ms);
-  if (edge.drain != nullptr) to.shield_share = std::min(to.shield_share, edge.drain->share(now_ms));
+  const PeerEdge& edge = edges_[shield->edges.front()];
+  if (edge.availability != nullptr) to.shield_share = edge.availability->traffic_share(now_ms);
+  if (edge.drain != nullptr) to.shield_share = std::min(to.shield_share, edge.drain->traffic_share(now_ms));
 }
 
-const RegionRing* PeerTable::shield_of(const config::SiteConfig& site) const {
+const RegionRing* PeerTable::shield_ring(const config::SiteConfig& site) const {
   if (site.shield.empty() || site.shield == region_) return nullptr;
   return find_region(site.shield);
 }
@@ -229,10 +231,10 @@ const RegionRing* PeerTable::other_region(std::string_view name) const {
   return found == nullptr || found->edges.empty() ? nullptr : found;
 }
 
-std::vector<std::string> PeerTable::leaving(std::int64_t wall_ms) const {
+std::vector<std::string> PeerTable::draining_edges(std::int64_t wall_ms) const {
   constexpr std::int64_t kShortMs = 600'000;
   std::vector<std::string> names;
-  for (const OtherEdge& edge : edges_) {
+  for (const PeerEdge& edge : edges_) {
     if (edge.until_ms != 0 && wall_ms - edge.until_ms < kShortMs) names.push_back(edge.name);
   }
   return names;
@@ -253,10 +255,10 @@ const RegionRing* PeerTable::find_region(std::string_view name) const {
 
 EdgeState PeerTable::state_of(std::uint16_t edge, std::int64_t now_ms) const {
   const upstream::SharedTarget& target = edges_[edge].group->target(0);
-  const bool is_lost = edges_[edge].sight != nullptr && edges_[edge].sight->is_lost();
+  const bool is_lost = edges_[edge].availability != nullptr && edges_[edge].availability->is_unavailable();
   const bool is_suspended = now_ms < edges_[edge].suspended_until_ms->load(std::memory_order_relaxed);
-  const bool is_drained = edges_[edge].drain != nullptr && edges_[edge].drain->is_lost();
-  const bool works = !is_lost && !is_suspended && target.usable(now_ms);
+  const bool is_drained = edges_[edge].drain != nullptr && edges_[edge].drain->is_unavailable();
+  const bool works = !is_lost && !is_suspended && target.is_usable(now_ms);
   return {works && !is_drained, target.slots().running(), works && is_drained};
 }
 
@@ -273,47 +275,48 @@ std::optional<std::int64_t> PeerTable::hedge_after_ms(std::uint16_t edge) const 
 }
 
 // The origin may be a cache too, with a member of its own.
-bool PeerTable::has_cached(const http::FieldList& response) const {
+bool PeerTable::was_cached_by_peer(const http::FieldList& response) const {
   std::string joined;
   bool found = false;
-  http::for_each_member(response.combined("Cache-Status", joined), [&](std::string_view member) {
+  http::for_each_member(response.combined_value("Cache-Status", joined), [&](std::string_view member) {
     std::string_view name = member.substr(0, member.find(';'));
     if (name.size() >= 2 && name.front() == '"') name = name.substr(1, name.size() - 2);
-    found = (member.find("; hit") != std::string_view::npos ||
-             member.find("; collapsed") != std::string_view::npos) &&
-            std::any_of(edges_.begin(), edges_.end(),
-                        [name](const OtherEdge& edge) { return edge.name == name; });
+    found =
+        (member.find("; hit") != std::string_view::npos ||
+         member.find("; collapsed") != std::string_view::npos) &&
+        std::any_of(edges_.begin(), edges_.end(), [name](const PeerEdge& edge) { return edge.name == name; });
     return !found;
   });
   return found;
 }
 
-bool PeerTable::shows_certificate(const http::Exchange& exchange) {
+bool PeerTable::has_verified_certificate(const http::Exchange& exchange) {
   const TlsInfo* const tls = exchange.tls();
   return tls != nullptr && tls->client_verified;
 }
 
-bool PeerTable::proves(const http::Exchange& exchange, std::int64_t wall_ms) const {
-  if (shows_certificate(exchange)) return !credentials_ || credentials_->is_edge(*exchange.tls(), wall_ms);
+bool PeerTable::is_authenticated_peer(const http::Exchange& exchange, std::int64_t wall_ms) const {
+  if (has_verified_certificate(exchange))
+    return !credentials_ || credentials_->is_edge_certificate(*exchange.tls(), wall_ms);
   const SocketAddress& peer = exchange.peer();
-  return std::any_of(believed_.begin(), believed_.end(),
+  return std::any_of(trusted_networks_.begin(), trusted_networks_.end(),
                      [&](const Cidr& network) { return network.contains(peer); });
 }
 
-void PeerTable::report(stats::Scrape& to, std::int64_t now_ms) const {
-  using stats::Sourced;
+void PeerTable::report_metrics(stats::MetricSink& to, std::int64_t now_ms) const {
+  using stats::SourcedMetric;
   using Breaker = upstream::TargetState::Breaker;
   for (std::size_t i = 0; i < edges_.size(); ++i) {
-    const OtherEdge& edge = edges_[i];
+    const PeerEdge& edge = edges_[i];
     if (edge.until_ms != 0) continue;
     const upstream::TargetState state = edge.group->target(0).state(now_ms);
-    to.set(Sourced::kPeerRunning, state.running, {edge.region, edge.name});
+    to.set(SourcedMetric::kPeerRunning, state.running, {edge.region, edge.name});
     const std::pair<Breaker, std::string_view> states[] = {
         {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
     for (const auto& [breaker, name] : states)
-      to.set(Sourced::kPeerBreaker, state.breaker == breaker ? 1 : 0, {edge.region, edge.name, name});
+      to.set(SourcedMetric::kPeerBreaker, state.breaker == breaker ? 1 : 0, {edge.region, edge.name, name});
     if (const auto after_ms = hedge_after_ms(static_cast<std::uint16_t>(i)))
-      to.set(Sourced::kPeerHedgeAfter, static_cast<double>(*after_ms) / 1000, {edge.region, edge.name});
+      to.set(SourcedMetric::kPeerHedgeAfter, static_cast<double>(*after_ms) / 1000, {edge.region, edge.name});
   }
 }
 

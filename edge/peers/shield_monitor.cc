@@ -8,12 +8,12 @@ bool ShieldMonitor::claim_trial(std::uint64_t key_hash, std::int64_t now_ms) {
   return true;
 }
 
-bool ShieldMonitor::admits(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms) {
+bool ShieldMonitor::admits_request(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms) {
   const MutexLock lock(mutex_);
   return !is_bypassed_ || (may_be_trial && claim_trial(key_hash, now_ms));
 }
 
-bool ShieldMonitor::note_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms) {
+bool ShieldMonitor::record_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms) {
   const MutexLock lock(mutex_);
   if (is_bypassed_) return true;
   if (failures_ < kFailuresToCompare) ++failures_;
@@ -21,7 +21,7 @@ bool ShieldMonitor::note_failure(bool is_stale, std::uint64_t key_hash, std::int
   return failures_ == kFailuresToCompare && !is_stale && claim_trial(key_hash, now_ms);
 }
 
-bool ShieldMonitor::note_success() {
+bool ShieldMonitor::record_success() {
   const MutexLock lock(mutex_);
   failures_ = 0;
   comparisons_ = 0;
@@ -33,12 +33,12 @@ bool ShieldMonitor::note_success() {
   return true;
 }
 
-void ShieldMonitor::note_cache_hit() {
+void ShieldMonitor::record_cache_hit() {
   const MutexLock lock(mutex_);
   if (is_bypassed_) trial_ms_ = kNever;
 }
 
-bool ShieldMonitor::note_comparison(bool has_succeeded, std::uint64_t key_hash) {
+bool ShieldMonitor::record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash) {
   const MutexLock lock(mutex_);
   if (!has_succeeded) {
     broken_key_ = key_hash;

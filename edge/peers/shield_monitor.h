@@ -20,17 +20,17 @@ class ShieldMonitor {
   static constexpr std::int64_t kBrokenKeyTrialMs = 5000;
 
   // Returns true if a request may go to the shield. During a bypass, that makes the request a trial.
-  bool admits(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms);
+  bool admits_request(bool may_be_trial, std::uint64_t key_hash, std::int64_t now_ms);
 
   // The shield's answers. Returns true if the request should be repeated on the next path. `is_stale`: the
   // shield has sent a stale response in place of the error.
-  bool note_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms);
+  bool record_failure(bool is_stale, std::uint64_t key_hash, std::int64_t now_ms);
   // Returns true if this ends the bypass.
-  bool note_success();
-  void note_cache_hit();
+  bool record_success();
+  void record_cache_hit();
 
   // The result of a repeated request. Returns true if this begins a bypass.
-  bool note_comparison(bool has_succeeded, std::uint64_t key_hash);
+  bool record_alternate_path_result(bool has_succeeded, std::uint64_t key_hash);
 
  private:
   static constexpr std::int64_t kNever = INT64_MIN / 2;

@@ -18,7 +18,7 @@ constexpr std::uint64_t length_bit(std::size_t length) { return std::uint64_t{1}
 
 // The smallest length in such a set that is greater than `length`. For an empty set, some length that is
 // greater.
-constexpr std::size_t next_length(std::uint64_t lengths, std::size_t length) {
+constexpr std::size_t next_length_in_set(std::uint64_t lengths, std::size_t length) {
   return length + 1 +
          static_cast<std::size_t>(std::countr_zero(std::rotr(lengths, static_cast<int>(length % 64))));
 }
@@ -27,7 +27,7 @@ inline constexpr std::size_t kSlashBlock = 64;
 
 // The positions of "/" among the kSlashBlock bytes from `at` on, or fewer at the end; the lowest bit stands
 // for the first byte.
-inline std::uint64_t slashes_at(std::string_view key, std::size_t at) {
+inline std::uint64_t slash_mask_at(std::string_view key, std::size_t at) {
   std::uint64_t found = 0;
   const std::size_t end = std::min(at + kSlashBlock, key.size());
   std::size_t i = at;

@@ -14,11 +14,11 @@ namespace meridian::edge {
 class PurgeChallenges {
  public:
   // A verification follows its purge within moments.
-  static constexpr std::size_t kMost = 256;
+  static constexpr std::size_t kMax = 256;
 
   // A known challenge keeps its place.
   void add(std::string_view challenge) EXCLUDES(mutex_);
-  bool are_met_by(std::string_view verifier) const EXCLUDES(mutex_);
+  bool accepts_verifier(std::string_view verifier) const EXCLUDES(mutex_);
 
  private:
   // Guards the challenges of the newest purges. Held while one is added or compared. Taken after the

@@ -16,9 +16,9 @@ constexpr char kAnyText = 3;
 constexpr char kAnyCharacter = 4;
 constexpr std::string_view kAny = "\3\4";
 
-constexpr std::size_t kMostDepth = 16;
+constexpr std::size_t kMaxDepth = 16;
 // Alternatives within one another multiply: that much may be written while an expression is read.
-constexpr std::size_t kMostBytes = 4 * 1024 * 1024;
+constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
 
 bool is_word(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
@@ -33,7 +33,7 @@ class ExpressionReader {
 
   std::optional<Texts> read() {
     while (!rest_.empty()) {
-      if (!take_one()) return std::nullopt;
+      if (!parse_token()) return std::nullopt;
     }
     if (groups_.size() != 1) return std::nullopt;
     return close_group();
@@ -45,7 +45,7 @@ class ExpressionReader {
     Texts current = {""};
   };
 
-  bool take_one() {
+  bool parse_token() {
     const char c = rest_.front();
     rest_.remove_prefix(1);
     const bool follows_letter = std::exchange(is_letter_, false);
@@ -53,7 +53,7 @@ class ExpressionReader {
       case '(':
         if (rest_.starts_with("?:")) rest_.remove_prefix(2);
         groups_.emplace_back();
-        return groups_.size() <= kMostDepth;
+        return groups_.size() <= kMaxDepth;
       case '|':
         end_alternative();
         return true;
@@ -75,7 +75,7 @@ class ExpressionReader {
       case '$':
         return append(kEnd);
       case '\\':
-        return take_escaped();
+        return parse_escape();
       default:
         if (is_mark(c) || std::string_view("?+[]{}").find(c) != std::string_view::npos) return false;
         is_letter_ = true;
@@ -83,7 +83,7 @@ class ExpressionReader {
     }
   }
 
-  bool take_escaped() {
+  bool parse_escape() {
     if (rest_.empty()) return false;
     const char c = rest_.front();
     rest_.remove_prefix(1);
@@ -112,7 +112,7 @@ class ExpressionReader {
     if (rest_.starts_with('?')) return append(Texts{std::string(1, c)});
     Texts& current = groups_.back().current;
     written_ += current.size();
-    if (written_ > kMostBytes) return false;
+    if (written_ > kMaxBytes) return false;
     for (std::string& text : current) text.push_back(c);
     return true;
   }
@@ -129,7 +129,7 @@ class ExpressionReader {
     for (const std::string& text : current) {
       for (const std::string& item : items) {
         written_ += sizeof(std::string) + text.size() + item.size();
-        if (written_ > kMostBytes) return false;
+        if (written_ > kMaxBytes) return false;
         made.push_back(text + item);
       }
     }
@@ -162,7 +162,7 @@ std::string_view without_ends(std::string_view text) {
 }
 
 template <class Item>
-void sort_out(std::vector<Item>& items) {
+void sort_unique(std::vector<Item>& items) {
   std::sort(items.begin(), items.end());
   items.erase(std::unique(items.begin(), items.end()), items.end());
 }
@@ -190,7 +190,7 @@ bool add_tags(std::string_view text, SelectedNames& to) {
 
 }  // namespace
 
-std::optional<std::vector<SelectedPath>> select_paths(std::string_view expression) {
+std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
   std::vector<SelectedPath> paths;
@@ -199,14 +199,14 @@ std::optional<std::vector<SelectedPath>> select_paths(std::string_view expressio
     const std::string_view known = inner.substr(0, inner.find_last_not_of(kAny) + 1);
     SelectedPath path{is_any(inner) ? "/" : name_of_text(known), true};
     if (!path.text.starts_with('/')) return std::nullopt;
-    path.is_beginning = known.size() < inner.size() || !text.ends_with(kEnd);
+    path.is_prefix = known.size() < inner.size() || !text.ends_with(kEnd);
     paths.push_back(std::move(path));
   }
-  sort_out(paths);
+  sort_unique(paths);
   return paths;
 }
 
-std::optional<SelectedNames> select_tags(std::string_view expression) {
+std::optional<SelectedNames> parse_tag_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
   SelectedNames tags;
@@ -214,11 +214,11 @@ std::optional<SelectedNames> select_tags(std::string_view expression) {
     if (!add_tags(text, tags)) return std::nullopt;
   }
   if (tags.all) tags.names.clear();
-  sort_out(tags.names);
+  sort_unique(tags.names);
   return tags;
 }
 
-std::optional<SelectedNames> select_hosts(std::string_view expression) {
+std::optional<SelectedNames> parse_host_expression(std::string_view expression) {
   const std::optional<Texts> texts = ExpressionReader(expression).read();
   if (!texts) return std::nullopt;
   SelectedNames hosts;
@@ -230,7 +230,7 @@ std::optional<SelectedNames> select_hosts(std::string_view expression) {
     if (hosts.names.back().empty()) return std::nullopt;
   }
   if (hosts.all) hosts.names.clear();
-  sort_out(hosts.names);
+  sort_unique(hosts.names);
   return hosts;
 }
 

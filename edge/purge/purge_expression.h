@@ -16,14 +16,14 @@ namespace meridian::edge {
 // A path with its query, or the beginning of such.
 struct SelectedPath {
   std::string text;
-  bool is_beginning = false;
+  bool is_prefix = false;
   bool operator==(const SelectedPath&) const = default;
   bool operator<(const SelectedPath& other) const {
-    return std::tie(text, is_beginning) < std::tie(other.text, other.is_beginning);
+    return std::tie(text, is_prefix) < std::tie(other.text, other.is_prefix);
   }
 };
 // "/blog/.*", "^/(a|b)$", ".*". Without "$", the path is a prefix.
-std::optional<std::vector<SelectedPath>> select_paths(std::string_view expression);
+std::optional<std::vector<SelectedPath>> parse_path_expression(std::string_view expression);
 
 // Whole names, in order; `all`: everything that has any.
 struct SelectedNames {
@@ -32,8 +32,8 @@ struct SelectedNames {
   bool operator==(const SelectedNames&) const = default;
 };
 // Reads an expression for a list of tags: "((^|,)a(,|$))|((^|,)b(,|$))", "a|b", "a b", ".*".
-std::optional<SelectedNames> select_tags(std::string_view expression);
+std::optional<SelectedNames> parse_tag_expression(std::string_view expression);
 // "^(www\.example\.test|example\.test)$", ".*".
-std::optional<SelectedNames> select_hosts(std::string_view expression);
+std::optional<SelectedNames> parse_host_expression(std::string_view expression);
 
 }  // namespace meridian::edge

@@ -17,7 +17,7 @@ inline std::uint32_t site_number(std::string_view name) {
 }
 
 // A product of 128 bits folded: both factors move all bits of it (wyhash, by Wang Yi).
-inline std::uint64_t fold(std::uint64_t a, std::uint64_t b) {
+inline std::uint64_t multiply_mix(std::uint64_t a, std::uint64_t b) {
   const auto product = static_cast<unsigned __int128>(a) * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
 }
@@ -29,9 +29,9 @@ class PrefixHash {
   PrefixHash(std::string_view text, std::uint64_t seed) : text_(text), state_(seed ^ kStart) {}
   std::string_view text() const { return text_; }
   // The hash of the first `length` bytes; lengths must not shrink from one call to the next.
-  std::uint64_t at(std::size_t length) {
-    for (; at_ + 8 <= length; at_ += 8) state_ = fold(state_ ^ word(8), kFactor) + kStart;
-    return fold(state_ ^ word(length - at_), kFactor ^ (length + 1));
+  std::uint64_t hash_of_prefix(std::size_t length) {
+    for (; at_ + 8 <= length; at_ += 8) state_ = multiply_mix(state_ ^ word(8), kFactor) + kStart;
+    return multiply_mix(state_ ^ word(length - at_), kFactor ^ (length + 1));
   }
 
  private:

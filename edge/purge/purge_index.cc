@@ -33,47 +33,49 @@ constexpr std::uint64_t kNameless = 0x9E3779B97F4A7C15ULL;
 // The hash under which the table notes that some prefix ends inside a folder, not at its end.
 std::uint64_t within(std::uint64_t folder_hash) { return ~folder_hash; }
 
-std::uint64_t newest_in(const PurgeTable::Words& words) { return std::max(words.a, words.b); }
+std::uint64_t newest_in(const PurgeTable::RecordValue& words) { return std::max(words.a, words.b); }
 
 // The third word of a record holds the site that the record is restricted to, and the time of its soft purge.
 std::uint64_t pack_site_and_time(std::uint32_t site, std::int64_t time_s) {
   return std::uint64_t{site} << 32U |
          static_cast<std::uint64_t>(std::clamp<std::int64_t>(time_s, 0, UINT32_MAX));
 }
-std::uint32_t record_site(const PurgeTable::Words& words) {
+std::uint32_t record_site(const PurgeTable::RecordValue& words) {
   return static_cast<std::uint32_t>(words.c >> 32U);
 }
-std::int64_t record_time_s(const PurgeTable::Words& words) { return static_cast<std::uint32_t>(words.c); }
+std::int64_t record_time_s(const PurgeTable::RecordValue& words) {
+  return static_cast<std::uint32_t>(words.c);
+}
 
 }  // namespace
 
 // Combines the purges that match one object into a judgement.
-class PurgeIndex::Verdict {
+class PurgeIndex::MatchAccumulator {
  public:
-  explicit Verdict(PurgeAge age) : age_(age) {}
-  bool is_for(std::uint64_t newest) const { return newest > age_.fill_seq; }
-  void take_mark(const PurgeTable::Words& words) { mark_ = std::max(mark_, words.a); }
-  void take_site_floor(const PurgeTable::Words& words) { site_floor_ = std::max(site_floor_, words.a); }
-  void take(const PurgeTable::Words& words) {
+  explicit MatchAccumulator(PurgeLogPosition age) : age_(age) {}
+  bool is_newer_than_object(std::uint64_t newest) const { return newest > age_.fill_seq; }
+  void add_mark(const PurgeTable::RecordValue& words) { mark_ = std::max(mark_, words.a); }
+  void add_site_floor(const PurgeTable::RecordValue& words) { site_floor_ = std::max(site_floor_, words.a); }
+  void add_record(const PurgeTable::RecordValue& words) {
     hard_ = std::max(hard_, words.a);
-    if (!is_for(words.b)) return;
+    if (!is_newer_than_object(words.b)) return;
     const std::int64_t since_s = record_time_s(words);
     since_s_ = soft_ == 0 ? since_s : std::min(since_s_, since_s);
     soft_ = std::max(soft_, words.b);
   }
   std::uint64_t newest() const { return std::max({hard_, soft_, mark_, site_floor_}); }
-  Judged say(std::uint64_t floor) const {
-    if (is_for(hard_)) return {Judgement::kDead, 0, hard_};
-    const std::uint64_t judged_seq = std::max(age_.fill_seq, age_.vouched_seq);
-    if (judged_seq < mark_) return {Judgement::kDead, 0, mark_};
-    if (judged_seq < floor) return {Judgement::kUnsure, 0, floor};
-    if (judged_seq < site_floor_) return {Judgement::kUnsure, 0, site_floor_};
-    if (soft_ > 0) return {Judgement::kStale, since_s_, soft_};
+  PurgeCheckResult to_result(std::uint64_t floor) const {
+    if (is_newer_than_object(hard_)) return {PurgeStatus::kHardPurged, 0, hard_};
+    const std::uint64_t judged_seq = std::max(age_.fill_seq, age_.peer_checked_seq);
+    if (judged_seq < mark_) return {PurgeStatus::kHardPurged, 0, mark_};
+    if (judged_seq < floor) return {PurgeStatus::kUnknown, 0, floor};
+    if (judged_seq < site_floor_) return {PurgeStatus::kUnknown, 0, site_floor_};
+    if (soft_ > 0) return {PurgeStatus::kSoftPurged, since_s_, soft_};
     return {};
   }
 
  private:
-  PurgeAge age_;
+  PurgeLogPosition age_;
   std::uint64_t hard_ = 0;
   std::uint64_t mark_ = 0;
   std::uint64_t site_floor_ = 0;
@@ -84,26 +86,26 @@ class PurgeIndex::Verdict {
 // The names that a purge could know one object by, as far as there are purges newer than it. `look(kind,
 // hash)` is asked for each of them, until it says true: then this does.
 template <class Look>
-bool PurgeIndex::any_name(PurgeTable::View records, const PurgeSubject& subject, std::uint64_t fill_seq,
-                          const Look& look) const {
-  const auto is_for = [&](Kind kind) { return newest_of(kind) > fill_seq; };
-  if (is_for(Kind::kAll) && look(Kind::kAll, kNameless)) return true;
-  if (is_for(Kind::kMark) && look(Kind::kMark, subject.site)) return true;
-  if (is_for(Kind::kSiteFloor) && look(Kind::kSiteFloor, subject.site)) return true;
-  if (look(Kind::kSite, subject.site) || look(Kind::kUrl, subject.key_hash)) return true;
-  const TagWords tags = subject.tags;
+bool PurgeIndex::visit_candidate_hashes(PurgeTable::View records, const PurgeSubject& subject,
+                                        std::uint64_t fill_seq, const Look& visit) const {
+  const auto is_for = [&](Kind kind) { return newest_seq_of_kind(kind) > fill_seq; };
+  if (is_for(Kind::kAll) && visit(Kind::kAll, kNameless)) return true;
+  if (is_for(Kind::kMark) && visit(Kind::kMark, subject.site)) return true;
+  if (is_for(Kind::kSiteFloor) && visit(Kind::kSiteFloor, subject.site)) return true;
+  if (visit(Kind::kSite, subject.site) || visit(Kind::kUrl, subject.key_hash)) return true;
+  const TagHashes tags = subject.tags;
   if (!tags.empty() && is_for(Kind::kTag)) {
     for (std::size_t i = 0, count = tags.size(); i < count; ++i) {
-      if (look(Kind::kTag, tags[i])) return true;
+      if (visit(Kind::kTag, tags[i])) return true;
     }
-    if (tags.more() && look(Kind::kAnyTag, kNameless)) return true;
+    if (tags.is_incomplete() && visit(Kind::kAnyTag, kNameless)) return true;
   }
   if (!is_for(Kind::kPrefix)) return false;
   const std::uint64_t in_use = folder_lengths_.in_use.load(std::memory_order_acquire);
   PrefixHash hashes(subject.key, seed_);
   for (std::size_t at = 0; at < subject.key.size(); at += kSlashBlock) {
-    const std::uint64_t ends = slashes_at(subject.key, at) & in_use;
-    if (ends != 0 && any_prefix(records, at, ends, hashes, look)) return true;
+    const std::uint64_t ends = slash_mask_at(subject.key, at) & in_use;
+    if (ends != 0 && visit_prefix_hashes(records, at, ends, hashes, visit)) return true;
   }
   return false;
 }
@@ -111,17 +113,17 @@ bool PurgeIndex::any_name(PurgeTable::View records, const PurgeSubject& subject,
 // Of folders that end at these places behind `at`: these themselves, and prefixes that end behind their "/"
 // and not with one.
 template <class Look>
-bool PurgeIndex::any_prefix(PurgeTable::View records, std::size_t at, std::uint64_t ends, PrefixHash& hashes,
-                            const Look& look) const {
+bool PurgeIndex::visit_prefix_hashes(PurgeTable::View records, std::size_t at, std::uint64_t ends,
+                                     PrefixHash& hashes, const Look& visit) const {
   for (; ends != 0; ends &= ends - 1) {
     std::size_t length = at + static_cast<std::size_t>(std::countr_zero(ends)) + 1;
-    const std::uint64_t folder = hashes.at(length);
-    if (look(Kind::kPrefix, folder)) return true;
-    if (!records.may_have(within(folder))) continue;
+    const std::uint64_t folder = hashes.hash_of_prefix(length);
+    if (visit(Kind::kPrefix, folder)) return true;
+    if (!records.may_contain(within(folder))) continue;
     const std::uint64_t in_use = other_lengths_.in_use.load(std::memory_order_acquire);
     PrefixHash longer = hashes;
-    while ((length = next_length(in_use, length)) <= hashes.text().size()) {
-      if (look(Kind::kPrefix, longer.at(length))) return true;
+    while ((length = next_length_in_set(in_use, length)) <= hashes.text().size()) {
+      if (visit(Kind::kPrefix, longer.hash_of_prefix(length))) return true;
     }
   }
   return false;
@@ -134,46 +136,48 @@ PurgeIndex::PurgeIndex(Options options)
 PurgeTable::Key PurgeIndex::key_of(Kind kind, std::uint64_t hash, std::uint32_t site) const {
   hash |= 1U;
   const std::uint64_t what = std::uint64_t{site} << 8U | static_cast<std::uint64_t>(kind);
-  const std::uint64_t spread = fold(hash ^ seed_, fold(what + 0x9E3779B97F4A7C15ULL, seed_ | 1U) | 1U);
+  const std::uint64_t spread =
+      multiply_mix(hash ^ seed_, multiply_mix(what + 0x9E3779B97F4A7C15ULL, seed_ | 1U) | 1U);
   return spread << 32U | (hash & 0xFFFFFFFFU);
 }
 
 // --- judging
 
 // Nearly always there is no purge of any of its names.
-Judged PurgeIndex::judge_older(const PurgeSubject& subject, PurgeAge age) const {
+PurgeCheckResult PurgeIndex::check_older_object(const PurgeSubject& subject, PurgeLogPosition age) const {
   const bool may_concern = records_.read([&](PurgeTable::View records) {
-    return any_name(records, subject, age.fill_seq,
-                    [records](Kind, std::uint64_t hash) { return records.may_have(hash); });
+    return visit_candidate_hashes(records, subject, age.fill_seq,
+                                  [records](Kind, std::uint64_t hash) { return records.may_contain(hash); });
   });
-  const Verdict verdict = may_concern ? look_at_all(subject, age) : Verdict(age);
-  return verdict.say(distrusts() ? UINT64_MAX : floor());
+  const MatchAccumulator matches = may_concern ? collect_matches(subject, age) : MatchAccumulator(age);
+  return matches.to_result(has_missing_purges() ? UINT64_MAX : floor());
 }
 
-PurgeIndex::Verdict PurgeIndex::look_at_all(const PurgeSubject& subject, PurgeAge age) const {
+PurgeIndex::MatchAccumulator PurgeIndex::collect_matches(const PurgeSubject& subject,
+                                                         PurgeLogPosition age) const {
   return records_.read([&](PurgeTable::View records) {
-    Verdict verdict(age);
-    any_name(records, subject, age.fill_seq, [&](Kind kind, std::uint64_t hash) {
+    MatchAccumulator matches(age);
+    visit_candidate_hashes(records, subject, age.fill_seq, [&](Kind kind, std::uint64_t hash) {
       for (const std::uint32_t site : {kAnySite, subject.site}) {
-        PurgeTable::Words words;
+        PurgeTable::RecordValue words;
         if (!records.find(key_of(kind, hash, site), words)) continue;
         if (kind == Kind::kMark) {
-          verdict.take_mark(words);
+          matches.add_mark(words);
         } else if (kind == Kind::kSiteFloor) {
-          verdict.take_site_floor(words);
+          matches.add_site_floor(words);
         } else {
-          verdict.take(words);
+          matches.add_record(words);
         }
       }
       return false;
     });
-    return verdict;
+    return matches;
   });
 }
 
-std::uint64_t PurgeIndex::match_older(const PurgeSubject& subject, std::uint64_t began_seq) const {
-  const Verdict verdict = look_at_all(subject, {began_seq, began_seq});
-  const std::uint64_t newest = std::max(verdict.newest(), floor());
+std::uint64_t PurgeIndex::find_newest_match(const PurgeSubject& subject, std::uint64_t began_seq) const {
+  const MatchAccumulator matches = collect_matches(subject, {began_seq, began_seq});
+  const std::uint64_t newest = std::max(matches.newest(), floor());
   return newest > began_seq ? newest : 0;
 }
 
@@ -188,17 +192,17 @@ void PurgeIndex::count_hit(std::uint64_t seq) {
   hits.objects.fetch_add(1, std::memory_order_relaxed);
 }
 
-void PurgeIndex::note_dropped(std::uint64_t seq, std::uint64_t bytes) {
+void PurgeIndex::record_dropped_object(std::uint64_t seq, std::uint64_t bytes) {
   dropped_objects_.fetch_add(1, std::memory_order_relaxed);
   dropped_bytes_.fetch_add(bytes, std::memory_order_relaxed);
   count_hit(seq);
 }
 
-std::vector<PurgeIndex::Hits> PurgeIndex::hits() const {
-  std::vector<Hits> all;
+std::vector<PurgeIndex::PurgeHitCount> PurgeIndex::hits() const {
+  std::vector<PurgeHitCount> all;
   for (std::size_t i = 0; i < kRecent; ++i) {
-    const Hits each{hits_[i].seq.load(std::memory_order_relaxed),
-                    hits_[i].objects.load(std::memory_order_relaxed)};
+    const PurgeHitCount each{hits_[i].seq.load(std::memory_order_relaxed),
+                             hits_[i].objects.load(std::memory_order_relaxed)};
     if (each.objects > 0) all.push_back(each);
   }
   return all;
@@ -206,16 +210,16 @@ std::vector<PurgeIndex::Hits> PurgeIndex::hits() const {
 
 // --- applying
 
-void PurgeIndex::apply(std::span<const SeqPurge> purges) {
+void PurgeIndex::apply(std::span<const SequencedPurge> purges) {
   MutexLock lock(writers_);
-  for (const SeqPurge& each : purges) {
+  for (const SequencedPurge& each : purges) {
     challenges_.add(each.purge.challenge);
     // Purges below the floor are covered by the floor.
     if (each.seq <= floor_.load(std::memory_order_relaxed)) continue;
-    const Mark mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
+    const PurgeStamp mark{each.seq, each.purge.mode == PurgeMode::kHard, each.time_s};
     for (const wire::PurgeTarget& target : each.purge.targets) {
       if (each.is_summary) {
-        put(Kind::kSiteFloor, site_number(target.value), kAnySite, Mark{each.seq, true, 0});
+        put_record(Kind::kSiteFloor, site_number(target.value), kAnySite, PurgeStamp{each.seq, true, 0});
       } else {
         add(target, mark);
       }
@@ -223,82 +227,83 @@ void PurgeIndex::apply(std::span<const SeqPurge> purges) {
     raise_newest(each.seq);
     raise(newest_purge_, each.seq);
     applied_purges_.fetch_add(1, std::memory_order_relaxed);
-    stay_bounded();
+    enforce_record_limit();
   }
   changes_.fetch_add(1, std::memory_order_release);
 }
 
 void PurgeIndex::apply(std::uint64_t seq, const wire::Purge& purge, std::int64_t time_s) {
-  const SeqPurge one{seq, purge, time_s};
+  const SequencedPurge one{seq, purge, time_s};
   apply(std::span(&one, 1));
 }
 
-void PurgeIndex::apply_unreadable(std::uint64_t seq) {
+void PurgeIndex::apply_unparsable_purge(std::uint64_t seq) {
   apply(seq, wire::Purge{PurgeMode::kHard, {{PurgeScope::kAll, "", ""}}}, 0);
 }
 
-void PurgeIndex::add(const wire::PurgeTarget& target, const Mark& mark) {
+void PurgeIndex::add(const wire::PurgeTarget& target, const PurgeStamp& mark) {
   const std::uint32_t site = target.site.empty() ? kAnySite : site_number(target.site);
   switch (target.scope) {
     case PurgeScope::kAll:
-      return put(Kind::kAll, kNameless, kAnySite, mark);
+      return put_record(Kind::kAll, kNameless, kAnySite, mark);
     case PurgeScope::kSite:
-      return put(Kind::kSite, site_number(target.value), kAnySite, mark);
+      return put_record(Kind::kSite, site_number(target.value), kAnySite, mark);
     case PurgeScope::kTag:
-      put(Kind::kAnyTag, kNameless, site, mark);
-      return put(Kind::kTag, tag_hash(target.value), site, mark);
+      put_record(Kind::kAnyTag, kNameless, site, mark);
+      return put_record(Kind::kTag, tag_hash(target.value), site, mark);
     case PurgeScope::kUrl:
     case PurgeScope::kPrefix:
       break;
   }
-  add_named(target, rules_.get(), mark);
+  add_url_or_prefix(target, rules_.get(), mark);
   // Requests that began before the last reload look things up by what was in force then.
-  if (earlier_rules_) add_named(target, earlier_rules_.get(), mark);
+  if (earlier_rules_) add_url_or_prefix(target, earlier_rules_.get(), mark);
 }
 
-void PurgeIndex::add_named(const wire::PurgeTarget& target, const UrlRules* rules, const Mark& mark) {
+void PurgeIndex::add_url_or_prefix(const wire::PurgeTarget& target, const CacheKeyRules* rules,
+                                   const PurgeStamp& mark) {
   const std::uint32_t site = target.site.empty() ? kAnySite : site_number(target.site);
-  const std::string own = rules != nullptr ? rules->at_own_host(target.value) : std::string();
+  const std::string own = rules != nullptr ? rules->canonical_host_url(target.value) : std::string();
   const std::string_view url = own.empty() ? target.value : own;
   std::string key;
-  const bool renamed = rules != nullptr && rules->renames(url, key);
+  const bool renamed = rules != nullptr && rules->rewrites_query(url, key);
   if (target.scope == PurgeScope::kUrl)
-    return put(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
+    return put_record(Kind::kUrl, hash_bytes(renamed ? std::string_view(key) : url), site, mark);
   if (!renamed) return add_prefix(url, site, mark);
   // If the prefix ends inside a query, the rest cannot be determined, so it matches every query of this path.
   const std::size_t query = url.find('?');
-  put(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
+  put_record(Kind::kUrl, hash_bytes(url.substr(0, query)), site, mark);
   add_prefix(url.substr(0, query + 1), site, mark);
 }
 
 // The names first: who sees that there are some of a length finds them.
-void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const Mark& mark) {
+void PurgeIndex::add_prefix(std::string_view prefix, std::uint32_t site, const PurgeStamp& mark) {
   PrefixHash hashes(prefix, seed_);
   const std::size_t folder = prefix.rfind('/') + 1;
-  const std::uint64_t folder_hash = hashes.at(folder);
-  put(Kind::kPrefix, hashes.at(prefix.size()), site, mark);
+  const std::uint64_t folder_hash = hashes.hash_of_prefix(folder);
+  put_record(Kind::kPrefix, hashes.hash_of_prefix(prefix.size()), site, mark);
   if (folder < prefix.size()) {
-    other_lengths_.note(prefix.size(), mark.seq);
-    put(Kind::kWithin, within(folder_hash), site, mark);
+    other_lengths_.add_length(prefix.size(), mark.seq);
+    put_record(Kind::kWithin, within(folder_hash), site, mark);
   }
-  folder_lengths_.note(folder, mark.seq);
+  folder_lengths_.add_length(folder, mark.seq);
 }
 
-void PurgeIndex::Lengths::note(std::size_t length, std::uint64_t seq) {
+void PurgeIndex::PrefixLengthSet::add_length(std::size_t length, std::uint64_t seq) {
   std::uint64_t& held = newest[length % 64];
   held = std::max(held, seq);
   in_use.store(in_use.load(std::memory_order_relaxed) | length_bit(length), std::memory_order_release);
 }
 
-void PurgeIndex::Lengths::forget_below(std::uint64_t floor) {
+void PurgeIndex::PrefixLengthSet::evict_up_to(std::uint64_t floor) {
   std::uint64_t left = 0;
   for (std::size_t length = 0; length < newest.size(); ++length)
     left |= newest[length] > floor ? length_bit(length) : 0;
   in_use.store(left, std::memory_order_release);
 }
 
-void PurgeIndex::put(Kind kind, std::uint64_t hash, std::uint32_t site, const Mark& mark) {
-  records_.update(key_of(kind, hash, site), [&](PurgeTable::Words& words) {
+void PurgeIndex::put_record(Kind kind, std::uint64_t hash, std::uint32_t site, const PurgeStamp& mark) {
+  records_.update(key_of(kind, hash, site), [&](PurgeTable::RecordValue& words) {
     // If the keys of two sites collide, neither site may discard the record.
     const std::uint32_t owner = newest_in(words) == 0 || record_site(words) == site ? site : kAnySite;
     std::int64_t time_s = record_time_s(words);
@@ -313,7 +318,7 @@ void PurgeIndex::put(Kind kind, std::uint64_t hash, std::uint32_t site, const Ma
   raise(newest_of_[static_cast<std::size_t>(kind)], mark.seq);
 }
 
-void PurgeIndex::note_applied(std::uint64_t seq) {
+void PurgeIndex::set_applied_seq(std::uint64_t seq) {
   std::uint64_t was = applied_.load(std::memory_order_relaxed);
   while (was < seq && !applied_.compare_exchange_weak(was, seq, std::memory_order_acq_rel)) {
   }
@@ -332,9 +337,9 @@ void PurgeIndex::remove_watcher(Watcher& watcher) {
   std::erase(watchers_, &watcher);
 }
 
-void PurgeIndex::raise_floor(std::uint64_t seq) {
+void PurgeIndex::mark_unknown_up_to(std::uint64_t seq) {
   MutexLock lock(writers_);
-  forget_below(seq);
+  evict_up_to(seq);
   changes_.fetch_add(1, std::memory_order_release);
 }
 
@@ -343,20 +348,20 @@ void PurgeIndex::raise_newest(std::uint64_t seq) {
   raise(newest_, seq);
 }
 
-void PurgeIndex::distrust(bool on) {
+void PurgeIndex::set_purges_missing(bool on) {
   MutexLock lock(writers_);
-  distrusts_.store(on, std::memory_order_release);
+  has_missing_purges_.store(on, std::memory_order_release);
   newest_.store(on ? UINT64_MAX : known_newest_, std::memory_order_release);
   changes_.fetch_add(1, std::memory_order_release);
 }
 
 // Raises the floor first, so that no reader misses the purges that are dropped afterwards.
-void PurgeIndex::forget_below(std::uint64_t floor) {
+void PurgeIndex::evict_up_to(std::uint64_t floor) {
   if (!raise(floor_, floor)) return;
   raise_newest(floor);
-  records_.sweep([&](const PurgeTable::Words& words) { return newest_in(words) > floor; });
-  folder_lengths_.forget_below(floor);
-  other_lengths_.forget_below(floor);
+  records_.retain_if([&](const PurgeTable::RecordValue& words) { return newest_in(words) > floor; });
+  folder_lengths_.evict_up_to(floor);
+  other_lengths_.evict_up_to(floor);
 }
 
 // Drops half of the site-restricted records: the oldest ones of the sites that have the most, so that a flood
@@ -364,7 +369,7 @@ void PurgeIndex::forget_below(std::uint64_t floor) {
 // changes nothing, if that would make too little room.
 bool PurgeIndex::trim_heaviest_sites() {
   std::unordered_map<std::uint32_t, std::vector<std::uint64_t>> seqs_by_site;
-  records_.for_each([&](const PurgeTable::Words& words) {
+  records_.for_each([&](const PurgeTable::RecordValue& words) {
     if (record_site(words) != kAnySite) seqs_by_site[record_site(words)].push_back(newest_in(words));
   });
   // A record's rank is the number of newer records of its site.
@@ -386,10 +391,11 @@ bool PurgeIndex::trim_heaviest_sites() {
     floors[site] = *newest_dropped;
     freed += seqs.size() - share - 1;  // the floor takes one record
   }
-  if (freed <= options_.most_records / 16) return false;
+  if (freed <= options_.max_records / 16) return false;
   // The floors come first, so that no reader misses the purges that are dropped afterwards.
-  for (const auto& [site, seq] : floors) put(Kind::kSiteFloor, site, kAnySite, Mark{seq, true, 0});
-  records_.sweep([&](const PurgeTable::Words& words) {
+  for (const auto& [site, seq] : floors)
+    put_record(Kind::kSiteFloor, site, kAnySite, PurgeStamp{seq, true, 0});
+  records_.retain_if([&](const PurgeTable::RecordValue& words) {
     const auto site_floor = floors.find(record_site(words));
     return site_floor == floors.end() || newest_in(words) > site_floor->second;
   });
@@ -397,30 +403,30 @@ bool PurgeIndex::trim_heaviest_sites() {
 }
 
 // When there are too many records, and not because of some sites' purges, drops the older half.
-void PurgeIndex::stay_bounded() {
-  if (records() <= options_.most_records) return;
+void PurgeIndex::enforce_record_limit() {
+  if (record_count() <= options_.max_records) return;
   overflows_.fetch_add(1, std::memory_order_relaxed);
   while (trim_heaviest_sites()) {
-    if (records() <= options_.most_records) return;
+    if (record_count() <= options_.max_records) return;
   }
   std::vector<std::uint64_t> seqs;
-  seqs.reserve(records());
-  records_.for_each([&](const PurgeTable::Words& words) { seqs.push_back(newest_in(words)); });
+  seqs.reserve(record_count());
+  records_.for_each([&](const PurgeTable::RecordValue& words) { seqs.push_back(newest_in(words)); });
   const auto middle = seqs.begin() + static_cast<std::ptrdiff_t>(seqs.size() / 2);
   std::nth_element(seqs.begin(), middle, seqs.end());
-  forget_below(*middle);
+  evict_up_to(*middle);
 }
 
-void PurgeIndex::use_rules(std::shared_ptr<const UrlRules> rules) {
+void PurgeIndex::set_key_rules(std::shared_ptr<const CacheKeyRules> rules) {
   MutexLock lock(writers_);
   earlier_rules_ = std::exchange(rules_, std::move(rules));
 }
 
-void PurgeIndex::forget_sites(std::span<const SiteMark> marks) {
+void PurgeIndex::invalidate_sites(std::span<const SitePurgeCutoff> marks) {
   MutexLock lock(writers_);
-  for (const SiteMark& mark : marks) {
+  for (const SitePurgeCutoff& mark : marks) {
     if (mark.seq > floor_.load(std::memory_order_relaxed))
-      put(Kind::kMark, mark.site, kAnySite, Mark{mark.seq, true, 0});
+      put_record(Kind::kMark, mark.site, kAnySite, PurgeStamp{mark.seq, true, 0});
   }
   changes_.fetch_add(1, std::memory_order_release);
 }

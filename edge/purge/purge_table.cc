@@ -6,7 +6,7 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::size_t kLeastSlots = 1024;
+constexpr std::size_t kMinSlots = 1024;
 // At least 32 bits for each name, so that one question in 256 at most is asked in vain.
 constexpr std::size_t kSlotsOfNameWord = 4;
 
@@ -24,65 +24,66 @@ PurgeTable::Slots::Slots(std::size_t count)
       values(std::make_unique<Value[]>(count)) {}
 
 PurgeTable::PurgeTable() {
-  all_.push_back(std::make_unique<Slots>(kLeastSlots));
-  mine_ = all_.back().get();
-  current_.store(mine_, std::memory_order_release);
+  all_.push_back(std::make_unique<Slots>(kMinSlots));
+  writer_slots_ = all_.back().get();
+  current_.store(writer_slots_, std::memory_order_release);
 }
 
-std::size_t PurgeTable::find_place(const Slots& slots, Key key) {
-  std::size_t i = place_of(key, slots);
+std::size_t PurgeTable::find_slot(const Slots& slots, Key key) {
+  std::size_t i = home_slot(key, slots);
   for (;; i = (i + 1) & slots.mask) {
     const Key held = slots.keys[i].load(std::memory_order_relaxed);
     if (held == 0 || held == key) return i;
   }
 }
 
-void PurgeTable::add_name(Slots& slots, std::uint64_t hash) {
+void PurgeTable::add_to_filter(Slots& slots, std::uint64_t hash) {
   const std::uint64_t bits = std::uint64_t{1} << ((hash >> 1U) % 64) | std::uint64_t{1}
                                                                            << ((hash >> 26U) % 64);
   slots.names[(hash >> 7U) & slots.name_mask].fetch_or(bits, std::memory_order_release);
 }
 
 // The key after its words, and the name's bits last: who sees one sees what is behind it.
-void PurgeTable::put(Slots& slots, std::size_t place, Key key, const Words& words) {
-  Value& value = slots.values[place];
+void PurgeTable::put(Slots& slots, std::size_t slot, Key key, const RecordValue& words) {
+  Value& value = slots.values[slot];
   value.c.store(words.c, std::memory_order_release);
   value.b.store(words.b, std::memory_order_release);
   value.a.store(words.a, std::memory_order_release);
-  slots.keys[place].store(key, std::memory_order_release);
-  add_name(slots, key);
+  slots.keys[slot].store(key, std::memory_order_release);
+  add_to_filter(slots, key);
 }
 
-void PurgeTable::update(Key key, const std::function<void(Words&)>& change) {
-  std::size_t place = find_place(*mine_, key);
-  const bool is_new = mine_->keys[place].load(std::memory_order_relaxed) == 0;
-  if (is_new && 2 * (size() + 1) > mine_->mask + 1) {
-    rebuild(2 * (mine_->mask + 1), [](const Words&) { return true; });
-    place = find_place(*mine_, key);
+void PurgeTable::update(Key key, const std::function<void(RecordValue&)>& change) {
+  std::size_t slot = find_slot(*writer_slots_, key);
+  const bool is_new = writer_slots_->keys[slot].load(std::memory_order_relaxed) == 0;
+  if (is_new && 2 * (size() + 1) > writer_slots_->mask + 1) {
+    rebuild(2 * (writer_slots_->mask + 1), [](const RecordValue&) { return true; });
+    slot = find_slot(*writer_slots_, key);
   }
-  Words words = is_new ? Words() : words_of(mine_->values[place]);
+  RecordValue words = is_new ? RecordValue() : load_value(writer_slots_->values[slot]);
   change(words);
-  put(*mine_, place, key, words);
+  put(*writer_slots_, slot, key, words);
   if (is_new) size_.fetch_add(1, std::memory_order_relaxed);
 }
 
-void PurgeTable::sweep(const std::function<bool(const Words&)>& keep) {
+void PurgeTable::retain_if(const std::function<bool(const RecordValue&)>& keep) {
   std::size_t kept = 0;
-  for_each([&](const Words& words) { kept += keep(words) ? 1 : 0; });
+  for_each([&](const RecordValue& words) { kept += keep(words) ? 1 : 0; });
   if (kept == size()) return;
   // With room for as many again, before it has to grow.
-  rebuild(std::max(kLeastSlots, std::bit_ceil(4 * kept)), keep);
+  rebuild(std::max(kMinSlots, std::bit_ceil(4 * kept)), keep);
 }
 
-void PurgeTable::for_each(const std::function<void(const Words&)>& look) const {
-  for (std::size_t i = 0; i <= mine_->mask; ++i) {
-    if (mine_->keys[i].load(std::memory_order_relaxed) != 0) look(words_of(mine_->values[i]));
+void PurgeTable::for_each(const std::function<void(const RecordValue&)>& visit) const {
+  for (std::size_t i = 0; i <= writer_slots_->mask; ++i) {
+    if (writer_slots_->keys[i].load(std::memory_order_relaxed) != 0)
+      visit(load_value(writer_slots_->values[i]));
   }
 }
 
-void PurgeTable::rebuild(std::size_t slots, const std::function<bool(const Words&)>& keep) {
+void PurgeTable::rebuild(std::size_t slots, const std::function<bool(const RecordValue&)>& keep) {
   const auto spare = std::find_if(all_.begin(), all_.end(), [&](const std::unique_ptr<Slots>& each) {
-    return each.get() != mine_ && each->mask == slots - 1;
+    return each.get() != writer_slots_ && each->mask == slots - 1;
   });
   const bool has_spare = spare != all_.end();
   if (!has_spare) all_.push_back(std::make_unique<Slots>(slots));
@@ -92,17 +93,17 @@ void PurgeTable::rebuild(std::size_t slots, const std::function<bool(const Words
   clear(to.names.get(), to.name_mask + 1);
   clear(to.keys.get(), to.mask + 1);
   std::size_t count = 0;
-  for (std::size_t i = 0; i <= mine_->mask; ++i) {
-    const Key key = mine_->keys[i].load(std::memory_order_relaxed);
+  for (std::size_t i = 0; i <= writer_slots_->mask; ++i) {
+    const Key key = writer_slots_->keys[i].load(std::memory_order_relaxed);
     if (key == 0) continue;
-    const Words words = words_of(mine_->values[i]);
+    const RecordValue words = load_value(writer_slots_->values[i]);
     if (!keep(words)) continue;
-    put(to, find_place(to, key), key, words);
+    put(to, find_slot(to, key), key, words);
     ++count;
   }
-  mine_ = &to;
+  writer_slots_ = &to;
   size_.store(count, std::memory_order_relaxed);
-  current_.store(mine_, std::memory_order_release);
+  current_.store(writer_slots_, std::memory_order_release);
 }
 
 std::size_t PurgeTable::footprint_bytes() const {

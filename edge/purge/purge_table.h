@@ -19,7 +19,7 @@ class PurgeTable {
  public:
   // The upper half spreads the keys, the lower one is that of the name's hash, whatever else the key tells.
   using Key = std::uint64_t;
-  struct Words {
+  struct RecordValue {
     std::uint64_t a = 0;
     std::uint64_t b = 0;
     std::uint64_t c = 0;
@@ -50,16 +50,16 @@ class PurgeTable {
     explicit View(const Slots& slots)
         : names_(slots.names.get()), name_mask_(slots.name_mask), slots_(&slots) {}
     // Returns false if no key belongs to a name with this hash. The lowest bit is ignored.
-    bool may_have(std::uint64_t hash) const {
+    bool may_contain(std::uint64_t hash) const {
       const std::uint64_t word = names_[(hash >> 7U) & name_mask_].load(std::memory_order_acquire);
       return has_bit(word, hash >> 1U) && has_bit(word, hash >> 26U);
     }
     // Returns false if the key is missing. The three words may come from two updates.
-    bool find(Key key, Words& to) const {
-      for (std::size_t i = place_of(key, *slots_);; i = (i + 1) & slots_->mask) {
+    bool find(Key key, RecordValue& to) const {
+      for (std::size_t i = home_slot(key, *slots_);; i = (i + 1) & slots_->mask) {
         const Key held = slots_->keys[i].load(std::memory_order_acquire);
         if (held == 0) return false;
-        if (held == key) return to = words_of(slots_->values[i]), true;
+        if (held == key) return to = load_value(slots_->values[i]), true;
       }
     }
 
@@ -72,41 +72,41 @@ class PurgeTable {
   };
   // Returns the result of `look`, which is called again if the table was rebuilt meanwhile.
   template <class Look>
-  auto read(const Look& look) const {
+  auto read(const Look& visit) const {
     for (;;) {
       const std::uint64_t builds = builds_.load(std::memory_order_acquire);
-      const auto seen = look(View(*current_.load(std::memory_order_acquire)));
+      const auto seen = visit(View(*current_.load(std::memory_order_acquire)));
       if (builds_.load(std::memory_order_acquire) == builds) return seen;
     }
   }
 
   // --- for the writer ---
   // Lets `change` edit the words of the key (zeros: the key is new). No key is 0.
-  void update(Key key, const std::function<void(Words&)>& change);
+  void update(Key key, const std::function<void(RecordValue&)>& change);
   // Drops the entries for which `keep` returns false.
-  void sweep(const std::function<bool(const Words&)>& keep);
-  void for_each(const std::function<void(const Words&)>& look) const;
+  void retain_if(const std::function<bool(const RecordValue&)>& keep);
+  void for_each(const std::function<void(const RecordValue&)>& visit) const;
   std::size_t size() const { return size_.load(std::memory_order_relaxed); }
   std::size_t footprint_bytes() const;
 
  private:
-  static std::size_t place_of(Key key, const Slots& slots) { return (key >> 32U) & slots.mask; }
-  static Words words_of(const Value& value) {
+  static std::size_t home_slot(Key key, const Slots& slots) { return (key >> 32U) & slots.mask; }
+  static RecordValue load_value(const Value& value) {
     return {value.a.load(std::memory_order_acquire), value.b.load(std::memory_order_acquire),
             value.c.load(std::memory_order_acquire)};
   }
   // The place of the key, or the free place for it.
-  static std::size_t find_place(const Slots& slots, Key key);
+  static std::size_t find_slot(const Slots& slots, Key key);
   // For View::may_have().
-  static void add_name(Slots& slots, std::uint64_t hash);
-  static void put(Slots& slots, std::size_t place, Key key, const Words& words);
-  void rebuild(std::size_t slots, const std::function<bool(const Words&)>& keep);
+  static void add_to_filter(Slots& slots, std::uint64_t hash);
+  static void put(Slots& slots, std::size_t slot, Key key, const RecordValue& words);
+  void rebuild(std::size_t slots, const std::function<bool(const RecordValue&)>& keep);
 
   std::atomic<const Slots*> current_;
   std::atomic<std::uint64_t> builds_{0};
   std::atomic<std::size_t> size_{0};
   std::vector<std::unique_ptr<Slots>> all_;
-  Slots* mine_;  // the current one
+  Slots* writer_slots_;  // the current one
 };
 
 }  // namespace meridian::edge

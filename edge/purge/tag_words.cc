@@ -5,7 +5,7 @@
 
 namespace meridian::edge {
 
-std::uint64_t tag_hash(std::string_view tag) { return without_field(hash_bytes(tag)); }
+std::uint64_t tag_hash(std::string_view tag) { return without_source_bit(hash_bytes(tag)); }
 
 void TagList::add(TagField field, std::string_view value) {
   const std::string_view between = field == TagField::kSurrogateKey ? " \t" : ",";
@@ -16,17 +16,17 @@ void TagList::add(TagField field, std::string_view value) {
     while (!tag.empty() && (tag.front() == ' ' || tag.front() == '\t')) tag.remove_prefix(1);
     while (!tag.empty() && (tag.back() == ' ' || tag.back() == '\t')) tag.remove_suffix(1);
     if (!wire::is_purge_tag(tag)) continue;
-    add_word((tag_hash(tag) & ~std::uint64_t{1}) | static_cast<std::uint64_t>(field));
+    add_hash((tag_hash(tag) & ~std::uint64_t{1}) | static_cast<std::uint64_t>(field));
   }
 }
 
-void TagList::add_word(std::uint64_t word) {
-  const TagWords held = view();
+void TagList::add_hash(std::uint64_t word) {
+  const TagHashes held = view();
   for (std::size_t i = 0; i < held.size(); ++i) {
     if (held[i] == word) return;
   }
-  if (held.size() >= most_) {
-    more_ = overflown_ = true;
+  if (held.size() >= max_tags_) {
+    is_incomplete_ = has_overflowed_ = true;
     return;
   }
   char bytes[sizeof word];

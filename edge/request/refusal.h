@@ -10,9 +10,9 @@
 namespace meridian::edge {
 
 // The error that a step has chosen for Step::kRefuse to send.
-class Refusal {
+class Rejection {
  public:
-  Step refuse(int status, Error error) {
+  Step reject(int status, Error error) {
     status_ = status;
     error_ = std::move(error);
     return Step::kRefuse;
@@ -20,14 +20,14 @@ class Refusal {
   // `reason` is a token of docs/reference/reasons.md. It replaces the name of the error code in Cache-Status.
   void set_reason(std::string_view reason) { reason_ = reason; }
   // Further field lines of the error response.
-  std::string& lines() { return lines_; }
-  const std::string& lines() const { return lines_; }
+  std::string& header_lines() { return header_lines_; }
+  const std::string& header_lines() const { return header_lines_; }
 
   int status() const { return status_; }
   const Error& error() const { return error_; }
   std::string_view reason() const { return reason_; }
   void reset() {
-    lines_.clear();
+    header_lines_.clear();
     status_ = 0;
     reason_ = {};
   }
@@ -36,7 +36,7 @@ class Refusal {
   int status_ = 0;
   Error error_;
   std::string_view reason_;
-  std::string lines_;
+  std::string header_lines_;
 };
 
 }  // namespace meridian::edge

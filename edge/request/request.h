@@ -35,12 +35,12 @@ class Request final : public http::ExchangeHandler, private StepRunner {
 
   void begin(http::Exchange& exchange);
   // The purges that the request has waited for are applied, or the wait has timed out; see CatchUpQueue.
-  void on_caught_up() { resume(Step::kSite); }
+  void on_purges_caught_up() { resume(Step::kSite); }
   // For the access log and metrics.
-  const RequestFacts& facts() const { return facts_; }
+  const RequestState& request_state() const { return request_state_; }
   const RequestOutcome& outcome() const { return outcome_; }
-  const Caller& caller() const { return caller_; }
-  Caller& caller() { return caller_; }
+  const RequestSender& caller() const { return caller_; }
+  RequestSender& caller() { return caller_; }
   // Prepares for the next exchange, and keeps the allocated memory.
   void reset();
 
@@ -48,15 +48,15 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   void resume(Step step) override;
   [[gnu::cold]] void abort_transition(Step to);
   using StepFunction = Step (*)(Request&);
-  static constexpr StepFunction function_of(Step step);
+  static constexpr StepFunction step_function(Step step);
 
   Step choose_site();
-  Step catch_up();
+  Step wait_for_missing_purges();
   Step check_access();
   Step admit();
-  Step make_key();
+  Step make_cache_key();
   Step open_tunnel();
-  Step refuse();
+  Step send_error_response();
 
   // http::ExchangeHandler
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override {
@@ -72,19 +72,19 @@ class Request final : public http::ExchangeHandler, private StepRunner {
   Step deferred_step_ = Step::kWait;  // from a resume() inside the running step
   bool is_running_ = false;
   bool has_waited_ = false;  // for purges that the requesting edge has applied
-  RequestFacts facts_;
+  RequestState request_state_;
   RequestOutcome outcome_;
-  Refusal refusal_;
+  Rejection rejection_;
 
-  Caller caller_;
+  RequestSender caller_;
   RegionRedirect region_;
-  RuleChoice rules_;
+  RuleSelector rules_;
   LimitCheck limits_;
-  HopService hops_;
+  PeerRequestService peer_service_;
   AccessCheck access_;
-  Response response_;
-  ClientPurge purge_;
-  NeighbourQuestion question_;
+  ResponseSender response_;
+  PurgeRequestHandler purge_;
+  PeerQueryHandler peer_query_;
   CacheTransaction cache_;
   std::unique_ptr<DigestSender> digest_sender_;  // made for the first edge that accepts digests
 };

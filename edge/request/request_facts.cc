@@ -6,20 +6,20 @@
 
 namespace meridian::edge {
 
-http::RequestHead& ClientFacts::edit_head() {
+http::RequestHead& ClientRequestState::edit_head() {
   if (head_ != &edited_head_) edited_head_ = *head_;
   head_ = &edited_head_;
   return edited_head_;
 }
 
-void ClientFacts::set_client_geo(std::string value) {
+void ClientRequestState::set_client_geo(std::string value) {
   client_geo_ = std::move(value);
   http::FieldList& fields = edit_head().fields;
   fields.remove(http::FieldId::kClientGeo);
   if (!client_geo_.empty()) fields.add(http::FieldId::kClientGeo, client_geo_);
 }
 
-void ClientFacts::set_authority(std::string authority) {
+void ClientRequestState::set_authority(std::string authority) {
   authority_ = std::move(authority);
   http::RequestHead& head = edit_head();
   head.authority = authority_;
@@ -27,7 +27,7 @@ void ClientFacts::set_authority(std::string authority) {
   head.fields.add(http::FieldId::kHost, authority_);
 }
 
-void ClientFacts::reset() {
+void ClientRequestState::reset() {
   exchange = nullptr;
   head_ = nullptr;
   fulfilled = nullptr;
@@ -36,7 +36,7 @@ void ClientFacts::reset() {
   is_identified = is_private = false;
 }
 
-void Route::forget_key() {
+void RequestRoute::clear_key() {
   key.text.clear();
   key.spelled.clear();
   is_key_made = false;
@@ -44,22 +44,23 @@ void Route::forget_key() {
   hash = 0;
 }
 
-void Route::reset() {
+void RequestRoute::reset() {
   view.reset();
   site = limiting_site = nullptr;
-  forget_key();
+  clear_key();
   bypass = http::MissReason::kNone;
   is_in_region = may_redirect_to_region = false;
 }
 
-bool RequestFacts::says_no_store() const {
-  return cache().honour_client && head().fields.present().intersects(http::kRequestDirectiveFields) &&
+bool RequestState::has_no_store() const {
+  return cache_config().honour_client &&
+         head().fields.present_ids().intersects(http::kRequestDirectiveFields) &&
          http::request_directives(head().fields).no_store;
 }
 
-void RequestFacts::reset() {
-  ClientFacts::reset();
-  Route::reset();
+void RequestState::reset() {
+  ClientRequestState::reset();
+  RequestRoute::reset();
 }
 
 }  // namespace meridian::edge

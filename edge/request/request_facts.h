@@ -20,7 +20,7 @@
 namespace meridian::edge {
 
 // The client's request, and what the client has proved about itself.
-class ClientFacts {
+class ClientRequestState {
  public:
   http::Exchange* exchange = nullptr;  // nullptr when the request is over
   // The entries of the site's requirements that the client has fulfilled; nullptr if none applied.
@@ -60,7 +60,7 @@ class ClientFacts {
 };
 
 // The site, the rules and the cache key that apply to a request.
-class Route {
+class RequestRoute {
  public:
   std::shared_ptr<SiteView> view;
   std::size_t site_index = 0;
@@ -74,35 +74,38 @@ class Route {
   std::string region_url;                             // in the client's own region; see RegionRedirect
   bool may_redirect_to_region = false;                // if the body is large enough
 
-  const SiteUse& use() const { return *view->sites[site_index]; }
+  const WorkerSite& site_state() const { return *view->sites[site_index]; }
   const config::EdgeConfig& edge_config() const { return view->table->config(); }
-  const config::CachePolicyConfig& cache() const { return site->config.cache; }
+  const config::CachePolicyConfig& cache_config() const { return site->config.cache; }
   const std::vector<limits::RateLimit>& rate_limits() const {
     return (limiting_site != nullptr ? limiting_site : site)->limits;
   }
-  http::RangeLimits range_limits() const { return {cache().max_ranges}; }
+  http::RangeLimits range_limits() const { return {cache_config().max_ranges}; }
   bool has_key() const { return !key.text.empty(); }
   bool bypasses_cache() const { return bypass != http::MissReason::kNone; }
-  void forget_key();
+  void clear_key();
 
  protected:
   void reset();
 };
 
 // The steps up to Step::kKey establish these facts. Later steps get them only as const.
-class RequestFacts : public ClientFacts, public Route {
+class RequestState : public ClientRequestState, public RequestRoute {
  public:
   // Returns true if the request has a no-store that the site honours.
-  bool says_no_store() const;
+  bool has_no_store() const;
   // Returns true if the response may be personal although no header says so.
-  bool may_be_personal() const { return http::may_be_personal(head().fields, cache().cookies.ignore); }
-  AnswerKinds::Asker asker() const {
-    return may_be_personal() ? AnswerKinds::Asker::kPerson : AnswerKinds::Asker::kStranger;
+  bool may_be_user_specific() const {
+    return http::may_be_personal(head().fields, cache_config().cookies.ignore);
+  }
+  CacheabilityPredictor::ClientType requester_kind() const {
+    return may_be_user_specific() ? CacheabilityPredictor::ClientType::kCredentialed
+                                  : CacheabilityPredictor::ClientType::kAnonymous;
   }
   // A response that the site only assumes to be public is not for requests that identify their user.
-  bool may_have(const ObjectMeta& meta) const {
-    return (meta.flags & http::kStoredGuessed) == 0 ||
-           (!may_be_personal() && !http::has_token(head().fields));
+  bool may_use_cached(const ObjectMeta& meta) const {
+    return (meta.flags & http::kStoredAssumedPublic) == 0 ||
+           (!may_be_user_specific() && !http::has_token_header(head().fields));
   }
   // Prepares for the next request, and keeps the allocated memory.
   void reset();

@@ -12,7 +12,7 @@ namespace {
 constexpr std::int64_t kLogFlushMs = 10;
 
 // Returns true if the edge has made the response itself.
-bool is_own(const RequestOutcome& outcome) {
+bool is_locally_generated(const RequestOutcome& outcome) {
   return outcome.cache.result() == stats::CacheResult::kLocal && !outcome.cache.is_forwarded();
 }
 
@@ -20,38 +20,39 @@ bool is_own(const RequestOutcome& outcome) {
 stats::Side fault_of(const RequestOutcome& outcome, stats::StatusClass status) {
   if (outcome.fault) return *outcome.fault;
   if (status == stats::StatusClass::k4xx) return stats::Side::kClient;
-  return is_own(outcome) ? stats::Side::kEdge : stats::Side::kOrigin;
+  return is_locally_generated(outcome) ? stats::Side::kEdge : stats::Side::kOrigin;
 }
 
 void count_for_site(const RequestOutcome& outcome, stats::StatusClass status, std::uint64_t sent_bytes,
-                    SiteCells& to) {
-  to.requests[SiteCells::Requests::index(outcome.cache.result(), status)].add(1);
+                    SiteCounters& to) {
+  to.requests[SiteCounters::Requests::index(outcome.cache.result(), status)].add(1);
   to.sent_bytes.add(sent_bytes);
   if (status == stats::StatusClass::k4xx || status == stats::StatusClass::k5xx)
     to.errors[static_cast<std::size_t>(fault_of(outcome, status))].add(1);
   // The edge's own responses would distort the site's latency.
-  if (outcome.status == 0 || is_own(outcome)) return;
+  if (outcome.status == 0 || is_locally_generated(outcome)) return;
   const auto from = outcome.cache.is_forwarded() ? stats::AnsweredFrom::kOrigin : stats::AnsweredFrom::kCache;
   to.first_byte[static_cast<std::size_t>(from)].observe(outcome.first_byte_ms * 1000);
 }
 
 // Notes a 5xx, or a client that has given up waiting for a response, for the answers to observers.
-void note_site_failure(const RequestFacts& facts, int status, std::int64_t duration_ms) {
+void record_site_failure(const RequestState& request_state, int status, std::int64_t duration_ms) {
   constexpr std::int64_t kLongWaitMs = 1000;
-  if (facts.site == nullptr || facts.site->config.hosts.empty()) return;
+  if (request_state.site == nullptr || request_state.site->config.hosts.empty()) return;
   const bool is_abandoned = status == 0 && duration_ms >= kLongWaitMs;
   if (status < 500 && !is_abandoned) return;
-  SiteCells& cells = *facts.use().cells;
+  SiteCounters& cells = *request_state.site_state().counters;
   if (is_abandoned) cells.abandoned.add(1);
-  cells.last_failed.store(config::site_token(facts.site->config.hosts.front()), std::memory_order_relaxed);
+  cells.last_failed.store(config::site_host_hash(request_state.site->config.hosts.front()),
+                          std::memory_order_relaxed);
 }
 
 // Attaches the request's trace to the latency histograms as an exemplar.
-void exemplify(const RequestRecord& record, stats::Sheet& to) {
-  to.exemplify(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
-               record.outcome.cache.result());
-  to.exemplify(stats::kFirstByte, record.outcome.first_byte_ms * 1000, record.trace_id, record.wall_ms,
-               record.outcome.cache.result());
+void exemplify(const RequestRecord& record, stats::ThreadCounters& to) {
+  to.add_exemplar(stats::kRequestDuration, record.duration_ms * 1000, record.trace_id, record.wall_ms,
+                  record.outcome.cache.result());
+  to.add_exemplar(stats::kFirstByte, record.outcome.first_byte_ms * 1000, record.trace_id, record.wall_ms,
+                  record.outcome.cache.result());
 }
 
 }  // namespace
@@ -59,7 +60,7 @@ void exemplify(const RequestRecord& record, stats::Sheet& to) {
 RequestPool::RequestPool(LoopContext& context, AccessLog& log, OpenTunnels& tunnels)
     : context_(context),
       tunnels_(tunnels),
-      catching_up_(context.loop(), context.purges()),
+      purge_wait_queue_(context.loop(), context.purges()),
       log_(log),
       log_timer_(context.loop(), [this] { flush_log(); }) {}
 
@@ -76,127 +77,131 @@ void RequestPool::begin(http::Exchange& exchange) {
 }
 
 void RequestPool::release(Request& request, bool completed) {
-  count(request, completed);
-  if (context_.tracer() != nullptr) trace(request, completed);
-  if (live_ != nullptr) show(request, completed);
+  record_metrics(request, completed);
+  if (context_.tracer() != nullptr) finish_trace(request, completed);
+  if (live_ != nullptr) feed_live_queries(request, completed);
   log(request, completed);
   request.reset();
   free_.push_back(&request);
 }
 
-void RequestPool::count(const Request& request, bool completed) {
-  const RequestFacts& facts = request.facts();
+void RequestPool::record_metrics(const Request& request, bool completed) {
+  const RequestState& request_state = request.request_state();
   const RequestOutcome& outcome = request.outcome();
-  http::Exchange& exchange = *facts.exchange;
-  stats::Sheet& sheet = context_.sheet();
+  http::Exchange& exchange = *request_state.exchange;
+  stats::ThreadCounters& counters = context_.counters();
   const std::uint64_t received = exchange.take_bytes_received();
   // The edge that asks has counted its client.
-  if (request.caller().edge() != nullptr) return sheet.add_n(stats::kHopsServedBytes, exchange.bytes_sent());
-  sheet.add_n(stats::kBytesIn, received);
+  if (request.caller().peer_edge() != nullptr)
+    return counters.add_n(stats::kHopsServedBytes, exchange.bytes_sent());
+  counters.add_n(stats::kBytesIn, received);
   const stats::StatusClass status =
       completed ? stats::status_class(std::min(outcome.status, 599)) : stats::StatusClass::kAborted;
-  sheet.add(stats::kRequests, outcome.cache.result(), status);
-  if (facts.site != nullptr) count_for_site(outcome, status, exchange.bytes_sent(), *facts.use().cells);
-  sheet.add(stats::kServedBy, outcome.cache.tier());
-  if (traffic_ != nullptr && traffic_->takes_request()) traffic_->add_request(request.caller().place());
-  sheet.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
-            exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
+  counters.add(stats::kRequests, outcome.cache.result(), status);
+  if (request_state.site != nullptr)
+    count_for_site(outcome, status, exchange.bytes_sent(), *request_state.site_state().counters);
+  counters.add(stats::kServedBy, outcome.cache.tier());
+  if (traffic_ != nullptr && traffic_->should_sample_request())
+    traffic_->add_request(request.caller().client_location());
+  counters.add(stats::kRequestVersions, static_cast<stats::HttpVersion>(exchange.request().version),
+               exchange.tls() != nullptr ? stats::Transport::kTls : stats::Transport::kPlain);
   if (outcome.cache.miss_reason() != http::MissReason::kNone)
-    sheet.add(stats::kMisses, stats::label<stats::MissReason>(outcome.cache.miss_reason()));
-  sheet.add_n(stats::kBytesOut, exchange.bytes_sent());
+    counters.add(stats::kMisses, stats::label<stats::MissReason>(outcome.cache.miss_reason()));
+  counters.add_n(stats::kBytesOut, exchange.bytes_sent());
   const std::int64_t duration_ms = context_.loop().now_ms() - exchange.started_ms();
   if (status >= stats::StatusClass::k5xx) [[unlikely]]
-    note_site_failure(facts, outcome.status, duration_ms);
-  sheet.observe(stats::kRequestDuration, duration_ms * 1000, outcome.cache.result());
-  sheet.observe(stats::kFirstByte, outcome.first_byte_ms * 1000, outcome.cache.result());
+    record_site_failure(request_state, outcome.status, duration_ms);
+  counters.observe(stats::kRequestDuration, duration_ms * 1000, outcome.cache.result());
+  counters.observe(stats::kFirstByte, outcome.first_byte_ms * 1000, outcome.cache.result());
 }
 
-void RequestPool::trace(Request& request, bool completed) {
+void RequestPool::finish_trace(Request& request, bool completed) {
   Tracer& tracer = *context_.tracer();
-  Caller& caller = request.caller();
-  const http::Exchange& exchange = *request.facts().exchange;
-  const bool is_notable = tracer.is_notable(exchange, request.outcome(), completed);
+  RequestSender& caller = request.caller();
+  const http::Exchange& exchange = *request.request_state().exchange;
+  const bool is_notable = tracer.is_failed_or_slow(exchange, request.outcome(), completed);
   if (caller.trace() == nullptr) {
     // Nobody else was asked for it: a hit, mostly.
-    const bool is_drawn = tracer.draw();
-    if (!is_drawn && !is_notable && !caller.brings_trace()) return;
+    const bool is_drawn = tracer.should_sample();
+    if (!is_drawn && !is_notable && !caller.has_trusted_traceparent()) return;
     caller.begin_trace(is_drawn);
   }
   Trace& trace = *caller.trace();
-  if (!trace.is_sampled() && !(is_notable && tracer.takes_from_budget())) return trace.drop();
-  const RequestRecord record = describe(request, completed);
-  tracer.write(trace, record);
-  if (caller.edge() == nullptr) exemplify(record, context_.sheet());
+  if (!trace.is_sampled() && !(is_notable && tracer.try_consume_budget())) return trace.drop();
+  const RequestRecord record = make_log_record(request, completed);
+  tracer.export_trace(trace, record);
+  if (caller.peer_edge() == nullptr) exemplify(record, context_.counters());
 }
 
-RequestRecord RequestPool::describe(const Request& request, bool completed) const {
-  const RequestFacts& facts = request.facts();
-  const wire::HopAsk* const edge = request.caller().edge();
-  RequestRecord record{*facts.exchange, request.outcome()};
+RequestRecord RequestPool::make_log_record(const Request& request, bool completed) const {
+  const RequestState& request_state = request.request_state();
+  const wire::PeerRequestHeader* const edge = request.caller().peer_edge();
+  RequestRecord record{*request_state.exchange, request.outcome()};
   record.client = request.caller().client_address();
   if (edge != nullptr) record.peer = edge->edge;
-  if (facts.site != nullptr) record.site = facts.site->config.name;
-  if (facts.site != nullptr && facts.site->access) {
-    record.clean_target = facts.site->access->without_credentials(record.target());
-    record.clean_referer = facts.site->access->without_credentials(record.referer());
+  if (request_state.site != nullptr) record.site = request_state.site->config.name;
+  if (request_state.site != nullptr && request_state.site->access) {
+    record.clean_target = request_state.site->access->without_credentials(record.target());
+    record.clean_referer = request_state.site->access->without_credentials(record.referer());
   }
   record.request_id = request.caller().request_id();
   if (const Trace* const trace = request.caller().trace()) record.trace_id = trace->id();
   record.wall_ms = context_.loop().wall_ms();
-  record.duration_ms = context_.loop().now_ms() - facts.exchange->started_ms();
+  record.duration_ms = context_.loop().now_ms() - request_state.exchange->started_ms();
   record.completed = completed;
   return record;
 }
 
 void RequestPool::log(const Request& request, bool completed) {
   if (!log_.enabled()) return;
-  const std::uint64_t sample = log_.sample();
+  const std::uint64_t sample = log_.sample_interval();
   const bool is_chosen = sample > 1 && request.outcome().status < 500;
   if (is_chosen && context_.random() % sample != 0) return;
-  RequestRecord record = describe(request, completed);
+  RequestRecord record = make_log_record(request, completed);
   if (is_chosen) record.weight = static_cast<std::int64_t>(sample);
   log_line(record);
 }
 
 void RequestPool::log_refused(const http::BadRequest& bad, const SocketAddress& client) {
-  if (log_.enabled()) log_line(RefusedRecord{client.ip(), bad.status, bad.reason, context_.loop().wall_ms()});
+  if (log_.enabled())
+    log_line(RejectedRequestRecord{client.ip(), bad.status, bad.reason, context_.loop().wall_ms()});
 }
 
-void RequestPool::answer(const live::OpenQuestions& questions) {
+void RequestPool::set_live_queries(const live::ActiveQueries& questions) {
   if (questions.empty()) return live_.reset();
-  if (live_ == nullptr) live_ = std::make_unique<LiveRequests>();
-  live_->use(questions);
+  if (live_ == nullptr) live_ = std::make_unique<LiveRequestCollector>();
+  live_->set_queries(questions);
 }
 
-std::vector<live::PartialAnswer> RequestPool::take_answers() {
-  return live_ == nullptr ? std::vector<live::PartialAnswer>() : live_->take();
+std::vector<live::PartialQueryResult> RequestPool::take_live_results() {
+  return live_ == nullptr ? std::vector<live::PartialQueryResult>() : live_->take_results();
 }
 
-void RequestPool::show(const Request& request, bool completed) {
+void RequestPool::feed_live_queries(const Request& request, bool completed) {
   // The edge that asks shows its client's request.
-  if (request.caller().edge() != nullptr) return;
-  const RequestFacts& facts = request.facts();
-  live::SeenRequest seen;
-  if (facts.site != nullptr) seen.site = facts.site->config.name;
-  seen.method = facts.exchange->request().method_name;
+  if (request.caller().peer_edge() != nullptr) return;
+  const RequestState& request_state = request.request_state();
+  live::FinishedRequest seen;
+  if (request_state.site != nullptr) seen.site = request_state.site->config.name;
+  seen.method = request_state.exchange->request().method_name;
   std::string memory;
   std::string clean;
-  std::string_view target = facts.exchange->request().path;
-  if (facts.site != nullptr && facts.site->access)
-    target = clean = facts.site->access->without_credentials(target);
-  seen.path = log_.records().shown_target(target, memory);
+  std::string_view target = request_state.exchange->request().path;
+  if (request_state.site != nullptr && request_state.site->access)
+    target = clean = request_state.site->access->without_credentials(target);
+  seen.path = log_.record_formatter().redacted_target(target, memory);
   seen.status = request.outcome().status;
   seen.result = request.outcome().cache.result();
-  seen.duration_ms = context_.loop().now_ms() - facts.exchange->started_ms();
-  if (!live_->wants(seen)) return;
-  live_->add(seen, describe(request, completed), log_.records().shown_client(request.caller().client()),
-             log_.records());
+  seen.duration_ms = context_.loop().now_ms() - request_state.exchange->started_ms();
+  if (!live_->may_match(seen)) return;
+  live_->add(seen, make_log_record(request, completed),
+             log_.record_formatter().anonymized_client(request.caller().client()), log_.record_formatter());
 }
 
 template <class Record>
 void RequestPool::log_line(const Record& record) {
-  context_.sheet().add(stats::kLogLines);
-  context_.sheet().add_n(stats::kLogDropped, log_.add(record));
+  context_.counters().add(stats::kLogLines);
+  context_.counters().add_n(stats::kLogDropped, log_.add(record));
   const std::int64_t since_ms = context_.loop().now_ms() - flushed_ms_;
   if (since_ms >= kLogFlushMs) return flush_log();
   if (!log_timer_.armed()) log_timer_.arm(kLogFlushMs - since_ms);
@@ -204,7 +209,7 @@ void RequestPool::log_line(const Record& record) {
 
 void RequestPool::flush_log() {
   flushed_ms_ = context_.loop().now_ms();
-  if (log_.enabled()) context_.sheet().add_n(stats::kLogDropped, log_.flush());
+  if (log_.enabled()) context_.counters().add_n(stats::kLogDropped, log_.flush());
 }
 
 }  // namespace meridian::edge

@@ -28,7 +28,7 @@ class RequestPool {
   RequestPool& operator=(const RequestPool&) = delete;
 
   // Call this before the first request: sets the counter of client locations.
-  void use(ClientTraffic& traffic) { traffic_ = &traffic; }
+  void set_traffic_counter(ClientTrafficSampler& traffic) { traffic_ = &traffic; }
   void begin(http::Exchange& exchange);
   // The exchange is over.
   void release(Request& request, bool completed);
@@ -37,32 +37,32 @@ class RequestPool {
   // Hands the buffered lines to the access log.
   void flush_log();
   // Answers these queries of operators from the requests that end from now on.
-  void answer(const live::OpenQuestions& questions);
+  void set_live_queries(const live::ActiveQueries& questions);
   // The answers to those questions since the last call.
-  std::vector<live::PartialAnswer> take_answers();
+  std::vector<live::PartialQueryResult> take_live_results();
 
   // --- for requests ---
-  CatchUpQueue& catching_up() { return catching_up_; }
+  PurgeWaitQueue& purge_wait_queue() { return purge_wait_queue_; }
   OpenTunnels& tunnels() { return tunnels_; }
-  VerifiedMemory& verified() { return verified_; }
+  CredentialCache& credential_cache() { return credential_cache_; }
 
  private:
-  void count(const Request& request, bool completed);
-  void trace(Request& request, bool completed);
-  RequestRecord describe(const Request& request, bool completed) const;
-  void show(const Request& request, bool completed);
+  void record_metrics(const Request& request, bool completed);
+  void finish_trace(Request& request, bool completed);
+  RequestRecord make_log_record(const Request& request, bool completed) const;
+  void feed_live_queries(const Request& request, bool completed);
   void log(const Request& request, bool completed);
   template <class Record>
   void log_line(const Record& record);
 
   LoopContext& context_;
   OpenTunnels& tunnels_;
-  ClientTraffic* traffic_ = nullptr;
-  CatchUpQueue catching_up_;
-  VerifiedMemory verified_;
+  ClientTrafficSampler* traffic_ = nullptr;
+  PurgeWaitQueue purge_wait_queue_;
+  CredentialCache credential_cache_;
   std::vector<std::unique_ptr<Request>> requests_;  // all that this loop has ever made
   std::vector<Request*> free_;
-  std::unique_ptr<LiveRequests> live_;  // nullptr: nobody asks
+  std::unique_ptr<LiveRequestCollector> live_;  // nullptr: nobody asks
   LogBuffer log_;
   Timer log_timer_;
   std::int64_t flushed_ms_ = INT64_MIN / 2;  // when the log was last handed over

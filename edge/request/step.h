@@ -40,10 +40,10 @@ inline constexpr StepInfo kRows[] = {
 
 }  // namespace step_table
 
-constexpr const StepInfo& info_of(Step step) { return step_table::kRows[static_cast<std::size_t>(step)]; }
+constexpr const StepInfo& step_info(Step step) { return step_table::kRows[static_cast<std::size_t>(step)]; }
 
 constexpr bool may_follow(Step from, Step to) {
-  return (info_of(from).successors >> static_cast<unsigned>(to) & 1U) != 0;
+  return (step_info(from).successors >> static_cast<unsigned>(to) & 1U) != 0;
 }
 
 // Lets a part of a request that has waited for an event resume the request.

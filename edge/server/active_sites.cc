@@ -11,10 +11,10 @@ namespace meridian::edge {
 ActiveSites::ActiveSites(const Clock& clock, Say say)
     : clock_(clock),
       say_(std::move(say)),
-      lookups_(say_),
-      origin_prober_(lookups_, say_),
+      dns_failures_(say_),
+      origin_prober_(dns_failures_, say_),
       keys_(say_),
-      lost_regions_(clock) {}
+      region_outages_(clock) {}
 
 Result<void> ActiveSites::open(const config::EdgeConfig& config) {
   if (config::joins_cluster(config)) {
@@ -31,8 +31,9 @@ Result<void> ActiveSites::open(const config::EdgeConfig& config) {
 }
 
 Result<std::shared_ptr<const SiteTable>> ActiveSites::build(const config::EdgeConfig& config) {
-  return SiteTable::make(config, table_.get(),
-                         {credentials_, origin_prober_.board(), &lost_regions_, &series_, &keys_.book()});
+  return SiteTable::make(
+      config, table_.get(),
+      {credentials_, origin_prober_.health_registry(), &region_outages_, &series_, &keys_.key_registry()});
 }
 
 void ActiveSites::activate(std::shared_ptr<const SiteTable> table) {
@@ -43,28 +44,28 @@ void ActiveSites::activate(std::shared_ptr<const SiteTable> table) {
 
 void ActiveSites::replace(std::shared_ptr<const SiteTable> table) {
   table_ = std::move(table);
-  metrics_.use(table_);
+  metrics_.set_site_table(table_);
 }
 
 std::set<std::uint32_t> ActiveSites::region_bound_sites() const {
   std::set<std::uint32_t> ids;
   for (std::size_t i = 0; i < table_->size(); ++i) {
-    if (!config::may_leave_regions(table_->at(i).config)) ids.insert(table_->at(i).id);
+    if (!config::allows_all_regions(table_->at(i).config)) ids.insert(table_->at(i).id);
   }
   return ids;
 }
 
-void ActiveSites::report(stats::Scrape& to, std::int64_t now_ms) {
-  using stats::Sourced;
-  to.set(Sourced::kAccessSourcesFailing, static_cast<double>(keys_.failing()));
+void ActiveSites::report_metrics(stats::MetricSink& to, std::int64_t now_ms) {
+  using stats::SourcedMetric;
+  to.set(SourcedMetric::kAccessSourcesFailing, static_cast<double>(keys_.failing_source_count()));
   metrics_.report(to);
   for (const auto& [file, validity] : client_certificates(*table_))
-    to.set(Sourced::kCertificateLeft, static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000,
-           {file});
-  lookups_.report(to, now_ms);
-  if (table_->peers()) table_->peers()->report(to, now_ms);
-  to.set(Sourced::kConfigInfo, 1, {config().version, config().source});
-  to.set(Sourced::kConfigLoaded, static_cast<double>(loaded_s_));
+    to.set(SourcedMetric::kCertificateLeft,
+           static_cast<double>(validity.not_after_ms - clock_.wall_ms()) / 1000, {file});
+  dns_failures_.report_metrics(to, now_ms);
+  if (table_->peers()) table_->peers()->report_metrics(to, now_ms);
+  to.set(SourcedMetric::kConfigInfo, 1, {config().version, config().source});
+  to.set(SourcedMetric::kConfigLoaded, static_cast<double>(loaded_s_));
 }
 
 }  // namespace meridian::edge

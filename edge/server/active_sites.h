@@ -35,11 +35,11 @@ class ActiveSites {
   void replace(std::shared_ptr<const SiteTable> table);
 
   // Each of these makes a background thread follow the active table.
-  void update_origin_probes() { origin_prober_.use(config()); }
-  void update_key_sources() { keys_.use(config()); }
+  void update_origin_probes() { origin_prober_.configure(config()); }
+  void update_key_sources() { keys_.apply_config(config()); }
   void stop_origin_probes() { origin_prober_.stop(); }
   // Sets whether build() succeeds although a file of keys or users is unreadable.
-  void accept_bad_key_files(bool accept) { keys_.book().accept_bad_files(accept); }
+  void accept_bad_key_files(bool accept) { keys_.key_registry().accept_bad_files(accept); }
 
   const std::shared_ptr<const SiteTable>& table() const { return table_; }
   const config::EdgeConfig& config() const { return table_->config(); }
@@ -47,20 +47,20 @@ class ActiveSites {
   std::set<std::uint32_t> region_bound_sites() const;
   // Returns nullptr unless the edge joins a cluster.
   const std::shared_ptr<PeerCredentials>& credentials() const { return credentials_; }
-  NameLookups& lookups() { return lookups_; }
-  const NameLookups& lookups() const { return lookups_; }
-  LostRegions& lost_regions() { return lost_regions_; }
-  const SeriesBook& series() const { return series_; }
-  void report(stats::Scrape& to, std::int64_t now_ms);
+  DnsFailureTracker& dns_failures() { return dns_failures_; }
+  const DnsFailureTracker& dns_failures() const { return dns_failures_; }
+  RegionOutageTracker& region_outages() { return region_outages_; }
+  const SiteSeriesRegistry& series() const { return series_; }
+  void report_metrics(stats::MetricSink& to, std::int64_t now_ms);
 
  private:
   const Clock& clock_;
   const Say say_;
-  NameLookups lookups_;
+  DnsFailureTracker dns_failures_;
   OriginProber origin_prober_;
-  KeyKeeper keys_;
-  LostRegions lost_regions_;
-  SeriesBook series_;
+  KeyReloader keys_;
+  RegionOutageTracker region_outages_;
+  SiteSeriesRegistry series_;
   std::shared_ptr<PeerCredentials> credentials_;
   // Tables point to the members above, so their holders come last.
   SiteMetrics metrics_;

@@ -45,13 +45,13 @@ CacheStack::CacheStack(EventLoop& main_loop, const config::CacheConfig& config, 
       ram_(ram_options(config)),
       hot_list_(main_loop, ram_, purges.index(), callbacks.region_bound_sites),
       miss_ratio_(static_cast<std::size_t>(config.miss_ratio_share * static_cast<double>(config.ram_bytes))),
-      form_maker_(std::make_unique<FormMaker>(ram_, purges.index(), pages_)) {
-  cold_.use_purges(purges.index());
+      variant_encoder_(std::make_unique<VariantEncoder>(ram_, purges.index(), pages_)) {
+  cold_tiers_.set_purge_index(purges.index());
 }
 
 RamTier::Options CacheStack::ram_options(const config::CacheConfig& config) {
   RamTier::Options options;
-  options.on_evict = [this](const RamTier::Evicted& evicted) { cold_.take_evicted(ram_, evicted); };
+  options.on_evict = [this](const RamTier::Evicted& evicted) { cold_tiers_.on_ram_eviction(ram_, evicted); };
   options.capacity_bytes = config.ram_bytes;
   options.max_object_share = config.max_object_share;
   return options;
@@ -63,7 +63,7 @@ Result<std::unique_ptr<CacheStack>> CacheStack::create(EventLoop& main_loop,
   auto stack =
       std::unique_ptr<CacheStack>(new CacheStack(main_loop, config, purges, callbacks, std::move(say)));
   RamTier& ram = stack->ram_;
-  ColdTiers& cold = stack->cold_;
+  ColdTiers& cold = stack->cold_tiers_;
   if (config.memcached) {
     memcached::Options options = pool_options(*config.memcached);
     options.say = stack->say_;
@@ -72,7 +72,7 @@ Result<std::unique_ptr<CacheStack>> CacheStack::create(EventLoop& main_loop,
     cold.set_memcached(*std::move(pool), config.memcached->after_hits);
   }
   if (config.ssd) {
-    stack->ssd_ = std::make_unique<SsdKeeper>(main_loop, cold, *config.ssd, callbacks.on_ssd_open);
+    stack->ssd_ = std::make_unique<SsdTierController>(main_loop, cold, *config.ssd, callbacks.on_ssd_open);
     stack->copier_ = std::make_unique<SsdCopier>(
         main_loop, ram, cold, SsdCopier::Options{config.ssd->copy_bytes_per_s, config.ssd->copy_every_ms});
     stack->handover_ = std::make_unique<SsdHandover>(main_loop, cold, *stack->copier_);
@@ -83,19 +83,19 @@ Result<std::unique_ptr<CacheStack>> CacheStack::create(EventLoop& main_loop,
   return stack;
 }
 
-Shared CacheStack::shared() {
+SharedWorkerState CacheStack::make_worker_state() {
   return {.ram = ram_,
           .purges = purges_.index(),
           .miss_ratio = miss_ratio_,
-          .cold = cold_,
+          .cold = cold_tiers_,
           .fills = fills_,
-          .recalls = recalls_,
+          .cold_lookups = cold_lookups_,
           .fill_bytes = fill_bytes_,
           .pages = pages_,
           .local_purges = purges_.local_purges(),
           .control = nullptr,
           .hot_list = &hot_list_,
-          .form_maker = form_maker_.get()};
+          .variant_encoder = variant_encoder_.get()};
 }
 
 void CacheStack::reload(const config::CacheConfig& config) {
@@ -111,10 +111,10 @@ void CacheStack::open_ssd() {
   if (ssd_) ssd_->open();
 }
 
-void CacheStack::take_ssd_from(Predecessor& predecessor) {
-  if (predecessor.release_ssd()) {
-    if (ssd_->open_held(kSsdTakeoverLimitMs)) {
-      predecessor.take_removals([this](std::string_view key) { apply_removal(key); });
+void CacheStack::take_ssd_from(PredecessorProcess& predecessor) {
+  if (predecessor.request_ssd_release()) {
+    if (ssd_->open_after_handover(kSsdTakeoverLimitMs)) {
+      predecessor.fetch_removed_keys([this](std::string_view key) { apply_removal(key); });
       return;
     }
     predecessor.return_ssd();
@@ -122,8 +122,8 @@ void CacheStack::take_ssd_from(Predecessor& predecessor) {
   ssd_->open();
 }
 
-void CacheStack::follow(Predecessor& predecessor) {
-  predecessor.follow(
+void CacheStack::follow_predecessor(PredecessorProcess& predecessor) {
+  predecessor.watch_messages(
       main_loop_,
       [this] {
         if (ssd_) ssd_->begin_writing();
@@ -134,11 +134,11 @@ void CacheStack::follow(Predecessor& predecessor) {
 // The predecessor has removed or replaced the key. A worker may be reading it from SSD at this moment, so the
 // steps follow the order that Recall::still_valid() relies on.
 void CacheStack::apply_removal(std::string_view key) {
-  const std::uint64_t primary_hash = primary_hash_of(key);
+  const std::uint64_t primary_hash = primary_key_hash(key);
   fills_.invalidate(primary_hash);
-  cold_.removals().note(primary_hash, main_loop_.clock().wall_ms() / 1000);
+  cold_tiers_.removals().record_removal(primary_hash, main_loop_.clock().wall_ms() / 1000);
   ram_.remove(key);
-  cold_.outdate_on_ssd(hash_of_key(key), key);
+  cold_tiers_.invalidate_on_ssd(hash_of_key(key), key);
 }
 
 void CacheStack::stop_opening_ssd() {
@@ -146,9 +146,9 @@ void CacheStack::stop_opening_ssd() {
 }
 
 void CacheStack::flush_to_ssd(std::int64_t limit_ms, std::function<void()> done) {
-  if (!copier_ || !handover_->is_ours()) return done();
+  if (!copier_ || !handover_->owns_tier()) return done();
   copier_->drain(limit_ms, [this, done = std::move(done)] {
-    const SsdCopier::Counts& counts = copier_->counts(CopyTime::kDrain);
+    const SsdCopier::Counts& counts = copier_->counts(CopyPhase::kDrain);
     say_("cache.ssd: " + std::to_string(counts.written) + " objects were copied from memory, and " +
          std::to_string(counts.left) + " were left");
     done();
@@ -162,18 +162,18 @@ void CacheStack::stop_maintenance() {
   stop_opening_ssd();
 }
 
-void CacheStack::report(stats::Scrape& to) {
-  using stats::Sourced;
+void CacheStack::report_metrics(stats::MetricSink& to) {
+  using stats::SourcedMetric;
   const TierStats ram = ram_.stats();
   edge::report("ram", ram, to);
   report_miss_ratio("ram", miss_ratio_, ram.capacity_bytes, to);
-  if (ssd_) report_ssd(cold_.ssd(), ssd_->is_recovering(), to);
-  if (cold_.ssd() != nullptr && has_write_budget_)
-    to.set(Sourced::kSsdBudgetLeft, 1 - cold_.ssd()->scarcity());
+  if (ssd_) report_ssd(cold_tiers_.ssd(), ssd_->is_recovering(), to);
+  if (cold_tiers_.ssd() != nullptr && has_write_budget_)
+    to.set(SourcedMetric::kSsdBudgetLeft, 1 - cold_tiers_.ssd()->budget_pressure());
   if (copier_) copier_->report(to);
-  form_maker_->report(to);
-  to.set(Sourced::kFillBytes, static_cast<double>(fill_bytes_.load(std::memory_order_relaxed)));
-  if (const memcached::ServerPool* pool = cold_.memcached()) {
+  variant_encoder_->report_metrics(to);
+  to.set(SourcedMetric::kFillBytes, static_cast<double>(fill_bytes_.load(std::memory_order_relaxed)));
+  if (const memcached::ServerPool* pool = cold_tiers_.memcached()) {
     edge::report("memcached", pool->stats(), to);
     pool->report(to, main_loop_.now_ms());
   }

@@ -33,8 +33,8 @@ class CacheStack {
   // All are called on the main thread.
   struct Callbacks {
     std::function<void()> on_ssd_open;
-    PurgeSweep::AskRunning find_oldest_fetch;
-    HotList::SecretSites region_bound_sites;
+    PurgeSweep::QueryOldestFetch find_oldest_fetch;
+    HotObjectLister::SecretSites region_bound_sites;
   };
   // Fails if the list of memcached servers is invalid. The SSD tier stays closed until open_ssd() or
   // take_ssd_from(); a disk that is unavailable is no error, and requests are served without it.
@@ -46,7 +46,7 @@ class CacheStack {
   CacheStack& operator=(const CacheStack&) = delete;
 
   // Returns the workers' shared state with the cache's members set.
-  Shared shared();
+  SharedWorkerState make_worker_state();
   // Applies the settings that a reload can change: the capacity of RAM and the write budget of the SSD.
   void reload(const config::CacheConfig& config);
   // Shrinks the RAM tier under memory pressure. The tier never exceeds its configured capacity.
@@ -56,9 +56,9 @@ class CacheStack {
   void open_ssd();
   // Blocks until the predecessor has released its SSD tier and this process has opened it. If that fails, the
   // tier is opened after the predecessor has exited. Requires a configured SSD tier.
-  void take_ssd_from(Predecessor& predecessor);
+  void take_ssd_from(PredecessorProcess& predecessor);
   // Applies the removals that the predecessor reports while it drains.
-  void follow(Predecessor& predecessor);
+  void follow_predecessor(PredecessorProcess& predecessor);
   // Stops the attempts to open the SSD tier.
   void stop_opening_ssd();
   // Copies RAM to the SSD tier for at most `limit_ms`, and then calls `done`. Calls it at once if there is no
@@ -68,15 +68,15 @@ class CacheStack {
   // The two steps of a shutdown. Call the first before the workers stop. Call the second after they have
   // stopped and before their loops are destroyed, because the compression threads post to those loops.
   void stop_maintenance();
-  void stop_compression() { form_maker_.reset(); }
+  void stop_compression() { variant_encoder_.reset(); }
 
   const RamTier& ram() const { return ram_; }
-  const ColdTiers& cold() const { return cold_; }
+  const ColdTiers& cold_tiers() const { return cold_tiers_; }
   const MissRatioCurve& miss_ratio() const { return miss_ratio_; }
   // Both return nullptr unless an SSD tier is configured.
-  SsdKeeper* ssd() const { return ssd_.get(); }
+  SsdTierController* ssd() const { return ssd_.get(); }
   SsdHandover* ssd_handover() const { return handover_.get(); }
-  void report(stats::Scrape& to);
+  void report_metrics(stats::MetricSink& to);
 
  private:
   CacheStack(EventLoop& main_loop, const config::CacheConfig& config, PurgeState& purges,
@@ -92,14 +92,14 @@ class CacheStack {
   // Each member may use the ones above it.
   const std::shared_ptr<PageFile> pages_ = PageFile::create();
   std::atomic<std::uint64_t> fill_bytes_{0};
-  ColdTiers cold_;
+  ColdTiers cold_tiers_;
   RamTier ram_;
-  HotList hot_list_;
+  HotObjectLister hot_list_;
   MissRatioCurve miss_ratio_;
   FillTable fills_;
-  RecallTable recalls_;
-  std::unique_ptr<FormMaker> form_maker_;
-  std::unique_ptr<SsdKeeper> ssd_;
+  ColdTierLookupTable cold_lookups_;
+  std::unique_ptr<VariantEncoder> variant_encoder_;
+  std::unique_ptr<SsdTierController> ssd_;
   std::unique_ptr<SsdCopier> copier_;
   std::unique_ptr<SsdHandover> handover_;
   std::unique_ptr<PurgeSweep> sweep_;

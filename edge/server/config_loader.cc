@@ -7,21 +7,25 @@
 
 namespace meridian::edge {
 
-ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::Sheet& sheet, Say say)
-    : fleet_(ssd::system_disk(), std::move(load_file)), sites_(sites), sheet_(sheet), say_(std::move(say)) {}
+ConfigLoader::ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Say say)
+    : fleet_(ssd::system_disk(), std::move(load_file)),
+      sites_(sites),
+      counters_(counters),
+      say_(std::move(say)) {}
 
 Result<config::EdgeConfig> ConfigLoader::load() {
   Result<config::EdgeConfig> config = fleet_.load();
   if (!config) return config;
-  sites_.accept_bad_key_files(fleet_.is_binding());
-  if (const std::string notice = config::fit_to_memory(config->cache, config::available_memory());
+  sites_.accept_bad_key_files(fleet_.must_apply_config());
+  if (const std::string notice = config::clamp_cache_to_memory(config->cache, config::available_memory());
       !notice.empty())
     say_(notice);
-  if (const std::string warning = config::warning_about_weights(*config); !warning.empty()) say_(warning);
+  if (const std::string warning = config::memcached_weight_warning(*config); !warning.empty()) say_(warning);
   return config;
 }
 
-void ConfigLoader::apply(const std::shared_ptr<const FleetOverlay>& overlay, const Actions& actions) {
+void ConfigLoader::apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay,
+                                      const Actions& actions) {
   const std::string subject =
       "version " + std::to_string(overlay->document.version) + " of the fleet's configuration ";
   std::string summary;
@@ -35,7 +39,7 @@ void ConfigLoader::apply(const std::shared_ptr<const FleetOverlay>& overlay, con
   });
   say_(applied ? subject + "is in force: " + summary : subject + "is refused:\n" + applied.error().context);
   // A reload counts its own result.
-  if (!has_reloaded) sheet_.add(stats::kReloads, stats::ReloadResult::kFailed);
+  if (!has_reloaded) counters_.add(stats::kReloads, stats::ReloadResult::kFailed);
   if (!applied) enforce_refused_requirements(subject, actions);
 }
 

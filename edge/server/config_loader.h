@@ -16,7 +16,7 @@ namespace meridian::edge {
 // version of the latter applies. Main thread only.
 class ConfigLoader {
  public:
-  using Load = FleetSource::Load;
+  using Load = FleetConfigLoader::Load;
   using Say = std::function<void(const std::string&)>;  // any thread
   // The ways to put a configuration in force.
   struct Actions {
@@ -26,21 +26,21 @@ class ConfigLoader {
     std::function<Result<void>(const config::EdgeConfig&)> replace_sites;
   };
   // `load_file` reads the edge's own file. `sheet` holds the main thread's counters.
-  ConfigLoader(Load load_file, ActiveSites& sites, stats::Sheet& sheet, Say say);
+  ConfigLoader(Load load_file, ActiveSites& sites, stats::ThreadCounters& counters, Say say);
 
   // Reads the file again, and combines it with the accepted version of the fleet configuration.
   [[nodiscard]] Result<config::EdgeConfig> load();
   // Tries a version of the fleet configuration, and logs the result. If the version is refused, the previous
   // one stays in force, together with the `require` rules of the refused one.
-  void apply(const std::shared_ptr<const FleetOverlay>& overlay, const Actions& actions);
-  const FleetSource& fleet() const { return fleet_; }
+  void apply_fleet_config(const std::shared_ptr<const FleetConfigOverlay>& overlay, const Actions& actions);
+  const FleetConfigLoader& fleet() const { return fleet_; }
 
  private:
   void enforce_refused_requirements(const std::string& subject, const Actions& actions);
 
-  FleetSource fleet_;
+  FleetConfigLoader fleet_;
   ActiveSites& sites_;
-  stats::Sheet& sheet_;
+  stats::ThreadCounters& counters_;
   const Say say_;
 };
 

@@ -11,7 +11,7 @@ constexpr std::int64_t kUpgradeGraceMs = 5000;
 
 }  // namespace
 
-Drain::Drain(EventLoop& main_loop, const ActiveSites& sites, Announcer& announcer, Listeners& listeners,
+Drain::Drain(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer, Listeners& listeners,
              WorkerPool& workers, CacheStack& cache)
     : sites_(sites),
       announcer_(announcer),
@@ -24,7 +24,7 @@ void Drain::begin(std::function<void()> done) {
   if (has_begun_.exchange(true)) return;
   done_ = std::move(done);
   if (!is_replaced_) workers_.set_stopping();
-  announcer_.retreat([this] { close_listeners(); });
+  announcer_.withdraw_gracefully([this] { close_listeners(); });
 }
 
 void Drain::close_listeners() {

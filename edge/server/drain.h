@@ -26,7 +26,7 @@ inline std::int64_t ssd_copy_limit_ms(const config::EdgeConfig& config) {
 // Main thread only, unless noted.
 class Drain {
  public:
-  Drain(EventLoop& main_loop, const ActiveSites& sites, Announcer& announcer, Listeners& listeners,
+  Drain(EventLoop& main_loop, const ActiveSites& sites, RouteAnnouncer& announcer, Listeners& listeners,
         WorkerPool& workers, CacheStack& cache);
 
   // Calls `done` once, when the drain is complete or has timed out. Does nothing if a drain has begun.
@@ -43,7 +43,7 @@ class Drain {
   void finish();
 
   const ActiveSites& sites_;
-  Announcer& announcer_;
+  RouteAnnouncer& announcer_;
   Listeners& listeners_;
   WorkerPool& workers_;
   CacheStack& cache_;

@@ -18,34 +18,36 @@ constexpr char kNoGeoSource[] =
 bool lacks_geo_source(const config::EdgeConfig& config) {
   return config.geo.databases.empty() && config.places.empty() &&
          std::any_of(config.sites.begin(), config.sites.end(),
-                     [](const config::SiteConfig& site) { return config::asks_for_place(site); });
+                     [](const config::SiteConfig& site) { return config::needs_client_location(site); });
 }
 
-std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config, const geo::Coverage& files) {
+std::vector<std::string> site_geo_warnings(const config::EdgeConfig& config, const geo::DataCoverage& files) {
   if (lacks_geo_source(config)) return {kNoGeoSource};
   return config::missing_field_warnings(config.sites, config.places, files);
 }
 
 }  // namespace
 
-GeoDatabases::GeoDatabases(EventLoop& main_loop, CurrentConfig config, geo::Keeper::Take on_change,
-                           geo::Keeper::Say say)
+GeoDatabases::GeoDatabases(EventLoop& main_loop, CurrentConfig config,
+                           geo::DatabaseReloader::LocatorCallback on_change, geo::DatabaseReloader::Say say)
     : config_(std::move(config)),
       say_(std::move(say)),
-      keeper_(
+      reloader_(
           main_loop,
           [this, on_change = std::move(on_change)](std::shared_ptr<const geo::Locator> locator) {
             on_change(std::move(locator));
             log_new_warnings();
           },
           say_) {
-  keeper_.begin(config::geo_sources(config_().geo, config_().places));
+  reloader_.load_initial(config::geo_sources(config_().geo, config_().places));
 }
 
-void GeoDatabases::reload() { keeper_.use(config::geo_sources(config_().geo, config_().places)); }
+void GeoDatabases::reload() {
+  reloader_.update_sources(config::geo_sources(config_().geo, config_().places));
+}
 
 void GeoDatabases::log_new_warnings() {
-  const std::optional<geo::Coverage> coverage = keeper_.coverage();
+  const std::optional<geo::DataCoverage> coverage = reloader_.coverage();
   if (!coverage) return;
   std::vector<std::string> warnings = site_geo_warnings(config_(), *coverage);
   for (const std::string& warning : warnings) {
@@ -54,12 +56,12 @@ void GeoDatabases::log_new_warnings() {
   logged_ = std::move(warnings);
 }
 
-void GeoDatabases::report(stats::Scrape& to) const {
-  using stats::Sourced;
-  for (const geo::Keeper::File& file : files()) {
-    to.set(Sourced::kGeoCurrent, file.trouble.empty() ? 1 : 0, {file.path});
-    to.set(Sourced::kGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
-    to.set(Sourced::kGeoRefused, static_cast<double>(file.refused), {file.path});
+void GeoDatabases::report_metrics(stats::MetricSink& to) const {
+  using stats::SourcedMetric;
+  for (const geo::DatabaseReloader::WatchedFile& file : files()) {
+    to.set(SourcedMetric::kGeoCurrent, file.load_error.empty() ? 1 : 0, {file.path});
+    to.set(SourcedMetric::kGeoBuilt, static_cast<double>(file.database.built_s), {file.path});
+    to.set(SourcedMetric::kGeoRefused, static_cast<double>(file.failed_loads), {file.path});
   }
 }
 

@@ -17,20 +17,21 @@ class GeoDatabases {
 
   // Reads all files before it returns. `on_change` gets the first locator inside this call, and later ones on
   // the main loop.
-  GeoDatabases(EventLoop& main_loop, CurrentConfig config, geo::Keeper::Take on_change, geo::Keeper::Say say);
+  GeoDatabases(EventLoop& main_loop, CurrentConfig config, geo::DatabaseReloader::LocatorCallback on_change,
+               geo::DatabaseReloader::Say say);
 
   // Call after the configuration has changed. Changed files are read in the background.
   void reload();
-  const std::vector<geo::Keeper::File>& files() const { return keeper_.files(); }
-  void report(stats::Scrape& to) const;
+  const std::vector<geo::DatabaseReloader::WatchedFile>& files() const { return reloader_.files(); }
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   void log_new_warnings();
 
   const CurrentConfig config_;
-  const geo::Keeper::Say say_;
+  const geo::DatabaseReloader::Say say_;
   std::vector<std::string> logged_;
-  geo::Keeper keeper_;
+  geo::DatabaseReloader reloader_;
 };
 
 // Returns warnings about unusable or old database files, and about fields that sites need and no source has.

@@ -8,13 +8,13 @@
 namespace meridian::edge {
 
 MemoryTrimmer::MemoryTrimmer(EventLoop& main_loop, const WorkerPool& workers, const ColdTiers& cold)
-    : main_loop_(main_loop), workers_(workers), cold_(cold), timer_(main_loop, [this] { check(); }) {
-  check();
+    : main_loop_(main_loop), workers_(workers), cold_(cold), timer_(main_loop, [this] { trim_if_needed(); }) {
+  trim_if_needed();
 }
 
 // The allocator keeps the memory of closed connections. malloc_trim() is slow and blocks other threads'
 // allocations, so it runs only when the connections have settled at half of their peak or less.
-void MemoryTrimmer::check() {
+void MemoryTrimmer::trim_if_needed() {
   constexpr std::uint64_t kMinPeak = 50;
   constexpr std::int64_t kCheckIntervalMs = 2'000;
   constexpr std::int64_t kMinTrimIntervalMs = 60'000;
@@ -27,7 +27,7 @@ void MemoryTrimmer::check() {
     next_trim_ms_ = main_loop_.now_ms() + kMinTrimIntervalMs;
     peak_connections_ = connections;
   }
-  if (SsdTier* const ssd = cold_.ssd()) ssd->give_back_memory();
+  if (SsdTier* const ssd = cold_.ssd()) ssd->free_idle_buffers();
   timer_.arm(kCheckIntervalMs);
 }
 

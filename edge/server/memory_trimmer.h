@@ -15,7 +15,7 @@ class MemoryTrimmer {
   MemoryTrimmer(EventLoop& main_loop, const WorkerPool& workers, const ColdTiers& cold);
 
  private:
-  void check();
+  void trim_if_needed();
 
   EventLoop& main_loop_;
   const WorkerPool& workers_;

@@ -12,17 +12,17 @@ PurgeState::PurgeState(const std::shared_ptr<const SiteTable>& sites, bool is_up
       owns_files_(!is_upgrade),
       index_(PurgeIndex::Options{sites->config().cache.purge_records}),
       key_rules_(has_control_ ? sites->config().control->data_folder + "/sites" : std::string()) {
-  index_.use_rules(std::make_shared<SiteRules>(sites));
-  set_overlapping(is_upgrade, *sites);
+  index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
+  set_process_overlap(is_upgrade, *sites);
 }
 
 void PurgeState::record_key_rules(const SiteTable& sites) {
-  index_.forget_sites(key_rules_.take(sites, index_.newest_purge()));
+  index_.invalidate_sites(key_rules_.apply_site_table(sites, index_.newest_purge()));
   save_key_rules();
 }
 
-void PurgeState::use_sites(const std::shared_ptr<const SiteTable>& sites) {
-  index_.use_rules(std::make_shared<SiteRules>(sites));
+void PurgeState::set_sites(const std::shared_ptr<const SiteTable>& sites) {
+  index_.set_key_rules(std::make_shared<PurgeUrlMapper>(sites));
   record_key_rules(*sites);
 }
 
@@ -35,21 +35,21 @@ void PurgeState::save_key_rules() {
 
 // Without `control`, neither process learns of the other's purges, so both revalidate every response. That is
 // unnecessary if no site allows purging.
-void PurgeState::set_overlapping(bool overlaps, const SiteTable& sites) {
+void PurgeState::set_process_overlap(bool overlaps, const SiteTable& sites) {
   if (has_control_) return;
   bool may_purge = false;
   for (std::size_t i = 0; i < sites.size(); ++i) may_purge = may_purge || sites.at(i).config.purge;
-  local_purges_.share(overlaps && may_purge);
+  local_purges_.set_other_process_running(overlaps && may_purge);
 }
 
-void PurgeState::take_over(const SiteTable& sites) {
+void PurgeState::take_over_from_predecessor(const SiteTable& sites) {
   owns_files_ = true;
   save_key_rules();
-  set_overlapping(false, sites);
+  set_process_overlap(false, sites);
 }
 
-void PurgeState::hand_over() {
-  if (!has_control_) local_purges_.share(true);
+void PurgeState::hand_over_to_successor() {
+  if (!has_control_) local_purges_.set_other_process_running(true);
 }
 
 }  // namespace meridian::edge

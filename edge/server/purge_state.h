@@ -24,14 +24,14 @@ class PurgeState {
   // been replayed.
   void record_key_rules(const SiteTable& sites);
   // Switches to the sites of a reload.
-  void use_sites(const std::shared_ptr<const SiteTable>& sites);
+  void set_sites(const std::shared_ptr<const SiteTable>& sites);
 
   // Sets whether another process of this edge serves, or may begin to at any moment.
-  void set_overlapping(bool overlaps, const SiteTable& sites);
+  void set_process_overlap(bool overlaps, const SiteTable& sites);
   // Call it once this process is certain to serve.
-  void take_over(const SiteTable& sites);
+  void take_over_from_predecessor(const SiteTable& sites);
   // Call it once the successor serves.
-  void hand_over();
+  void hand_over_to_successor();
 
   PurgeIndex& index() { return index_; }
   LocalPurges& local_purges() { return local_purges_; }
@@ -44,7 +44,7 @@ class PurgeState {
   bool owns_files_;  // false while an upgrade to this process can still fail
   PurgeIndex index_;
   LocalPurges local_purges_{index_};
-  SiteNames key_rules_;
+  KeySchemeHistory key_rules_;
 };
 
 }  // namespace meridian::edge

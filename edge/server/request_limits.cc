@@ -18,14 +18,15 @@ RequestLimits::RequestLimits(EventLoop& main_loop, const config::EdgeConfig& con
 
 // Counts travel to the same addresses as fills, but on separate connections, so that they neither occupy a
 // fill's connection nor affect the circuit breaker.
-void RequestLimits::use(const SiteTable& sites) {
-  overload_.use(sites.config());
-  std::vector<limits::RateCounts::Peer> others;
+void RequestLimits::configure(const SiteTable& sites) {
+  overload_.configure(sites.config());
+  std::vector<limits::RateLimitCounters::Peer> others;
   std::string hop;
   const PeerTable* const peers = sites.peers().get();
   if (peers != nullptr && limits::has_regional_limits(sites.config())) {
-    hop = wire::serialize(wire::HopAsk{.edge = peers->self(), .region = peers->region()}).value_or("");
-    for (const OtherEdge& edge : peers->edges()) {
+    hop = wire::serialize(wire::PeerRequestHeader{.edge = peers->self_name(), .region = peers->region()})
+              .value_or("");
+    for (const PeerEdge& edge : peers->edges()) {
       if (edge.region != peers->region()) continue;
       const upstream::GroupOptions& options = edge.group->options();
       others.push_back({{edge.name, edge.until_ms != 0},
@@ -36,13 +37,13 @@ void RequestLimits::use(const SiteTable& sites) {
                          .source = options.source}});
     }
   }
-  if (const auto used = rates_.use(std::move(others), std::move(hop)); !used)
+  if (const auto used = rates_.set_peers(std::move(others), std::move(hop)); !used)
     say_("cannot send the counts of rate limits to other edges: " + used.error().context);
 }
 
-void RequestLimits::report(stats::Scrape& to) const {
-  rates_.report(to);
-  overload_.report(to);
+void RequestLimits::report_metrics(stats::MetricSink& to) const {
+  rates_.report_metrics(to);
+  overload_.report_metrics(to);
 }
 
 }  // namespace meridian::edge

@@ -19,16 +19,16 @@ class RequestLimits {
   RequestLimits(EventLoop& main_loop, const config::EdgeConfig& config, CacheStack& cache, Say say);
 
   // Applies the overload settings, and exchanges counts with the region's edges if a limit is regional.
-  void use(const SiteTable& sites);
+  void configure(const SiteTable& sites);
 
-  limits::RateCounts& rates() { return rates_; }
-  limits::OverloadGauge& overload() { return overload_; }
-  void report(stats::Scrape& to) const;
+  limits::RateLimitCounters& rates() { return rates_; }
+  limits::ResourceMonitor& overload() { return overload_; }
+  void report_metrics(stats::MetricSink& to) const;
 
  private:
   const Say say_;
-  limits::RateCounts rates_;
-  limits::OverloadGauge overload_;
+  limits::RateLimitCounters rates_;
+  limits::ResourceMonitor overload_;
 };
 
 }  // namespace meridian::edge

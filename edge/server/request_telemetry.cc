@@ -8,23 +8,25 @@
 namespace meridian::edge {
 
 Result<std::unique_ptr<RequestTelemetry>> RequestTelemetry::open(const config::EdgeConfig& config,
-                                                                 stats::Sheet& sheet, Tracing::Say say) {
-  auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(sheet));
+                                                                 stats::ThreadCounters& counters,
+                                                                 TraceExporter::Say say) {
+  auto telemetry = std::unique_ptr<RequestTelemetry>(new RequestTelemetry(counters));
   auto log = AccessLog::open(config.access_log, edge_name(config), config.region);
   if (!log) return Failure(log.error());
   telemetry->log_ = *std::move(log);
   if (!config.tracing) return telemetry;
-  auto tracing = Tracing::start(config, telemetry->log_->records(), build_version(), std::move(say));
+  auto tracing =
+      TraceExporter::start(config, telemetry->log_->record_formatter(), build_version(), std::move(say));
   if (!tracing) return Failure(tracing.error());
   telemetry->tracing_ = *std::move(tracing);
   return telemetry;
 }
 
-void RequestTelemetry::report(stats::Scrape& to) {
-  sheet_.add_n(stats::kLogDropped, log_->take_lost_lines());
+void RequestTelemetry::report_metrics(stats::MetricSink& to) {
+  counters_.add_n(stats::kLogDropped, log_->take_lost_lines());
   if (!tracing_) return;
-  to.set(stats::Sourced::kSpans, static_cast<double>(tracing_->spans().sent()), {"sent"});
-  to.set(stats::Sourced::kSpans, static_cast<double>(tracing_->spans().lost()), {"lost"});
+  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->spans().sent_spans()), {"sent"});
+  to.set(stats::SourcedMetric::kSpans, static_cast<double>(tracing_->spans().lost_spans()), {"lost"});
 }
 
 }  // namespace meridian::edge

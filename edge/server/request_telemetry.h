@@ -16,19 +16,20 @@ class RequestTelemetry {
  public:
   // `sheet` holds the main thread's counters.
   [[nodiscard]] static Result<std::unique_ptr<RequestTelemetry>> open(const config::EdgeConfig& config,
-                                                                      stats::Sheet& sheet, Tracing::Say say);
+                                                                      stats::ThreadCounters& counters,
+                                                                      TraceExporter::Say say);
 
   AccessLog& log() { return *log_; }
   // Returns nullptr if tracing is off.
-  Tracing* tracing() { return tracing_.get(); }
-  void report(stats::Scrape& to);
+  TraceExporter* tracing() { return tracing_.get(); }
+  void report_metrics(stats::MetricSink& to);
 
  private:
-  explicit RequestTelemetry(stats::Sheet& sheet) : sheet_(sheet) {}
+  explicit RequestTelemetry(stats::ThreadCounters& counters) : counters_(counters) {}
 
-  stats::Sheet& sheet_;
+  stats::ThreadCounters& counters_;
   std::unique_ptr<AccessLog> log_;
-  std::unique_ptr<Tracing> tracing_;  // uses the log's record writer
+  std::unique_ptr<TraceExporter> tracing_;  // uses the log's record writer
 };
 
 }  // namespace meridian::edge

@@ -24,9 +24,9 @@ std::vector<AddressLease::Worker> leasing_workers(const std::vector<EventLoop*>&
                                                   const WorkerCounters& counters) {
   std::vector<AddressLease::Worker> workers;
   for (std::size_t i = 0; i < loops.size(); ++i) {
-    const auto progress = [sheet = counters.sheets()[i]] {
+    const auto progress = [sheet = counters.all_counters()[i]] {
       std::uint64_t sum = 0;
-      for (std::size_t cell = 0; cell < stats::Sheet::kCells; ++cell) sum += sheet->cell(cell);
+      for (std::size_t cell = 0; cell < stats::ThreadCounters::kCells; ++cell) sum += sheet->cell(cell);
       return sum;
     };
     workers.push_back({loops[i], progress});
@@ -42,14 +42,14 @@ Server::Server(EventLoop& main_loop, Load load, Say say)
     : main_loop_(main_loop),
       say_(std::move(say)),
       registry_(create_edge_registry()),
-      sheet_(registry_->add_sheet()),
+      main_counters_(registry_->add_thread_counters()),
       sites_(main_loop.clock(), say_),
-      loader_(std::move(load), sites_, sheet_, say_),
+      loader_(std::move(load), sites_, main_counters_, say_),
       announcer_(main_loop, say_),
       certificates_(certificate_store_, say_) {}
 
 Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, InheritedSockets inherited,
-                                              Say say, Predecessor* predecessor) {
+                                              Say say, PredecessorProcess* predecessor) {
   raise_descriptor_limit();
   auto server = std::unique_ptr<Server>(new Server(main_loop, std::move(load), std::move(say)));
   if (auto loaded = server->load_sites(); !loaded) return Failure(loaded.error());
@@ -58,7 +58,7 @@ Result<std::unique_ptr<Server>> Server::start(EventLoop& main_loop, Load load, I
   if (auto created = server->create_cache(); !created) return Failure(created.error());
   // The predecessor's SSD tier is taken as late as possible, but before the first request can arrive.
   const bool inherits_ssd =
-      server->cache_->ssd() != nullptr && predecessor != nullptr && predecessor->answers();
+      server->cache_->ssd() != nullptr && predecessor != nullptr && predecessor->can_reply();
   if (!inherits_ssd) server->cache_->open_ssd();
   if (auto created = server->create_workers(); !created) return Failure(created.error());
   if (inherits_ssd) server->cache_->take_ssd_from(*predecessor);
@@ -72,7 +72,7 @@ Result<void> Server::load_sites() {
   if (!loaded) return Failure(loaded.error());
   if (auto opened = sites_.open(*loaded); !opened) return opened;
   restart_check_ = std::make_unique<RestartCheck>(config());
-  auto telemetry = RequestTelemetry::open(config(), sheet_, say_);
+  auto telemetry = RequestTelemetry::open(config(), main_counters_, say_);
   if (!telemetry) return Failure(telemetry.error());
   telemetry_ = *std::move(telemetry);
   return {};
@@ -80,12 +80,12 @@ Result<void> Server::load_sites() {
 
 Result<void> Server::join_fleet(bool is_upgrade) {
   const auto on_news = [this] {
-    probe_status_.set_draining(subscriptions_->news().is_drained);
-    if (const auto announced = announce(); !announced) say_(announced.error().context);
+    probe_status_.set_draining(subscriptions_->fleet_update().is_drained);
+    if (const auto announced = announce_addresses(); !announced) say_(announced.error().context);
   };
   FleetSubscriptions::Callbacks callbacks{.on_config = [this] { apply_fleet_config(); },
                                           .on_steering = [this] { steering_->update_redirects(config()); },
-                                          .on_news = on_news,
+                                          .on_fleet_update = on_news,
                                           .on_draining_regions = [this] { update_prefetch(); },
                                           .on_credentials = [this] { renew_peer_connections(); }};
   subscriptions_ = std::make_unique<FleetSubscriptions>(main_loop_, config(), std::move(callbacks));
@@ -96,7 +96,7 @@ Result<void> Server::join_fleet(bool is_upgrade) {
     auto agent = FleetAgent::open(config(), is_upgrade,
                                   {.purges = purges_->index(),
                                    .subscriptions = *subscriptions_,
-                                   .lost_regions = sites_.lost_regions(),
+                                   .lost_regions = sites_.region_outages(),
                                    .live_queries = live_queries_,
                                    .credentials = sites_.credentials(),
                                    .counters = *counters_,
@@ -117,7 +117,7 @@ Result<void> Server::create_cache() {
       // Workers that do not exist yet find the tier when they start.
       .on_ssd_open =
           [this] {
-            if (workers_) workers_->use_ssd();
+            if (workers_) workers_->attach_ssd_tier();
           },
       .find_oldest_fetch =
           [this](std::function<void(std::uint64_t)> done) { workers_->find_oldest_fetch(std::move(done)); },
@@ -130,12 +130,14 @@ Result<void> Server::create_cache() {
 
 Result<void> Server::create_workers() {
   limits_ = std::make_unique<RequestLimits>(main_loop_, config(), *cache_, say_);
-  Shared shared = cache_->shared();
+  SharedWorkerState shared = cache_->make_worker_state();
   shared.control = agent_ ? &agent_->control() : nullptr;
-  shared.on_lookup = [&lookups = sites_.lookups()](const Resolver::Lookup& lookup) { lookups.take(lookup); };
+  shared.on_lookup = [&lookups = sites_.dns_failures()](const Resolver::LookupOutcome& lookup) {
+    lookups.record_lookup(lookup);
+  };
   shared.fleet_health = &subscriptions_->health();
   shared.passwords = &passwords_;
-  shared.certificates = &certificates_.held();
+  shared.certificates = &certificates_.certificates();
   auto workers = WorkerPool::create(main_loop_,
                                     {.shared = std::move(shared),
                                      .log = telemetry_->log(),
@@ -150,32 +152,33 @@ Result<void> Server::create_workers() {
   workers_ = *std::move(workers);
   geo_ = std::make_unique<GeoDatabases>(
       main_loop_, [this]() -> const config::EdgeConfig& { return config(); },
-      [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->use_locator(locator); }, say_);
+      [this](const std::shared_ptr<const geo::Locator>& locator) { workers_->set_geo_locator(locator); },
+      say_);
   steering_ = std::make_unique<SteeringRelay>(*subscriptions_, *workers_);
   return {};
 }
 
 Result<void> Server::open_listeners(InheritedSockets& inherited) {
   // An announced address must be local before a socket can bind to it.
-  if (!inherited.empty()) announcer_.follow_predecessor();
-  if (auto prepared = announcer_.prepare(config().announce); !prepared) return prepared;
+  if (!inherited.empty()) announcer_.share_with_predecessor();
+  if (auto prepared = announcer_.add_local_addresses(config().announce); !prepared) return prepared;
   listeners_ =
-      std::make_unique<Listeners>(counters_->workers(), sites_.credentials(), certificate_store_, say_);
+      std::make_unique<Listeners>(counters_->worker_count(), sites_.credentials(), certificate_store_, say_);
   auto opened = listeners_->open(sites_.table(), inherited);
   if (!opened) return Failure(opened.error());
-  listeners_->use(*std::move(opened));
+  listeners_->activate(*std::move(opened));
   if (auto prepared = certificates_.prepare(config(), control()); !prepared) return prepared;
-  certificates_.use(config());
+  certificates_.apply_config(config());
   return {};
 }
 
 void Server::start_threads() {
   drain_ = std::make_unique<Drain>(main_loop_, sites_, announcer_, *listeners_, *workers_, *cache_);
-  metrics_source_ = registry_->add_source([this](stats::Scrape& to) { report(to); });
+  metrics_source_ = registry_->add_source([this](stats::MetricSink& to) { report_metrics(to); });
   update_peers();
   workers_->start(*listeners_->current());
-  announcer_.watch(leasing_workers(workers_->loops(), *counters_));
-  trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold());
+  announcer_.watch_workers(leasing_workers(workers_->loops(), *counters_));
+  trimmer_ = std::make_unique<MemoryTrimmer>(main_loop_, *workers_, cache_->cold_tiers());
   steering_->update_redirects(config());
   if (agent_) {
     agent_->start();
@@ -216,7 +219,7 @@ Result<std::string> Server::reload_and_count() {
   telemetry_->log().reopen();
   if (draining()) return fail(ErrorCode::kUnavailable, ErrorSource::kOperator, "the edge is draining");
   Result<std::string> reloaded = try_reload();
-  sheet_.add(stats::kReloads, reloaded ? stats::ReloadResult::kOk : stats::ReloadResult::kFailed);
+  main_counters_.add(stats::kReloads, reloaded ? stats::ReloadResult::kOk : stats::ReloadResult::kFailed);
   return reloaded;
 }
 
@@ -226,7 +229,8 @@ Result<std::string> Server::try_reload() {
   if (!loaded) return Failure(loaded.error());
   auto table = sites_.build(*loaded);
   if (!table) return Failure(table.error());
-  if (auto prepared = announcer_.prepare(loaded->announce); !prepared) return Failure(prepared.error());
+  if (auto prepared = announcer_.add_local_addresses(loaded->announce); !prepared)
+    return Failure(prepared.error());
   InheritedSockets none;
   auto listeners = listeners_->open(*table, none);
   if (!listeners) return Failure(listeners.error());
@@ -234,13 +238,14 @@ Result<std::string> Server::try_reload() {
   return commit_reload(*std::move(table), *std::move(listeners));
 }
 
-std::string Server::commit_reload(std::shared_ptr<const SiteTable> table, Listeners::Opened listeners) {
-  const Listeners::Set retired = listeners_->use(std::move(listeners));
+std::string Server::commit_reload(std::shared_ptr<const SiteTable> table,
+                                  Listeners::PendingListeners listeners) {
+  const Listeners::Set retired = listeners_->activate(std::move(listeners));
   // The purge index must know the new cache-key rules before a worker stores a response under them.
-  purges_->use_sites(table);
+  purges_->set_sites(table);
   sites_.activate(std::move(table));
-  restart_check_->update(config(), certificates_.has_other_folder(config()));
-  certificates_.use(config());
+  restart_check_->update(config(), certificates_.folder_has_changed(config()));
+  certificates_.apply_config(config());
   cache_->reload(config().cache);
   workers_->reload(sites_.table(), listeners_->current(), retired);
   update_peers();
@@ -251,9 +256,9 @@ std::string Server::commit_reload(std::shared_ptr<const SiteTable> table, Listen
   steering_->update_redirects(config());
 
   std::string summary = "configuration " + config().version + " is in force";
-  for (const std::string& key : waits_for_restart())
+  for (const std::string& key : keys_needing_restart())
     summary.append("; `").append(key).append("` changes at the next restart");
-  if (const auto announced = announce(); !announced)
+  if (const auto announced = announce_addresses(); !announced)
     summary.append("; cannot announce all addresses: ").append(announced.error().context);
   if (agent_) {
     if (auto token = agent_->control().reload_token(); !token)
@@ -267,23 +272,23 @@ Result<void> Server::replace_sites(const config::EdgeConfig& config) {
   auto table = sites_.build(config);
   if (!table) return Failure(table.error());
   sites_.replace(*std::move(table));
-  workers_->use_sites(sites_.table());
+  workers_->set_site_table(sites_.table());
   update_peers();
   return {};
 }
 
 // Updates the components that have their own connections to the edges of this region.
 void Server::update_peers() {
-  if (agent_) agent_->use_peers(sites().peers().get());
-  limits_->use(sites());
+  if (agent_) agent_->set_peers(sites().peers().get());
+  limits_->configure(sites());
 }
 
 // --- events of the control plane
 
 void Server::apply_fleet_config() {
-  const std::shared_ptr<const FleetOverlay>& overlay = subscriptions_->desired_config();
+  const std::shared_ptr<const FleetConfigOverlay>& overlay = subscriptions_->desired_config();
   if (overlay == nullptr || !overlay->has_document() || draining()) return;
-  loader_.apply(
+  loader_.apply_fleet_config(
       overlay,
       {.reload = [this] { return reload_and_count(); },
        .replace_sites = [this](const config::EdgeConfig& stricter) { return replace_sites(stricter); }});
@@ -303,50 +308,51 @@ void Server::renew_peer_connections() {
     say_("cannot renew the connections to other edges: " + replaced.error().context);
 }
 
-Result<void> Server::announce() {
+Result<void> Server::announce_addresses() {
   // An edge that still waits for its first fleet configuration has no sites to serve.
-  if (fleet().is_waiting()) return {};
-  return announcer_.announce(config().announce, wishes_of(config(), subscriptions_->news()));
+  if (fleet().awaits_first_config()) return {};
+  return announcer_.announce(config().announce,
+                             compute_announcements(config(), subscriptions_->fleet_update()));
 }
 
 // --- upgrade
 
-void Server::take_over() {
-  if (agent_) agent_->take_over();
-  purges_->take_over(sites());
+void Server::take_over_from_predecessor() {
+  if (agent_) agent_->claim_pid_file();
+  purges_->take_over_from_predecessor(sites());
 }
 
-void Server::hand_over() {
+void Server::hand_over_to_successor() {
   // This comes first, because Announcer::let_go() continues a drain that has already begun.
   drain_->set_replaced();
-  announcer_.let_go();
-  certificates_.let_go();
-  if (agent_) agent_->control().let_go();
-  purges_->hand_over();
+  announcer_.hand_over_devices();
+  certificates_.release_folder();
+  if (agent_) agent_->control().release_journal();
+  purges_->hand_over_to_successor();
 }
 
 // --- admin listener
 
 std::shared_ptr<TlsServerContext> Server::admin_tls() const {
-  return config().admin.has_tls ? sites_.credentials()->admin() : nullptr;
+  return config().admin.has_tls ? sites_.credentials()->admin_tls() : nullptr;
 }
 
 void Server::set_admin_port(std::uint16_t port) {
   if (agent_) agent_->set_admin_port(port);
 }
 
-void Server::report(stats::Scrape& to) {
-  certificates_.report(to);
-  cache_->report(to);
-  listeners_->report(to, main_loop_.clock().wall_ms());
-  sites_.report(to, main_loop_.now_ms());
-  telemetry_->report(to);
-  geo_->report(to);
-  if (agent_) agent_->report(to);
-  limits_->report(to);
-  announcer_.report(to);
+void Server::report_metrics(stats::MetricSink& to) {
+  certificates_.report_metrics(to);
+  cache_->report_metrics(to);
+  listeners_->report_metrics(to, main_loop_.clock().wall_ms());
+  sites_.report_metrics(to, main_loop_.now_ms());
+  telemetry_->report_metrics(to);
+  geo_->report_metrics(to);
+  if (agent_) agent_->report_metrics(to);
+  limits_->report_metrics(to);
+  announcer_.report_metrics(to);
   report_purges(purges_->index(), agent_ ? agent_->control().status().era : 0, to);
-  to.set(stats::Sourced::kDraining, draining() ? 1 : 0);
+  to.set(stats::SourcedMetric::kDraining, draining() ? 1 : 0);
   workers_->report(to);
 }
 

@@ -46,7 +46,7 @@ class Server {
   // an upgrade, `inherited` holds the sockets of `predecessor`, which also hands over its SSD tier.
   [[nodiscard]] static Result<std::unique_ptr<Server>> start(EventLoop& main_loop, Load load,
                                                              InheritedSockets inherited, Say say,
-                                                             Predecessor* predecessor = nullptr);
+                                                             PredecessorProcess* predecessor = nullptr);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
@@ -56,24 +56,24 @@ class Server {
   [[nodiscard]] Result<std::string> reload();
   // Announces the service addresses, if any are configured. Call it again if another process may have changed
   // the network devices.
-  [[nodiscard]] Result<void> announce();
+  [[nodiscard]] Result<void> announce_addresses();
   // See Drain.
   void drain(std::function<void()> done) { drain_->begin(std::move(done)); }
   bool draining() const { return drain_->has_begun(); }
 
   // The steps of an upgrade in the new process. take_over() is also called after an ordinary start.
   // From now on this process serves, whatever happens to its predecessor, and owns the shared files.
-  void take_over();
+  void take_over_from_predecessor();
   // Call it after the predecessor was told that this process serves.
-  void follow(Predecessor& predecessor) { cache_->follow(predecessor); }
+  void follow_predecessor(PredecessorProcess& predecessor) { cache_->follow_predecessor(predecessor); }
 
   // The steps of an upgrade in the old process.
   // Sets whether a successor serves, or may begin to at any moment.
-  void set_successor_may_serve(bool on) { purges_->set_overlapping(on, sites()); }
+  void set_successor_may_serve(bool on) { purges_->set_process_overlap(on, sites()); }
   // Leaves new connections to the successor, and then calls `done`.
   void stop_listening(std::function<void()> done) { workers_->stop_listening(std::move(done)); }
   // Leaves the shared files and the network devices to the successor. Call drain() next.
-  void hand_over();
+  void hand_over_to_successor();
 
   // Returns nullptr if the admin listener uses plain HTTP.
   std::shared_ptr<TlsServerContext> admin_tls() const;
@@ -82,20 +82,20 @@ class Server {
 
   const config::EdgeConfig& config() const { return sites_.config(); }
   const SiteTable& sites() const { return *sites_.table(); }
-  const FleetSource& fleet() const { return loader_.fleet(); }
+  const FleetConfigLoader& fleet() const { return loader_.fleet(); }
   // Returns nullptr if the edge has no `control`.
   const ControlThread* control() const { return agent_ ? &agent_->control() : nullptr; }
   // The changed keys that take effect only at a restart.
-  const std::vector<std::string>& waits_for_restart() const { return restart_check_->pending_keys(); }
+  const std::vector<std::string>& keys_needing_restart() const { return restart_check_->pending_keys(); }
   stats::Registry& registry() { return *registry_; }
   PurgeIndex& purges() { return purges_->index(); }
   const CacheStack& cache() const { return *cache_; }
   const Listeners& listeners() const { return *listeners_; }
   const WorkerPool& workers() const { return *workers_; }
-  const Announcer& announcer() const { return announcer_; }
+  const RouteAnnouncer& announcer() const { return announcer_; }
   const GeoDatabases& geo() const { return *geo_; }
-  const NameLookups& lookups() const { return sites_.lookups(); }
-  HeldCertificates& managed_certificates() { return certificates_.held(); }
+  const DnsFailureTracker& dns_failures() const { return sites_.dns_failures(); }
+  ManagedCertificates& managed_certificates() { return certificates_.certificates(); }
 
  private:
   Server(EventLoop& main_loop, Load load, Say say);
@@ -109,7 +109,7 @@ class Server {
 
   [[nodiscard]] Result<std::string> reload_and_count();
   [[nodiscard]] Result<std::string> try_reload();
-  std::string commit_reload(std::shared_ptr<const SiteTable> table, Listeners::Opened listeners);
+  std::string commit_reload(std::shared_ptr<const SiteTable> table, Listeners::PendingListeners listeners);
   [[nodiscard]] Result<void> replace_sites(const config::EdgeConfig& config);
   void update_peers();
 
@@ -118,7 +118,7 @@ class Server {
   void update_prefetch();
   void renew_peer_connections();
 
-  void report(stats::Scrape& to);
+  void report_metrics(stats::MetricSink& to);
 
   // A component holds references only to components above it, so the reverse order is safe for destruction.
   // There are two exceptions. Callbacks may reach downwards: ~Server() first stops all threads, and the main
@@ -126,12 +126,12 @@ class Server {
   EventLoop& main_loop_;
   const Say say_;
   const std::unique_ptr<stats::Registry> registry_;
-  stats::Sheet& sheet_;  // the main thread's counters
+  stats::ThreadCounters& main_counters_;  // the main thread's counters
   ActiveSites sites_;
   ProbeStatus probe_status_{sites_.series()};
   ConfigLoader loader_;
   std::unique_ptr<RestartCheck> restart_check_;
-  Announcer announcer_;
+  RouteAnnouncer announcer_;
   std::unique_ptr<FleetSubscriptions> subscriptions_;
   std::unique_ptr<WorkerCounters> counters_;
   LiveQueryDispatcher live_queries_;
@@ -151,7 +151,7 @@ class Server {
   std::unique_ptr<SteeringRelay> steering_;
   std::unique_ptr<Drain> drain_;
   std::unique_ptr<MemoryTrimmer> trimmer_;
-  std::unique_ptr<stats::Registry::Source> metrics_source_;
+  std::unique_ptr<stats::Registry::SourceHandle> metrics_source_;
 };
 
 }  // namespace meridian::edge

@@ -14,7 +14,7 @@ std::size_t edges_in(const config::EdgeConfig& config, const std::string& region
 
 }  // namespace
 
-double budget_share(const config::EdgeConfig& config, const config::SiteConfig& site) {
+double origin_budget_share(const config::EdgeConfig& config, const config::SiteConfig& site) {
   const std::size_t all = std::max<std::size_t>(config.edges, 1);
   const std::size_t in_shield = site.shield.empty() ? 0 : edges_in(config, site.shield);
   if (in_shield == 0 || in_shield >= all) return 1.0 / static_cast<double>(all);

@@ -7,23 +7,23 @@
 
 namespace meridian::edge {
 
-void ClientPlaces::use(std::shared_ptr<const geo::Locator> locator) {
+void ClientLocationCache::set_locator(std::shared_ptr<const geo::Locator> locator) {
   locator_ = std::move(locator);
-  known_.clear();
+  entries_.clear();
 }
 
-ClientPlaces::Known& ClientPlaces::known(SocketAddress client) {
-  if (known_.empty()) known_.resize(kKept);
+ClientLocationCache::Entry& ClientLocationCache::entry_for(SocketAddress client) {
+  if (entries_.empty()) entries_.resize(kCapacity);
   client.set_port(0);
   const std::string_view bytes(reinterpret_cast<const char*>(client.raw()), client.raw_size());
-  Known& known = known_[hash_bytes(bytes) % kKept];
-  if (!(known.client == client)) known = {client, locator_->find(client).place, std::nullopt};
-  return known;
+  Entry& entry = entries_[hash_bytes(bytes) % kCapacity];
+  if (!(entry.client == client)) entry = {client, locator_->find(client).place, std::nullopt};
+  return entry;
 }
 
-geo::AreaId ClientPlaces::area(SocketAddress client) {
-  Known& found = known(client);
-  if (!found.area) found.area = geo::area_of(found.place.country, found.place.at);
+geo::AreaId ClientLocationCache::area(SocketAddress client) {
+  Entry& found = entry_for(client);
+  if (!found.area) found.area = geo::nearest_area(found.place.country, found.place.at);
   return *found.area;
 }
 

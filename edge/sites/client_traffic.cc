@@ -12,33 +12,33 @@ void add(std::atomic<std::uint64_t>& to, std::uint64_t number) {
 
 }  // namespace
 
-ClientTraffic::ClientTraffic(const std::atomic<bool>& is_wanted)
-    : is_wanted_(is_wanted), cells_(std::make_unique<Cell[]>(geo::areas().size())) {}
+ClientTrafficSampler::ClientTrafficSampler(const std::atomic<bool>& is_wanted)
+    : is_wanted_(is_wanted), cells_(std::make_unique<AreaCounters[]>(geo::areas().size())) {}
 
 // The steps differ, as pages may always have the same number of parts.
-bool ClientTraffic::draw(std::uint64_t& left) {
+bool ClientTrafficSampler::schedule_next_sample(std::uint64_t& left) {
   random_ = random_ * 6364136223846793005U + 1442695040888963407U;
-  left = 1 + (random_ >> 33U) % (2 * kSampled - 1);
+  left = 1 + (random_ >> 33U) % (2 * kSampleInterval - 1);
   return is_wanted_.load(std::memory_order_relaxed);
 }
 
-ClientTraffic::Cell* ClientTraffic::cell_of(const geo::Place& client) {
-  if (client.country.unknown() && !client.at) return nullptr;
-  return &cells_[geo::area_of(client.country, client.at)];
+ClientTrafficSampler::AreaCounters* ClientTrafficSampler::counters_for(const geo::Place& client) {
+  if (client.country.is_unknown() && !client.at) return nullptr;
+  return &cells_[geo::nearest_area(client.country, client.at)];
 }
 
-void ClientTraffic::add_request(const geo::Place& client) {
-  if (Cell* const cell = cell_of(client)) add(cell->requests, kSampled);
+void ClientTrafficSampler::add_request(const geo::Place& client) {
+  if (AreaCounters* const cell = counters_for(client)) add(cell->requests, kSampleInterval);
 }
 
-void ClientTraffic::add_round_trip(const geo::Place& client, std::uint64_t us) {
-  Cell* const cell = us == 0 ? nullptr : cell_of(client);
+void ClientTrafficSampler::add_round_trip(const geo::Place& client, std::uint64_t us) {
+  AreaCounters* const cell = us == 0 ? nullptr : counters_for(client);
   if (cell == nullptr) return;
   add(cell->round_trips, 1);
   add(cell->round_trips_us, us);
 }
 
-void ClientTraffic::add_to(std::vector<Sums>& areas) const {
+void ClientTrafficSampler::add_totals_to(std::vector<AreaTotals>& areas) const {
   areas.resize(geo::areas().size());
   for (std::size_t i = 0; i < areas.size(); ++i) {
     areas[i].requests += cells_[i].requests.load(std::memory_order_relaxed);

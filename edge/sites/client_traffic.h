@@ -12,41 +12,43 @@ namespace meridian::edge {
 // Counts where in the world the clients of one loop are, and the round-trip time to them, for steering.
 // Samples one request in 64, and one new connection in 64, on average. Belongs to that loop; another thread
 // reads the sums.
-class ClientTraffic {
+class ClientTrafficSampler {
  public:
-  static constexpr std::uint64_t kSampled = 64;
+  static constexpr std::uint64_t kSampleInterval = 64;
 
   // Sums of one area since the start.
-  struct Sums {
+  struct AreaTotals {
     std::uint64_t requests = 0;
     std::uint64_t round_trips = 0;
     std::uint64_t round_trips_us = 0;
   };
 
   // `is_wanted`: whether the counts are needed; outlives this.
-  explicit ClientTraffic(const std::atomic<bool>& is_wanted);
+  explicit ClientTrafficSampler(const std::atomic<bool>& is_wanted);
 
   // Whether the next request, or connection, is one of the sample.
-  bool takes_request() { return --requests_left_ == 0 && draw(requests_left_); }
-  bool takes_connection() { return --connections_left_ == 0 && draw(connections_left_); }
+  bool should_sample_request() { return --requests_left_ == 0 && schedule_next_sample(requests_left_); }
+  bool should_sample_connection() {
+    return --connections_left_ == 0 && schedule_next_sample(connections_left_);
+  }
   // Clients with an unknown location do not count.
   void add_request(const geo::Place& client);
   void add_round_trip(const geo::Place& client, std::uint64_t us);
 
   // Adds the sums, by area. Any thread.
-  void add_to(std::vector<Sums>& areas) const;
+  void add_totals_to(std::vector<AreaTotals>& areas) const;
 
  private:
-  struct Cell {
+  struct AreaCounters {
     std::atomic<std::uint64_t> requests{0}, round_trips{0}, round_trips_us{0};
   };
-  bool draw(std::uint64_t& left);
-  Cell* cell_of(const geo::Place& client);
+  bool schedule_next_sample(std::uint64_t& left);
+  AreaCounters* counters_for(const geo::Place& client);
 
   const std::atomic<bool>& is_wanted_;
-  const std::unique_ptr<Cell[]> cells_;  // by area
-  std::uint64_t requests_left_ = kSampled;
-  std::uint64_t connections_left_ = kSampled;
+  const std::unique_ptr<AreaCounters[]> cells_;  // by area
+  std::uint64_t requests_left_ = kSampleInterval;
+  std::uint64_t connections_left_ = kSampleInterval;
   std::uint64_t random_ = 1;
 };
 

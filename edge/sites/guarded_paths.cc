@@ -29,15 +29,15 @@ void find_each_once(const PathPatterns& patterns, std::span<const std::string_vi
 }  // namespace
 
 GuardedPaths::GuardedPaths(const std::vector<PathPatterns::Pattern>& patterns)
-    : spellings_(expand_patterns(patterns, readings_of_pattern)),
-      with_path_info_(expand_patterns(patterns, patterns_to_protect)) {}
+    : spellings_(expand_patterns(patterns, normalized_patterns)),
+      with_path_info_(expand_patterns(patterns, patterns_with_subpaths)) {}
 
 void GuardedPaths::find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const {
   find_each_once(with_path_info_, readings, to);
 }
 
-void GuardedPaths::find_spellings(std::span<const std::string_view> readings,
-                                  std::vector<std::uint32_t>& to) const {
+void GuardedPaths::find_without_path_info(std::span<const std::string_view> readings,
+                                          std::vector<std::uint32_t>& to) const {
   find_each_once(spellings_, readings, to);
 }
 

@@ -19,7 +19,8 @@ class GuardedPaths {
   // Sets `to` to the numbers of the guards that cover one of the readings, ascending and without duplicates.
   void find(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
   // As find(), but leaves out the guards that cover the path only as path info.
-  void find_spellings(std::span<const std::string_view> readings, std::vector<std::uint32_t>& to) const;
+  void find_without_path_info(std::span<const std::string_view> readings,
+                              std::vector<std::uint32_t>& to) const;
 
  private:
   PathPatterns spellings_;

@@ -37,20 +37,20 @@ std::uint64_t PathPatterns::Index<kSide>::mix(std::uint64_t hash, std::string_vi
 
 template <PathPatterns::Side kSide>
 template <class Take>
-void PathPatterns::Index<kSide>::each_hash(std::string_view text, const Take& take) const {
+void PathPatterns::Index<kSide>::for_each_literal_hash(std::string_view text, const Take& visit) const {
   std::uint64_t hash = 0;
   std::size_t at = 0;
   for (const std::uint32_t length : lengths_) {
     if (length > text.size()) return;
     hash = mix(hash, text, at, length);
     at = length;
-    take(hash);
+    visit(hash);
   }
 }
 
 template <PathPatterns::Side kSide>
-void PathPatterns::Index<kSide>::build(std::vector<Filed> patterns) {
-  for (const Filed& filed : patterns) lengths_.push_back(filed.literal);
+void PathPatterns::Index<kSide>::build(std::vector<IndexedPattern> patterns) {
+  for (const IndexedPattern& indexed : patterns) lengths_.push_back(indexed.literal);
   std::sort(lengths_.begin(), lengths_.end());
   lengths_.erase(std::unique(lengths_.begin(), lengths_.end()), lengths_.end());
   std::vector<std::pair<std::uint64_t, std::size_t>> order;
@@ -58,7 +58,7 @@ void PathPatterns::Index<kSide>::build(std::vector<Filed> patterns) {
     const std::string_view text = patterns[i].pattern.text;
     const std::size_t begin = kSide == Side::kHead ? 0 : text.size() - patterns[i].literal;
     std::uint64_t whole = 0;
-    each_hash(text.substr(begin, patterns[i].literal), [&](std::uint64_t hash) { whole = hash; });
+    for_each_literal_hash(text.substr(begin, patterns[i].literal), [&](std::uint64_t hash) { whole = hash; });
     order.emplace_back(whole, i);
   }
   std::sort(order.begin(), order.end());
@@ -69,42 +69,42 @@ void PathPatterns::Index<kSide>::build(std::vector<Filed> patterns) {
   first_.assign((std::size_t{1} << bits) + 1, 0);
   for (const auto& [hash, i] : order) {
     hashes_.push_back(hash);
-    filed_.push_back(std::move(patterns[i]));
+    patterns_.push_back(std::move(patterns[i]));
     ++first_[slot_of(hash) + 1];
   }
   for (std::size_t i = 1; i < first_.size(); ++i) first_[i] += first_[i - 1];
 }
 
 template <PathPatterns::Side kSide>
-bool PathPatterns::Index<kSide>::matches(const Filed& filed, std::string_view path) const {
-  const std::string_view text = filed.pattern.text;
-  if (filed.form == Form::kExact) return text == path;
-  if (filed.form == Form::kOther) return http::matches_pattern(text, path);
-  return kSide == Side::kHead ? path.starts_with(text.substr(0, filed.literal))
-                              : path.ends_with(text.substr(text.size() - filed.literal));
+bool PathPatterns::Index<kSide>::matches(const IndexedPattern& indexed, std::string_view path) const {
+  const std::string_view text = indexed.pattern.text;
+  if (indexed.shape == Shape::kExact) return text == path;
+  if (indexed.shape == Shape::kOther) return http::matches_pattern(text, path);
+  return kSide == Side::kHead ? path.starts_with(text.substr(0, indexed.literal))
+                              : path.ends_with(text.substr(text.size() - indexed.literal));
 }
 
 template <PathPatterns::Side kSide>
 void PathPatterns::Index<kSide>::find(std::string_view path, std::vector<std::uint32_t>& to) const {
-  each_hash(path, [&](std::uint64_t hash) {
+  for_each_literal_hash(path, [&](std::uint64_t hash) {
     const std::size_t slot = slot_of(hash);
     for (std::uint32_t i = first_[slot]; i < first_[slot + 1]; ++i) {
-      if (hashes_[i] == hash && matches(filed_[i], path)) to.push_back(filed_[i].pattern.number);
+      if (hashes_[i] == hash && matches(patterns_[i], path)) to.push_back(patterns_[i].pattern.number);
     }
   });
 }
 
 PathPatterns::PathPatterns(std::vector<Pattern> patterns) {
-  std::vector<Filed> heads;
-  std::vector<Filed> tails;
+  std::vector<IndexedPattern> heads;
+  std::vector<IndexedPattern> tails;
   for (Pattern& pattern : patterns) {
     const std::size_t size = pattern.text.size();
     const std::size_t first = std::min(pattern.text.find('*'), size);
     const std::size_t tail = first == size ? 0 : size - 1 - pattern.text.rfind('*');
     const std::size_t literal = std::max(first, tail);
-    const Form form = literal == size ? Form::kExact : literal + 1 == size ? Form::kOpen : Form::kOther;
-    std::vector<Filed>& side = first >= tail ? heads : tails;
-    side.push_back({std::move(pattern), static_cast<std::uint32_t>(literal), form});
+    const Shape shape = literal == size ? Shape::kExact : literal + 1 == size ? Shape::kOpen : Shape::kOther;
+    std::vector<IndexedPattern>& side = first >= tail ? heads : tails;
+    side.push_back({std::move(pattern), static_cast<std::uint32_t>(literal), shape});
   }
   heads_.build(std::move(heads));
   tails_.build(std::move(tails));

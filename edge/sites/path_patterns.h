@@ -28,34 +28,34 @@ class PathPatterns {
  private:
   enum class Side : std::uint8_t { kHead, kTail };
   // How a pattern goes on beside its literal text.
-  enum class Form : std::uint8_t { kExact, kOpen, kOther };
-  struct Filed {
+  enum class Shape : std::uint8_t { kExact, kOpen, kOther };
+  struct IndexedPattern {
     Pattern pattern;
     std::uint32_t literal = 0;  // length of the pattern's literal text
-    Form form = Form::kOther;
+    Shape shape = Shape::kOther;
   };
 
   // The patterns that begin, or end, with a literal text, by a hash of that text.
   template <Side kSide>
   class Index {
    public:
-    void build(std::vector<Filed> patterns);
+    void build(std::vector<IndexedPattern> patterns);
     void find(std::string_view path, std::vector<std::uint32_t>& to) const;
-    bool empty() const { return filed_.empty(); }
+    bool empty() const { return patterns_.empty(); }
 
    private:
     // Mixes into `hash` the bytes between two lengths, counted from this side.
     static std::uint64_t mix(std::uint64_t hash, std::string_view text, std::size_t from, std::size_t to);
     // Calls `take` with the hash of the text's part of each length, from one length to the next.
     template <class Take>
-    void each_hash(std::string_view text, const Take& take) const;
-    bool matches(const Filed& filed, std::string_view path) const;
+    void for_each_literal_hash(std::string_view text, const Take& visit) const;
+    bool matches(const IndexedPattern& indexed, std::string_view path) const;
     std::size_t slot_of(std::uint64_t hash) const { return hash >> shift_; }
 
-    std::vector<std::uint32_t> lengths_;  // of the literals, ascending, each once
-    std::vector<Filed> filed_;            // by hash
-    std::vector<std::uint64_t> hashes_;   // of those
-    std::vector<std::uint32_t> first_;    // by slot: the first of it or of a later one
+    std::vector<std::uint32_t> lengths_;    // of the literals, ascending, each once
+    std::vector<IndexedPattern> patterns_;  // by hash
+    std::vector<std::uint64_t> hashes_;     // of those
+    std::vector<std::uint32_t> first_;      // by slot: the first of it or of a later one
     unsigned shift_ = 0;
   };
 

@@ -40,7 +40,7 @@ bool has_cookie(const http::FieldList& fields, const NamedValue& wanted) {
                             http::matches_pattern(wanted.value, http::trim(value)));
   };
   for (const http::Field& field : fields) {
-    if (field.id == http::FieldId::kCookie) each_pair(field.value, ';', look);
+    if (field.id == http::FieldId::kCookie) for_each_pair(field.value, ';', look);
   }
   return is_found;
 }
@@ -121,8 +121,8 @@ bool has_any(const List& list, const Fits& fits) {
 }
 
 // Calls for each key that is set, with whether it holds, until one is as `wanted`. Returns whether one was.
-bool some_key(const config::RuleConfig& rule, const RuleConditionConfig& condition,
-              const RuleSubject& subject, bool wanted) {
+bool any_key_evaluates_to(const config::RuleConfig& rule, const RuleConditionConfig& condition,
+                          const RuleMatchInput& subject, bool wanted) {
   const http::RequestHead& head = subject.head();
   const auto is = [&](bool is_set, const auto& test) { return is_set && test() == wanted; };
   return is(condition.scheme != config::SchemeCondition::kAny,
@@ -150,22 +150,24 @@ bool some_key(const config::RuleConfig& rule, const RuleConditionConfig& conditi
               return has_any(condition.networks, [&](const Cidr& n) { return n.contains(subject.client()); });
             }) ||
          is(!condition.countries.empty(),
-            [&] { return has_entry(condition.countries, subject.place().country); }) ||
+            [&] { return has_entry(condition.countries, subject.client_location().country); }) ||
          is(!condition.continents.empty(),
-            [&] { return has_continent(condition.continents, subject.place().continent); }) ||
-         is(!condition.systems.empty(), [&] { return has_entry(condition.systems, subject.place().asn); });
+            [&] { return has_continent(condition.continents, subject.client_location().continent); }) ||
+         is(!condition.systems.empty(),
+            [&] { return has_entry(condition.systems, subject.client_location().asn); });
 }
 
 // Scheme and host are part of every key; the query is not where the site leaves it out.
 bool is_set_beyond_key(const RuleConditionConfig& condition) {
   return !condition.headers.empty() || !condition.cookies.empty() || !condition.networks.empty() ||
-         !condition.query.empty() || !condition.methods.empty() || config::asks_for_place(condition);
+         !condition.query.empty() || !condition.methods.empty() || config::needs_client_location(condition);
 }
 
 }  // namespace
 
-bool holds(const config::RuleConfig& rule, const RuleSubject& subject) {
-  return !some_key(rule, rule.when, subject, false) && !some_key(rule, rule.unless, subject, true);
+bool rule_conditions_match(const config::RuleConfig& rule, const RuleMatchInput& subject) {
+  return !any_key_evaluates_to(rule, rule.when, subject, false) &&
+         !any_key_evaluates_to(rule, rule.unless, subject, true);
 }
 
 bool has_conditions_beyond_key(const config::RuleConfig& rule) {

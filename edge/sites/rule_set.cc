@@ -12,37 +12,37 @@ namespace {
 
 // Keys that change neither what the origin is asked nor what is stored of its answer. A site that is not
 // cached for some requests neither stores their answers nor looks for one.
-constexpr std::array<std::string_view, 15> kForClients = {"body_limit",
-                                                          "cache.cache_status",
-                                                          "cache.enabled",
-                                                          "deny",
-                                                          "error_pages.directory",
-                                                          "limit",
-                                                          "methods",
-                                                          "purge",
-                                                          "redirect",
-                                                          "region_redirect.enabled",
-                                                          "region_redirect.min_body",
-                                                          "require",
-                                                          "response_headers",
-                                                          "shed",
-                                                          "upgrade"};
+constexpr std::array<std::string_view, 15> kClientFacingKeys = {"body_limit",
+                                                                "cache.cache_status",
+                                                                "cache.enabled",
+                                                                "deny",
+                                                                "error_pages.directory",
+                                                                "limit",
+                                                                "methods",
+                                                                "purge",
+                                                                "redirect",
+                                                                "region_redirect.enabled",
+                                                                "region_redirect.min_body",
+                                                                "require",
+                                                                "response_headers",
+                                                                "shed",
+                                                                "upgrade"};
 
-bool changes_stored(const config::SiteSettings& settings) {
+bool affects_cached_response(const config::SiteSettings& settings) {
   return std::any_of(settings.keys.begin(), settings.keys.end(), [](const std::string& key) {
     // A request whose certificate is forwarded bypasses the cache.
     if (key.starts_with("https.") || key.starts_with("client_certificate.")) return false;
-    return std::find(kForClients.begin(), kForClients.end(), key) == kForClients.end();
+    return std::find(kClientFacingKeys.begin(), kClientFacingKeys.end(), key) == kClientFacingKeys.end();
   });
 }
 
-void append_keys(const config::Keys& keys, std::string& to) {
+void append_keys(const config::FlatConfig& keys, std::string& to) {
   for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
 }
 
 std::string text_of(const config::SiteSettings& settings) {
   std::string text;
-  append_keys(config::values_of(settings), text);
+  append_keys(config::flatten_site_settings(settings), text);
   return text;
 }
 
@@ -85,7 +85,7 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
   const config::SiteSettings& settings = *rule.settings;
   Traits traits;
   traits.is_conditional = config::has_conditions(rule.when) || config::has_conditions(rule.unless);
-  traits.is_selective = has_conditions_beyond_key(rule) && changes_stored(settings);
+  traits.is_selective = has_conditions_beyond_key(rule) && affects_cached_response(settings);
   traits.changes_query = settings.has("cache.query") || settings.has("cache.query_drop");
   traits.sets_limit = settings.has("limit");
   traits.matches_suffix = std::any_of(rule.paths.begin(), rule.paths.end(), [](const std::string& path) {
@@ -93,7 +93,7 @@ RuleSet::Traits RuleSet::traits_of(const config::RuleConfig& rule) {
   });
   traits.sets_optional = settings.has("client_certificate.optional");
   traits.sets_names = settings.has("client_certificate.names");
-  if (changes_stored(settings)) traits.digest = hash_bytes(text_of(settings));
+  if (affects_cached_response(settings)) traits.digest = hash_bytes(text_of(settings));
   return traits;
 }
 
@@ -101,19 +101,19 @@ RuleSet::RuleSet(std::vector<config::RuleConfig> rules)
     : rules_(std::move(rules)),
       paths_(patterns_of(rules_)),
       limited_paths_(paths_guarded_by(rules_, limits_rate)),
-      certified_paths_(paths_guarded_by(rules_, demands_certificate)),
-      has_limits_(std::any_of(rules_.begin(), rules_.end(), sets_limit_by_path)) {
+      client_cert_paths_(paths_guarded_by(rules_, demands_certificate)),
+      has_path_rate_limits_(std::any_of(rules_.begin(), rules_.end(), sets_limit_by_path)) {
   for (const config::RuleConfig& rule : rules_) {
     const Traits& traits = traits_.emplace_back(traits_of(rule));
-    judges_certificates_ = judges_certificates_ || traits.sets_optional || traits.sets_names;
+    has_client_cert_rules_ = has_client_cert_rules_ || traits.sets_optional || traits.sets_names;
     if (!traits.changes_query) continue;
-    for (const std::string& path : rule.paths) key_digest_.append(path) += '\n';
-    key_digest_ += text_of(*rule.settings);
+    for (const std::string& path : rule.paths) cache_key_digest_.append(path) += '\n';
+    cache_key_digest_ += text_of(*rule.settings);
   }
-  version_ = version_of_rules();
+  version_ = compute_version();
 }
 
-std::string RuleSet::version_of_rules() const {
+std::string RuleSet::compute_version() const {
   if (std::none_of(traits_.begin(), traits_.end(), [](const Traits& traits) { return traits.is_selective; }))
     return {};
   std::string text;
@@ -121,8 +121,8 @@ std::string RuleSet::version_of_rules() const {
     for (const std::string& path : rules_[i].paths) text.append(path) += '\n';
     text.append(std::to_string(traits_[i].digest)) += '\n';
     if (!traits_[i].is_conditional) continue;
-    append_keys(config::keys_of(rules_[i].when), text);
-    append_keys(config::keys_of(rules_[i].unless), text);
+    append_keys(config::flatten_config(rules_[i].when), text);
+    append_keys(config::flatten_config(rules_[i].unless), text);
   }
   return std::to_string(hash_bytes(text));
 }
@@ -148,13 +148,13 @@ void RuleSet::match_if(std::string_view path, const Applies& applies, Match& mat
   std::erase_if(match.rules, leaves);
 }
 
-void RuleSet::match(std::string_view path, const RuleSubject& subject, Match& match) const {
+void RuleSet::match(std::string_view path, const RuleMatchInput& subject, Match& match) const {
   match_if(
-      path, [&](std::uint32_t rule) { return holds(rules_[rule], subject); }, match);
+      path, [&](std::uint32_t rule) { return rule_conditions_match(rules_[rule], subject); }, match);
 }
 
 // The version, and the number of each rule with conditions that holds: "1234.0.17."
-std::string RuleSet::choice(const Match& match) const {
+std::string RuleSet::serialize_match(const Match& match) const {
   if (!match.is_selective) return {};
   std::string text = version_ + ".";
   for (const std::uint32_t rule : match.rules) {
@@ -170,7 +170,7 @@ void RuleSet::match(std::string_view path, std::string_view choice, Match& match
   match_if(path, is_chosen, match);
 }
 
-std::string RuleSet::selector(const Match& match) const {
+std::string RuleSet::cache_variant_key(const Match& match) const {
   std::string selector;
   for (const std::uint32_t rule : match.rules) {
     if (traits_[rule].digest != 0) selector.append(std::to_string(traits_[rule].digest)) += ' ';
@@ -178,12 +178,12 @@ std::string RuleSet::selector(const Match& match) const {
   return selector;
 }
 
-bool RuleSet::is_fulfilled(std::uint32_t rule, const RuleSubject& subject) const {
-  return !traits_[rule].is_conditional || holds(rules_[rule], subject);
+bool RuleSet::conditions_hold(std::uint32_t rule, const RuleMatchInput& subject) const {
+  return !traits_[rule].is_conditional || rule_conditions_match(rules_[rule], subject);
 }
 
-bool RuleSet::find_limits(std::span<const std::string_view> readings, const RuleSubject& subject,
-                          const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
+bool RuleSet::find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
+                               const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const {
   to.rules.clear();
   to.added_limits.clear();
   // A rule overrides the limits of earlier rules, unless it matches by suffix: a client can append ";.css" or
@@ -198,13 +198,14 @@ bool RuleSet::find_limits(std::span<const std::string_view> readings, const Rule
   }
   limited_paths_.find(readings, to.added_limits);
   std::erase_if(to.added_limits, [&](std::uint32_t rule) {
-    return std::binary_search(match.rules.begin(), match.rules.end(), rule) || !is_fulfilled(rule, subject);
+    return std::binary_search(match.rules.begin(), match.rules.end(), rule) ||
+           !conditions_hold(rule, subject);
   });
   if (to.added_limits.empty()) return false;
   bool is_replaced = false;
-  limited_paths_.find_spellings(readings, scratch);
+  limited_paths_.find_without_path_info(readings, scratch);
   for (const std::uint32_t rule : scratch) {
-    if ((!to.rules.empty() && rule <= to.rules[0]) || !is_fulfilled(rule, subject)) continue;
+    if ((!to.rules.empty() && rule <= to.rules[0]) || !conditions_hold(rule, subject)) continue;
     choose(rule);
     is_replaced = true;
   }
@@ -214,27 +215,28 @@ bool RuleSet::find_limits(std::span<const std::string_view> readings, const Rule
   return is_replaced || !to.added_limits.empty();
 }
 
-bool RuleSet::add_limits(std::span<const std::string_view> readings, const RuleSubject& subject, Match& to,
-                         std::vector<std::uint32_t>& scratch) const {
+bool RuleSet::add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
+                              Match& to, std::vector<std::uint32_t>& scratch) const {
   limited_paths_.find(readings, scratch);
-  std::erase_if(scratch, [&](std::uint32_t rule) { return !is_fulfilled(rule, subject); });
+  std::erase_if(scratch, [&](std::uint32_t rule) { return !conditions_hold(rule, subject); });
   to.added_limits.insert(to.added_limits.end(), scratch.begin(), scratch.end());
   return !scratch.empty();
 }
 
 // For each of the two keys the last rule counts, as among the rules of `match`.
-RuleSet::CertificateDemand RuleSet::certificate_demand(std::span<const std::string_view> readings,
-                                                       const RuleSubject& subject, const Match& match,
-                                                       std::vector<std::uint32_t>& scratch) const {
+RuleSet::ClientCertRequirement RuleSet::client_cert_requirement(std::span<const std::string_view> readings,
+                                                                const RuleMatchInput& subject,
+                                                                const Match& match,
+                                                                std::vector<std::uint32_t>& scratch) const {
   std::uint32_t first_optional = 0, first_names = 0;
   for (const std::uint32_t rule : match.rules) {
     if (traits_[rule].sets_optional) first_optional = rule + 1;
     if (traits_[rule].sets_names) first_names = rule + 1;
   }
-  certified_paths_.find(readings, scratch);
-  CertificateDemand demand;
+  client_cert_paths_.find(readings, scratch);
+  ClientCertRequirement demand;
   for (const std::uint32_t rule : scratch) {
-    if (!is_fulfilled(rule, subject)) continue;
+    if (!conditions_hold(rule, subject)) continue;
     const config::ClientCertificateConfig& wanted = rules_[rule].settings->values.client_certificate;
     if (rule >= first_optional && traits_[rule].sets_optional && !wanted.is_optional)
       demand.is_required = true;
@@ -246,7 +248,7 @@ RuleSet::CertificateDemand RuleSet::certificate_demand(std::span<const std::stri
 }
 
 std::vector<const config::RuleConfig*> RuleSet::query_rules(std::string_view path) const {
-  if (key_digest_.empty()) return {};
+  if (cache_key_digest_.empty()) return {};
   std::vector<std::uint32_t> found;
   paths_.find(path, found);
   std::sort(found.begin(), found.end());

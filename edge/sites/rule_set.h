@@ -30,40 +30,41 @@ class RuleSet {
     std::vector<std::uint32_t> added_limits = {};
   };
   // `path`: that of the cache key, without the query. Fills `match`, whose memory is used again.
-  void match(std::string_view path, const RuleSubject& subject, Match& match) const;
-  std::string selector(const Match& match) const;
+  void match(std::string_view path, const RuleMatchInput& subject, Match& match) const;
+  std::string cache_variant_key(const Match& match) const;
   // The match as text, so that another edge with the same rules can repeat it without knowing the client.
   // Empty where the match is not selective.
-  std::string choice(const Match& match) const;
+  std::string serialize_match(const Match& match) const;
   // Repeats the match of the asking edge. That edge has the same rules if choice() of the result is the same
   // text.
   void match(std::string_view path, std::string_view choice, Match& match) const;
 
   // Whether the limits of a request depend on its path.
-  bool has_limits() const { return has_limits_; }
+  bool has_path_rate_limits() const { return has_path_rate_limits_; }
   // Finds the limits for the readings of a path (PathReadings). Returns false if they are those of `match`.
   // Otherwise `to.rules` has the last rule that sets `limit` for the path or one of its spellings, if any,
   // and `to.added_limits` the other rules that cover it. Uses the memory of `scratch`.
-  bool find_limits(std::span<const std::string_view> readings, const RuleSubject& subject, const Match& match,
-                   Match& to, std::vector<std::uint32_t>& scratch) const;
+  bool find_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject,
+                        const Match& match, Match& to, std::vector<std::uint32_t>& scratch) const;
   // After find_limits(): adds all rules that cover further readings. Returns false if there are none.
-  bool add_limits(std::span<const std::string_view> readings, const RuleSubject& subject, Match& to,
-                  std::vector<std::uint32_t>& scratch) const;
+  bool add_rate_limits(std::span<const std::string_view> readings, const RuleMatchInput& subject, Match& to,
+                       std::vector<std::uint32_t>& scratch) const;
 
   // The demands of rules on a client's certificate for these readings of a path, beyond the rules of `match`.
-  struct CertificateDemand {
+  struct ClientCertRequirement {
     bool is_required = false;
     std::span<const std::string> names;  // empty: any
   };
-  bool judges_certificates() const { return judges_certificates_; }
-  CertificateDemand certificate_demand(std::span<const std::string_view> readings, const RuleSubject& subject,
-                                       const Match& match, std::vector<std::uint32_t>& scratch) const;
+  bool has_client_cert_rules() const { return has_client_cert_rules_; }
+  ClientCertRequirement client_cert_requirement(std::span<const std::string_view> readings,
+                                                const RuleMatchInput& subject, const Match& match,
+                                                std::vector<std::uint32_t>& scratch) const;
 
   // The rules for this path that change how its query enters the key. They have no conditions.
   std::vector<const config::RuleConfig*> query_rules(std::string_view path) const;
-  bool changes_queries() const { return !key_digest_.empty(); }
+  bool has_query_rules() const { return !cache_key_digest_.empty(); }
   // Changes with anything by which the keys of the site's URLs may change.
-  const std::string& key_digest() const { return key_digest_; }
+  const std::string& cache_key_digest() const { return cache_key_digest_; }
 
   const config::RuleConfig& at(std::uint32_t rule) const { return rules_[rule]; }
   std::size_t size() const { return rules_.size(); }
@@ -80,8 +81,8 @@ class RuleSet {
     std::uint64_t digest = 0;  // of what the rule sets, if that matters for what is stored
   };
   static Traits traits_of(const config::RuleConfig& rule);
-  std::string version_of_rules() const;
-  bool is_fulfilled(std::uint32_t rule, const RuleSubject& subject) const;
+  std::string compute_version() const;
+  bool conditions_hold(std::uint32_t rule, const RuleMatchInput& subject) const;
   // `applies` returns whether a rule with conditions applies.
   template <class Applies>
   void match_if(std::string_view path, const Applies& applies, Match& match) const;
@@ -90,10 +91,10 @@ class RuleSet {
   std::vector<Traits> traits_;
   PathPatterns paths_;
   GuardedPaths limited_paths_;
-  GuardedPaths certified_paths_;
-  bool has_limits_ = false;
-  bool judges_certificates_ = false;
-  std::string key_digest_;
+  GuardedPaths client_cert_paths_;
+  bool has_path_rate_limits_ = false;
+  bool has_client_cert_rules_ = false;
+  std::string cache_key_digest_;
   std::string version_;  // empty: no match is ever selective
 };
 

@@ -36,11 +36,12 @@ upstream::HealthCheckOptions health_check(const config::SiteConfig& site) {
 }
 
 upstream::GroupOptions group_options(const config::SiteConfig& site,
-                                     const std::shared_ptr<const AddressRules>& reach, SiteFiles& files) {
+                                     const std::shared_ptr<const OutboundAddressRules>& reach,
+                                     SiteFileCache& files) {
   const config::UpstreamConfig& from = site.upstream;
   upstream::GroupOptions to;
   to.name = site.name;
-  to.reach = reach;
+  to.allowed_addresses = reach;
   for (const config::OriginConfig& origin : site.origins) {
     upstream::TargetOptions target;
     target.url = origin.url;
@@ -51,7 +52,7 @@ upstream::GroupOptions group_options(const config::SiteConfig& site,
     target.limits = {from.response_line_bytes, from.response_header_bytes, from.response_header_count};
     to.targets.push_back(std::move(target));
   }
-  to.balance = from.balance == config::Balance::kConsistentHash
+  to.balance = from.balance == config::LoadBalancingPolicy::kConsistentHash
                    ? upstream::GroupOptions::Balance::kConsistentHash
                    : upstream::GroupOptions::Balance::kLeastOfTwo;
   to.connect_timeout_ms = from.connect_timeout_ms;
@@ -66,7 +67,7 @@ upstream::GroupOptions group_options(const config::SiteConfig& site,
   to.connections = from.connections;
   to.queue = from.queue;
   to.queue_timeout_ms = from.queue_timeout_ms;
-  to.gather_bytes = from.gather_bytes;
+  to.max_buffered_body_bytes = from.gather_bytes;
   to.slow_client_bytes = from.slow_client_bytes;
   to.idle_connections = from.idle_connections;
   to.idle_timeout_ms = from.idle_timeout_ms;
@@ -85,7 +86,7 @@ upstream::GroupOptions group_options(const config::SiteConfig& site,
   to.tls.ca_file = from.tls.ca_file;
   to.tls.certificate_file = from.tls.certificate_file;
   to.tls.key_file = from.tls.key_file;
-  to.tls_files = files.hash_of({from.tls.ca_file, from.tls.certificate_file, from.tls.key_file});
+  to.tls_files = files.content_hash({from.tls.ca_file, from.tls.certificate_file, from.tls.key_file});
   to.tls_server_name = from.tls.server_name;
   if (site.health_check) to.health_check = health_check(site);
   return to;
@@ -103,7 +104,7 @@ http::UriPolicy uri_policy(const config::CachePolicyConfig& cache) {
 bool forbids_compression(const config::HeaderValue& edit) {
   const http::FieldId id = http::field_id(edit.name);
   return id == http::FieldId::kContentEncoding ||
-         (id == http::FieldId::kCacheControl && http::list_has(edit.value, "no-transform"));
+         (id == http::FieldId::kCacheControl && http::list_contains(edit.value, "no-transform"));
 }
 
 // RFC 6797 section 6.1. The site's own `response_headers` have the last word.
@@ -125,14 +126,14 @@ config::HeaderValues::Value https_headers(const config::SiteConfig& site) {
 
 http::UriPolicy uri_policy_of(const Site& site, std::string_view path) {
   const std::vector<const config::RuleConfig*> rules = site.rules->query_rules(path);
-  return rules.empty() ? site.uri_policy : uri_policy(config::with_rules(site.config, rules).cache);
+  return rules.empty() ? site.uri_policy : uri_policy(config::site_with_rules(site.config, rules).cache);
 }
 
-bool same_origins(const upstream::GroupOptions& a, const upstream::GroupOptions& b) {
+bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupOptions& b) {
   const auto tie = [](const upstream::GroupOptions& o) {
     return std::tie(o.name, o.balance, o.connect_timeout_ms, o.first_byte_timeout_ms,
                     o.between_bytes_timeout_ms, o.total_timeout_ms, o.retries, o.retry_on, o.retry_budget,
-                    o.retry_backoff_ms, o.connections, o.queue, o.queue_timeout_ms, o.gather_bytes,
+                    o.retry_backoff_ms, o.connections, o.queue, o.queue_timeout_ms, o.max_buffered_body_bytes,
                     o.slow_client_bytes, o.idle_connections, o.idle_timeout_ms, o.breaker_failures,
                     o.breaker_span_ms, o.breaker_open_ms, o.eject_error_rate, o.server_errors_count,
                     o.eject_ms, o.slow_start_ms, o.tls.verify, o.tls.ca_file, o.tls.certificate_file,
@@ -145,14 +146,16 @@ bool same_origins(const upstream::GroupOptions& a, const upstream::GroupOptions&
            x.limits.line_bytes == y.limits.line_bytes && x.limits.header_bytes == y.limits.header_bytes &&
            x.limits.header_count == y.limits.header_count;
   };
-  const bool same_reach =
-      a.reach == nullptr || b.reach == nullptr ? a.reach == b.reach : *a.reach == *b.reach;
+  const bool same_reach = a.allowed_addresses == nullptr || b.allowed_addresses == nullptr
+                              ? a.allowed_addresses == b.allowed_addresses
+                              : *a.allowed_addresses == *b.allowed_addresses;
   return same_reach && tie(a) == tie(b) &&
          std::equal(a.targets.begin(), a.targets.end(), b.targets.begin(), b.targets.end(), same_target);
 }
 
 Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
-                                        const std::shared_ptr<const AddressRules>& reach, SiteFiles& files) {
+                                        const std::shared_ptr<const OutboundAddressRules>& reach,
+                                        SiteFileCache& files) {
   auto site = std::make_unique<Site>();
   site->config = config;
   // No response depends on cookies that the origin does not get.
@@ -164,16 +167,16 @@ Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
   site->uri_policy = uri_policy(config.cache);
   site->request_id_field = http::field_id(config.forwarding.request_id_header);
   site->origin_options = group_options(config, reach, files);
-  site->needs_place = config.client_geo || config.region_redirect.enabled;
+  site->needs_geolocation = config.client_geo || config.region_redirect.enabled;
   site->compresses = config.compress && std::none_of(config.response_headers.begin(),
                                                      config.response_headers.end(), forbids_compression);
-  site->limits = limits::RateLimit::all_of(config, nullptr);
+  site->limits = limits::RateLimit::build_for_site(config, nullptr);
   site->has_base_path =
       std::any_of(config.origins.begin(), config.origins.end(), [](const config::OriginConfig& origin) {
         return origin.url.find('/', origin.url.find("://") + 3) != std::string::npos;
       });
   auto authority =
-      files.client_authority(config.client_certificate.ca_file, config.client_certificate.crl_file);
+      files.load_client_ca(config.client_certificate.ca_file, config.client_certificate.crl_file);
   if (!authority) return Failure(authority.error());
   site->client_authority = *std::move(authority);
   site->checks_connection = config.https.only || site->client_authority != nullptr;

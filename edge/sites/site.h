@@ -27,34 +27,34 @@ struct Site {
   http::UriPolicy uri_policy;
   http::FieldId request_id_field = http::FieldId::kOther;  // of `forwarding.request_id`, if it has a number
   std::shared_ptr<upstream::SharedGroup> origins;
-  std::shared_ptr<SiteSeries> series;  // where its requests count
+  std::shared_ptr<SiteMetricSeries> series;  // where its requests count
   upstream::GroupOptions origin_options;
   double budget_share = 1;                    // see budget_share.h
-  bool needs_place = false;                   // each request needs the client's location
+  bool needs_geolocation = false;             // each request needs the client's location
   bool compresses = false;                    // `compress`, unless `response_headers` rule it out
   bool checks_connection = false;             // `https.only` or `client_certificate`
   bool edits_responses = false;               // clients may get other header fields than are stored
   bool has_base_path = false;                 // one of the origins: requests may not leave it
-  SiteFiles::Pages error_pages;               // the site's own
+  SiteFileCache::Pages error_pages;           // the site's own
   config::HeaderValues::Value https_headers;  // `response_headers`, and Strict-Transport-Security
-  std::shared_ptr<const ClientAuthority> client_authority;  // nullptr: clients show no certificates
-  std::shared_ptr<const RuleSet> rules;      // nullptr: none, or this is a site as its rules make it
-  std::shared_ptr<const SiteAccess> access;  // nullptr: neither the site nor a rule requires anything
+  std::shared_ptr<const ClientCaStore> client_authority;  // nullptr: clients show no certificates
+  std::shared_ptr<const RuleSet> rules;            // nullptr: none, or this is a site as its rules make it
+  std::shared_ptr<const SiteAccessPolicy> access;  // nullptr: neither the site nor a rule requires anything
   std::vector<limits::RateLimit> limits;
   // Set for a site with rules applied; see RuleSet::Match.
-  std::shared_ptr<const RuleSet> made_by;
+  std::shared_ptr<const RuleSet> applied_rule_set;
   std::optional<std::string> selector;
-  std::string rule_choice;                  // see RuleSet::choice()
+  std::string serialized_match;             // see RuleSet::choice()
   std::vector<std::string> redirect_paths;  // of the rule that redirects
 };
 
 // All but `origins`, `rules`, `access` and what follows from them.
-[[nodiscard]] Result<std::unique_ptr<Site>> make_site(const config::SiteConfig& config,
-                                                      const std::shared_ptr<const AddressRules>& reach,
-                                                      SiteFiles& files);
+[[nodiscard]] Result<std::unique_ptr<Site>> make_site(
+    const config::SiteConfig& config, const std::shared_ptr<const OutboundAddressRules>& reach,
+    SiteFileCache& files);
 // How the site, with its rules, brings queries into the keys of this path.
 http::UriPolicy uri_policy_of(const Site& site, std::string_view path);
 // Whether groups with these options can be shared.
-bool same_origins(const upstream::GroupOptions& a, const upstream::GroupOptions& b);
+bool same_origin_options(const upstream::GroupOptions& a, const upstream::GroupOptions& b);
 
 }  // namespace meridian::edge

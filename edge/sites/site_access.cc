@@ -14,9 +14,10 @@ namespace meridian::edge {
 namespace {
 
 void append_demands(const config::RequireConfig& require, const config::RuleConfig& rule, std::string& to) {
-  config::Keys demands = config::keys_of(require);
+  config::FlatConfig demands = config::flatten_config(require);
   for (const char* const file : {"signature.keys", "jwt.keys", "jwt.ca", "login.users"}) demands.erase(file);
-  for (const config::Keys& keys : {demands, config::keys_of(rule.when), config::keys_of(rule.unless)}) {
+  for (const config::FlatConfig& keys :
+       {demands, config::flatten_config(rule.when), config::flatten_config(rule.unless)}) {
     for (const auto& [key, value] : keys) to.append(key).append("=").append(value) += '\n';
   }
   for (const std::string& path : rule.paths) to.append(path) += '\n';
@@ -28,10 +29,9 @@ void add_once(std::string_view name, std::vector<std::string_view>& to) {
 
 }  // namespace
 
-Result<std::shared_ptr<const SiteAccess>> SiteAccess::make(const config::SiteConfig& site,
-                                                           std::shared_ptr<const RuleSet> rules,
-                                                           const std::shared_ptr<const AddressRules>& reach,
-                                                           KeyBook& book) {
+Result<std::shared_ptr<const SiteAccessPolicy>> SiteAccessPolicy::make(
+    const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
+    const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book) {
   const config::RuleConfig whole_site;
   std::vector<std::pair<const config::RequireConfig*, const config::RuleConfig*>> required;
   if (site.require) required.emplace_back(&*site.require, &whole_site);
@@ -40,12 +40,12 @@ Result<std::shared_ptr<const SiteAccess>> SiteAccess::make(const config::SiteCon
       required.emplace_back(&*require, &rules->at(i));
   }
   if (required.empty()) return nullptr;
-  std::shared_ptr<SiteAccess> made(new SiteAccess);
+  std::shared_ptr<SiteAccessPolicy> made(new SiteAccessPolicy);
   made->rules_ = std::move(rules);
   std::vector<PathPatterns::Pattern> patterns;
   std::string demands;
   for (const auto& [require, rule] : required) {
-    Result<Requirement> requirement = make_requirement(*require, reach, book);
+    Result<AccessRequirement> requirement = make_requirement(*require, reach, book);
     if (!requirement) return Failure(requirement.error());
     const auto number = static_cast<std::uint32_t>(made->entries_.size());
     const bool is_conditional = config::has_conditions(rule->when) || config::has_conditions(rule->unless);
@@ -56,11 +56,11 @@ Result<std::shared_ptr<const SiteAccess>> SiteAccess::make(const config::SiteCon
   }
   made->paths_ = GuardedPaths(patterns);
   made->digest_ = std::to_string(hash_bytes(demands));
-  for (const Entry& entry : made->entries_) made->add_names(entry.requirement.config);
+  for (const Entry& entry : made->entries_) made->collect_credential_names(entry.requirement.config);
   return made;
 }
 
-void SiteAccess::add_names(const config::RequireConfig& require) {
+void SiteAccessPolicy::collect_credential_names(const config::RequireConfig& require) {
   if (require.signature) {
     for (const std::string_view name : signing::kCloudFrontNames) add_once(name, parameters_);
     add_once(require.signature->token_name, parameters_);
@@ -72,16 +72,18 @@ void SiteAccess::add_names(const config::RequireConfig& require) {
   if (require.login) add_once(require.login->user_header, identity_headers_);
 }
 
-bool SiteAccess::find(std::string_view target, PathReadings& readings, std::vector<std::uint32_t>& to) const {
+bool SiteAccessPolicy::find(std::string_view target, PathInterpretations& readings,
+                            std::vector<std::uint32_t>& to) const {
   to.clear();
   const std::string_view path = target.substr(0, target.find('?'));
-  if (!readings.read(path)) return false;
+  if (!readings.interpret(path)) return false;
   paths_.find(readings.all(), to);
-  std::erase_if(to, [&](std::uint32_t entry) { return entries_[entry].requirement.excepts(path, readings); });
+  std::erase_if(
+      to, [&](std::uint32_t entry) { return entries_[entry].requirement.is_path_exempt(path, readings); });
   return true;
 }
 
-bool SiteAccess::is_identity_header(std::string_view name) const {
+bool SiteAccessPolicy::is_identity_header(std::string_view name) const {
   const auto fold = [](char c) { return http::is_letter(c) || http::is_digit(c) ? http::to_lower(c) : '-'; };
   return std::any_of(identity_headers_.begin(), identity_headers_.end(), [&](std::string_view header) {
     return std::equal(header.begin(), header.end(), name.begin(), name.end(),
@@ -89,7 +91,7 @@ bool SiteAccess::is_identity_header(std::string_view name) const {
   });
 }
 
-std::string SiteAccess::without_credentials(std::string_view url) const {
+std::string SiteAccessPolicy::without_credentials(std::string_view url) const {
   std::string shown;
   write_without_parameters(url, parameters_, shown);
   return shown;

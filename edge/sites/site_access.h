@@ -17,21 +17,21 @@ namespace meridian::edge {
 
 // All that a site and its rules require, and for which paths. Other keys of a rule match the path in the
 // cache key; a requirement matches every path that an app may read from the request. Immutable.
-class SiteAccess {
+class SiteAccessPolicy {
  public:
   // nullptr: nothing is required. `rules` may be nullptr; `reach`: see make_requirement().
-  [[nodiscard]] static Result<std::shared_ptr<const SiteAccess>> make(
+  [[nodiscard]] static Result<std::shared_ptr<const SiteAccessPolicy>> make(
       const config::SiteConfig& site, std::shared_ptr<const RuleSet> rules,
-      const std::shared_ptr<const AddressRules>& reach, KeyBook& book);
-  SiteAccess(const SiteAccess&) = delete;
-  SiteAccess& operator=(const SiteAccess&) = delete;
+      const std::shared_ptr<const OutboundAddressRules>& reach, KeySourceRegistry& book);
+  SiteAccessPolicy(const SiteAccessPolicy&) = delete;
+  SiteAccessPolicy& operator=(const SiteAccessPolicy&) = delete;
 
   struct Entry {
-    Requirement requirement;
+    AccessRequirement requirement;
     const config::RuleConfig* rule = nullptr;  // the rule whose conditions must hold; nullptr: there are none
   };
   // Sets `to` to the numbers of the entries for this target, ascending. False: the path is ambiguous.
-  bool find(std::string_view target, PathReadings& readings, std::vector<std::uint32_t>& to) const;
+  bool find(std::string_view target, PathInterpretations& readings, std::vector<std::uint32_t>& to) const;
   const Entry& at(std::uint32_t entry) const { return entries_[entry]; }
 
   // The same on edges that require the same, wherever they keep their files.
@@ -43,8 +43,8 @@ class SiteAccess {
   std::string without_credentials(std::string_view url) const;
 
  private:
-  SiteAccess() = default;
-  void add_names(const config::RequireConfig& require);
+  SiteAccessPolicy() = default;
+  void collect_credential_names(const config::RequireConfig& require);
 
   std::shared_ptr<const RuleSet> rules_;
   std::vector<Entry> entries_;

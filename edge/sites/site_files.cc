@@ -18,8 +18,8 @@ std::uint64_t hash_of_pem_file(const std::string& path) {
   return text ? hash_bytes(*text) : 0;
 }
 
-Result<SiteFiles::Pages> read_pages(const std::string& folder) {
-  SiteFiles::Pages pages;
+Result<SiteFileCache::Pages> read_pages(const std::string& folder) {
+  SiteFileCache::Pages pages;
   std::error_code failed;
   for (const auto& entry : std::filesystem::directory_iterator(folder, failed)) {
     const std::string name = entry.path().filename().string();
@@ -45,7 +45,7 @@ Result<SiteFiles::Pages> read_pages(const std::string& folder) {
 
 }  // namespace
 
-std::uint64_t SiteFiles::hash_of(std::initializer_list<std::string_view> names) {
+std::uint64_t SiteFileCache::content_hash(std::initializer_list<std::string_view> names) {
   const MutexLock lock(mutex_);
   std::string all;
   for (const std::string_view name : names) {
@@ -56,7 +56,7 @@ std::uint64_t SiteFiles::hash_of(std::initializer_list<std::string_view> names) 
   return hash_bytes(all);
 }
 
-Result<SiteFiles::Pages> SiteFiles::error_pages(const std::string& folder) {
+Result<SiteFileCache::Pages> SiteFileCache::error_pages(const std::string& folder) {
   if (folder.empty()) return Pages();
   const MutexLock lock(mutex_);
   if (const auto known = pages_.find(folder); known != pages_.end()) return known->second;
@@ -65,13 +65,13 @@ Result<SiteFiles::Pages> SiteFiles::error_pages(const std::string& folder) {
   return read;
 }
 
-Result<std::shared_ptr<const ClientAuthority>> SiteFiles::client_authority(const std::string& ca_file,
+Result<std::shared_ptr<const ClientCaStore>> SiteFileCache::load_client_ca(const std::string& ca_file,
                                                                            const std::string& crl_file) {
-  if (ca_file.empty()) return std::shared_ptr<const ClientAuthority>();
+  if (ca_file.empty()) return std::shared_ptr<const ClientCaStore>();
   const MutexLock lock(mutex_);
-  std::shared_ptr<const ClientAuthority>& known = authorities_[{ca_file, crl_file}];
+  std::shared_ptr<const ClientCaStore>& known = authorities_[{ca_file, crl_file}];
   if (known != nullptr) return known;
-  auto loaded = ClientAuthority::load(ca_file, crl_file);
+  auto loaded = ClientCaStore::load(ca_file, crl_file);
   if (loaded) known = *loaded;
   return loaded;
 }

@@ -7,22 +7,22 @@
 namespace meridian::edge {
 namespace {
 
-using stats::Sourced;
+using stats::SourcedMetric;
 using upstream::TargetCounts;
 using upstream::TargetState;
 using Breaker = TargetState::Breaker;
 using Health = TargetState::Health;
 
-constexpr std::pair<Sourced, std::uint64_t TargetCounts::*> kCounters[] = {
-    {Sourced::kOriginRequests, &TargetCounts::requests},
-    {Sourced::kOriginFailures, &TargetCounts::failures},
-    {Sourced::kOriginRetries, &TargetCounts::retries},
-    {Sourced::kOriginRefused, &TargetCounts::refused},
-    {Sourced::kOriginYielded, &TargetCounts::yielded},
-    {Sourced::kOriginForbidden, &TargetCounts::forbidden},
-    {Sourced::kOriginLinesDropped, &TargetCounts::dropped_lines},
-    {Sourced::kOriginConnects, &TargetCounts::connects},
-    {Sourced::kOriginReuses, &TargetCounts::reuses},
+constexpr std::pair<SourcedMetric, std::uint64_t TargetCounts::*> kCounters[] = {
+    {SourcedMetric::kOriginRequests, &TargetCounts::requests},
+    {SourcedMetric::kOriginFailures, &TargetCounts::failures},
+    {SourcedMetric::kOriginRetries, &TargetCounts::retries},
+    {SourcedMetric::kOriginRefused, &TargetCounts::refused},
+    {SourcedMetric::kOriginYielded, &TargetCounts::yielded},
+    {SourcedMetric::kOriginForbidden, &TargetCounts::forbidden},
+    {SourcedMetric::kOriginLinesDropped, &TargetCounts::dropped_lines},
+    {SourcedMetric::kOriginConnects, &TargetCounts::connects},
+    {SourcedMetric::kOriginReuses, &TargetCounts::reuses},
 };
 constexpr std::pair<Breaker, std::string_view> kBreakers[] = {
     {Breaker::kClosed, "closed"}, {Breaker::kOpen, "open"}, {Breaker::kHalfOpen, "half-open"}};
@@ -43,23 +43,23 @@ class OriginStates {
   }
 
   void report(std::string_view site, std::string_view target, const OriginTotals& totals,
-              stats::Scrape& to) const {
+              stats::MetricSink& to) const {
     if (count_ == 0) return;
     for (const auto& [metric, count] : kCounters)
       to.set(metric, static_cast<double>(totals.counts.*count), {site, target});
-    to.set(Sourced::kOriginRunning, running_, {site, target});
-    to.set(Sourced::kOriginWaiting, waiting_, {site, target});
-    to.set(Sourced::kOriginEjected, ejected_ / count_, {site, target});
+    to.set(SourcedMetric::kOriginRunning, running_, {site, target});
+    to.set(SourcedMetric::kOriginWaiting, waiting_, {site, target});
+    to.set(SourcedMetric::kOriginEjected, ejected_ / count_, {site, target});
     for (const auto& [state, name] : kBreakers)
-      to.set(Sourced::kOriginBreaker, breakers_[static_cast<std::size_t>(state)] / count_,
+      to.set(SourcedMetric::kOriginBreaker, breakers_[static_cast<std::size_t>(state)] / count_,
              {site, target, name});
     if (checked_ == 0) return;
     for (const Health state : {Health::kUnknown, Health::kUp, Health::kDown})
-      to.set(Sourced::kOriginHealth, healths_[static_cast<std::size_t>(state)] / checked_,
+      to.set(SourcedMetric::kOriginHealth, healths_[static_cast<std::size_t>(state)] / checked_,
              {site, target, upstream::name_of(state)});
-    to.set(Sourced::kOriginProbes, static_cast<double>(totals.probes - totals.failed_probes),
+    to.set(SourcedMetric::kOriginProbes, static_cast<double>(totals.probes - totals.failed_probes),
            {site, target, "good"});
-    to.set(Sourced::kOriginProbes, static_cast<double>(totals.failed_probes), {site, target, "failed"});
+    to.set(SourcedMetric::kOriginProbes, static_cast<double>(totals.failed_probes), {site, target, "failed"});
   }
 
  private:
@@ -69,46 +69,47 @@ class OriginStates {
 };
 
 // Adds what has come since `seen`, and remembers it there.
-void add_new(std::uint64_t now, std::uint64_t& seen, std::uint64_t& to) {
+void add_delta(std::uint64_t now, std::uint64_t& seen, std::uint64_t& to) {
   to += now - std::exchange(seen, now);
 }
 
-void add_new(const TargetCounts& now, TargetCounts& seen, TargetCounts& to) {
-  for (const auto count : upstream::kTargetCounts) add_new(now.*count, seen.*count, to.*count);
+void add_delta(const TargetCounts& now, TargetCounts& seen, TargetCounts& to) {
+  for (const auto count : upstream::kTargetCounts) add_delta(now.*count, seen.*count, to.*count);
 }
 
 }  // namespace
 
-void SiteMetrics::use(std::shared_ptr<const SiteTable> table) {
+void SiteMetrics::set_site_table(std::shared_ptr<const SiteTable> table) {
   const auto nothing = [](const Site&, std::vector<TargetState>&&) {};
   // What was counted until now belongs to the series that the sites had until now.
-  if (table_) add_up(nothing);
+  if (table_) accumulate_all(nothing);
   table_ = std::move(table);
-  add_up(nothing);
+  accumulate_all(nothing);
 }
 
 template <class Then>
-void SiteMetrics::add_up(const Then& then) {
+void SiteMetrics::accumulate_all(const Then& then) {
   // Requests that began before a reload go on at the origins of that time, which no site has any more.
-  for (auto at = seen_.begin(); at != seen_.end();) {
-    Seen& seen = at->second;
+  for (auto at = snapshots_.begin(); at != snapshots_.end();) {
+    TargetSnapshot& seen = at->second;
     const bool is_gone = seen.round != round_;
     const bool is_over = is_gone && seen.counters.use_count() == 1;
-    if (is_gone) add_new(seen.counters->read(), seen.counts, seen.totals->counts);
-    at = is_over ? seen_.erase(at) : std::next(at);
+    if (is_gone) add_delta(seen.counters->read(), seen.counts, seen.totals->counts);
+    at = is_over ? snapshots_.erase(at) : std::next(at);
   }
   ++round_;
   for (std::size_t i = 0; i < table_->size(); ++i) {
     const Site& site = table_->at(i);
-    std::vector<TargetState> targets = table_->outcomes().target_states(site);
-    for (const TargetState& target : targets) take(target, site.series);
+    std::vector<TargetState> targets = table_->effective_sites().target_states(site);
+    for (const TargetState& target : targets) accumulate_target(target, site.series);
     then(site, std::move(targets));
   }
 }
 
-void SiteMetrics::take(const TargetState& target, const std::shared_ptr<SiteSeries>& series) {
-  const auto [at, is_new] = seen_.try_emplace(target.counters.get());
-  Seen& seen = at->second;
+void SiteMetrics::accumulate_target(const TargetState& target,
+                                    const std::shared_ptr<SiteMetricSeries>& series) {
+  const auto [at, is_new] = snapshots_.try_emplace(target.counters.get());
+  TargetSnapshot& seen = at->second;
   if (is_new) {
     seen.counters = target.counters;
     // Others may have asked for these before.
@@ -117,38 +118,40 @@ void SiteMetrics::take(const TargetState& target, const std::shared_ptr<SiteSeri
   }
   if (seen.series != series) {
     seen.series = series;
-    seen.totals = series->origin(series->is_shared() ? std::string(SeriesBook::kOther) : target.url);
+    seen.totals =
+        series->origin_totals(series->is_shared() ? std::string(SiteSeriesRegistry::kOther) : target.url);
   }
   seen.round = round_;
   OriginTotals& totals = *seen.totals;
-  add_new(target, seen.counts, totals.counts);
+  add_delta(target, seen.counts, totals.counts);
   // Rules of a site may name the same server, which is probed once.
   const bool is_known = !series->is_shared() && std::exchange(totals.probed_round, round_) == round_;
   std::uint64_t counted = 0;  // with the other target
-  add_new(target.probes, seen.probes, is_known ? counted : totals.probes);
-  add_new(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
+  add_delta(target.probes, seen.probes, is_known ? counted : totals.probes);
+  add_delta(target.failed_probes, seen.failed_probes, is_known ? counted : totals.failed_probes);
 }
 
-void SiteMetrics::report(stats::Scrape& to) {
+void SiteMetrics::report(stats::MetricSink& to) {
   OriginStates others;
-  std::shared_ptr<SiteSeries> shared;
-  add_up([&](const Site& site, std::vector<TargetState>&& targets) {
+  std::shared_ptr<SiteMetricSeries> shared;
+  accumulate_all([&](const Site& site, std::vector<TargetState>&& targets) {
     if (site.series->is_shared()) {
       shared = site.series;
       for (const TargetState& target : targets) others.add(target);
       return;
     }
     site.series->report(to);
-    for (const TargetState& origin : site.rules ? RuleOutcomes::by_url(std::move(targets)) : targets) {
+    for (const TargetState& origin :
+         site.rules ? EffectiveSiteCache::merge_by_url(std::move(targets)) : targets) {
       OriginStates states;
       states.add(origin);
-      states.report(site.config.name, origin.url, *site.series->origin(origin.url), to);
+      states.report(site.config.name, origin.url, *site.series->origin_totals(origin.url), to);
     }
   });
   if (!shared) return;
-  const std::string other(SeriesBook::kOther);
+  const std::string other(SiteSeriesRegistry::kOther);
   shared->report(to);
-  others.report(other, other, *shared->origin(other), to);
+  others.report(other, other, *shared->origin_totals(other), to);
 }
 
 }  // namespace meridian::edge

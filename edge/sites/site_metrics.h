@@ -18,26 +18,27 @@ namespace meridian::edge {
 class SiteMetrics {
  public:
   // The sites in force from now on.
-  void use(std::shared_ptr<const SiteTable> table);
-  void report(stats::Scrape& to);
+  void set_site_table(std::shared_ptr<const SiteTable> table);
+  void report(stats::MetricSink& to);
 
  private:
   // A target as it was when its counts were last added to the totals of its series.
-  struct Seen {
+  struct TargetSnapshot {
     std::shared_ptr<const upstream::TargetCounters> counters;
     upstream::TargetCounts counts;
     std::uint64_t probes = 0, failed_probes = 0;
-    std::shared_ptr<SiteSeries> series;
+    std::shared_ptr<SiteMetricSeries> series;
     std::shared_ptr<OriginTotals> totals;
     std::uint64_t round = 0;
   };
   // Adds up what has been counted since the last call; `then` gets each site with its targets.
   template <class Then>
-  void add_up(const Then& then);
-  void take(const upstream::TargetState& target, const std::shared_ptr<SiteSeries>& series);
+  void accumulate_all(const Then& then);
+  void accumulate_target(const upstream::TargetState& target,
+                         const std::shared_ptr<SiteMetricSeries>& series);
 
   std::shared_ptr<const SiteTable> table_;
-  std::unordered_map<const upstream::TargetCounters*, Seen> seen_;
+  std::unordered_map<const upstream::TargetCounters*, TargetSnapshot> snapshots_;
   std::uint64_t round_ = 0;
 };
 

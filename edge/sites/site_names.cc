@@ -10,10 +10,10 @@ namespace meridian::edge {
 namespace {
 
 // Ten thousand sites have a line each.
-constexpr std::size_t kMostNamesFileBytes = 4 * 1024 * 1024;
+constexpr std::size_t kMaxNamesFileBytes = 4 * 1024 * 1024;
 
 // A host so that those below one domain stand together, once they are sorted: by the letters from its end on.
-std::string backwards(const config::HostPattern& host) {
+std::string reversed_host(const config::HostPattern& host) {
   std::string text(host.name.rbegin(), host.name.rend());
   if (host.kind == config::HostPattern::Kind::kWildcard) text.append(".*");
   if (host.kind == config::HostPattern::Kind::kAny) text.append("*");
@@ -24,7 +24,7 @@ std::string backwards(const config::HostPattern& host) {
 std::vector<std::string> hosts_of(const SiteTable& table) {
   std::vector<std::string> all;
   for (std::size_t i = 0; i < table.size(); ++i) {
-    for (const config::HostPattern& host : table.at(i).config.hosts) all.push_back(backwards(host));
+    for (const config::HostPattern& host : table.at(i).config.hosts) all.push_back(reversed_host(host));
   }
   std::sort(all.begin(), all.end());
   return all;
@@ -33,7 +33,7 @@ std::vector<std::string> hosts_of(const SiteTable& table) {
 // With those that a pattern would have, if no other site had them: one that was another site's for a while
 // may have come back to it.
 void append_host(const config::HostPattern& host, const std::vector<std::string>& all, std::string& to) {
-  const std::string own = backwards(host);
+  const std::string own = reversed_host(host);
   to.append(own).append(1, '\n');
   if (host.kind == config::HostPattern::Kind::kExact) return;
   const std::string_view below = std::string_view(own).substr(0, own.size() - 1);
@@ -47,47 +47,48 @@ std::uint64_t digest_of(const Site& site, const std::vector<std::string>& all_ho
   for (const config::HostPattern& host : site.config.hosts) append_host(host, all_hosts, text);
   text.append(site.uri_policy.sort_query ? "sort" : "").append(site.uri_policy.drop_query ? "drop" : "");
   for (const std::string& parameter : site.uri_policy.drop_parameters) text.append(1, '&').append(parameter);
-  if (site.rules) text += site.rules->key_digest();
+  if (site.rules) text += site.rules->cache_key_digest();
   return hash_bytes(text);
 }
 
 }  // namespace
 
-SiteNames::SiteNames(std::string file) : file_(std::move(file)) { read(); }
+KeySchemeHistory::KeySchemeHistory(std::string file) : file_(std::move(file)) { read(); }
 
-void SiteNames::read() {
+void KeySchemeHistory::read() {
   if (file_.empty()) return;
-  const auto text = read_private_file(file_, kMostNamesFileBytes);
+  const auto text = read_private_file(file_, kMaxNamesFileBytes);
   if (!text || !*text) return;
   std::istringstream lines(**text);
   std::uint32_t site = 0;
-  Name name;
-  while (lines >> site >> name.digest >> name.until) names_[site] = name;
+  KeyScheme name;
+  while (lines >> site >> name.digest >> name.until) schemes_[site] = name;
   if (lines.eof()) return;
-  names_.clear();
+  schemes_.clear();
 }
 
-std::vector<SiteMark> SiteNames::take(const SiteTable& table, std::uint64_t newest) {
+std::vector<SitePurgeCutoff> KeySchemeHistory::apply_site_table(const SiteTable& table,
+                                                                std::uint64_t newest) {
   const std::vector<std::string> all_hosts = hosts_of(table);
-  std::map<std::uint32_t, Name> names;
-  std::vector<SiteMark> marks;
+  std::map<std::uint32_t, KeyScheme> names;
+  std::vector<SitePurgeCutoff> marks;
   for (std::size_t i = 0; i < table.size(); ++i) {
     const Site& site = table.at(i);
-    const auto old = names_.find(site.id);
-    Name name{digest_of(site, all_hosts), newest};
-    if (old != names_.end() && old->second.digest == name.digest) name.until = old->second.until;
+    const auto old = schemes_.find(site.id);
+    KeyScheme name{digest_of(site, all_hosts), newest};
+    if (old != schemes_.end() && old->second.digest == name.digest) name.until = old->second.until;
     if (name.until != 0) marks.push_back({site.id, name.until});
     names.emplace(site.id, name);
   }
-  is_saved_ = is_saved_ && names == names_;
-  names_ = std::move(names);
+  is_saved_ = is_saved_ && names == schemes_;
+  schemes_ = std::move(names);
   return marks;
 }
 
-Result<void> SiteNames::save() {
+Result<void> KeySchemeHistory::save() {
   if (file_.empty() || is_saved_) return {};
   std::ostringstream text;
-  for (const auto& [site, name] : names_) text << site << ' ' << name.digest << ' ' << name.until << '\n';
+  for (const auto& [site, name] : schemes_) text << site << ' ' << name.digest << ' ' << name.until << '\n';
   auto written = write_private_file(file_, text.str());
   is_saved_ = written.has_value();
   return written;

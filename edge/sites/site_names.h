@@ -14,29 +14,29 @@ namespace meridian::edge {
 // How each site names stored responses (its hosts, its changes to queries), and the last purge before that
 // changed: URL and prefix purges up to that one may have used other names. Kept in a file, because the
 // journal and the SSD tier also outlive the process. On the main thread.
-class SiteNames {
+class KeySchemeHistory {
  public:
   // With an empty path nothing is saved. If the file is missing or cannot be read, the sites' earlier naming
   // is unknown.
-  explicit SiteNames(std::string file);
+  explicit KeySchemeHistory(std::string file);
 
   // Takes another table; `newest`: the last purge under the previous one. Returns for each site the last
   // purge, if any, that may have missed its stored responses: URL purges while the site named URLs
   // differently, and tag or site purges while a host belonged to another site or the site had another name.
-  std::vector<SiteMark> take(const SiteTable& table, std::uint64_t newest);
+  std::vector<SitePurgeCutoff> apply_site_table(const SiteTable& table, std::uint64_t newest);
   // Saves the names of the last table to the file.
   [[nodiscard]] Result<void> save();
 
  private:
-  struct Name {
+  struct KeyScheme {
     std::uint64_t digest = 0;
     std::uint64_t until = 0;
-    bool operator==(const Name&) const = default;
+    bool operator==(const KeyScheme&) const = default;
   };
   void read();
 
   const std::string file_;
-  std::map<std::uint32_t, Name> names_;  // by the site's id
+  std::map<std::uint32_t, KeyScheme> schemes_;  // by the site's id
   bool is_saved_ = false;
 };
 

@@ -25,22 +25,22 @@ std::optional<UrlParts> parts_of(std::string_view url) {
   const std::size_t host_begin = scheme + 3;
   const std::size_t path = std::min(url.find('/', host_begin), url.size());
   UrlParts parts{url.substr(0, scheme), url.substr(host_begin, path - host_begin), {}, url.substr(path)};
-  if (!http::host_of(parts.authority, parts.host)) return std::nullopt;
+  if (!http::extract_host(parts.authority, parts.host)) return std::nullopt;
   return parts;
 }
 
 }  // namespace
 
-std::string SiteRules::at_own_host(std::string_view url) const {
+std::string PurgeUrlMapper::canonical_host_url(std::string_view url) const {
   const std::optional<UrlParts> parts = parts_of(url);
-  std::string own = parts ? table_->region_hosts().own_authority(parts->authority) : std::string();
+  std::string own = parts ? table_->region_hosts().to_site_authority(parts->authority) : std::string();
   if (own.empty()) return own;
   std::string at_own(parts->scheme);
   at_own.append("://").append(own).append(parts->path);
   return at_own;
 }
 
-bool SiteRules::renames(std::string_view url, std::string& key) const {
+bool PurgeUrlMapper::rewrites_query(std::string_view url, std::string& key) const {
   if (url.find('?') == std::string_view::npos) return false;
   const std::optional<UrlParts> parts = parts_of(url);
   if (!parts) return false;
@@ -48,12 +48,12 @@ bool SiteRules::renames(std::string_view url, std::string& key) const {
   if (site >= SiteTable::kRegionHost) return false;
   http::TargetKey made;
   const auto key_by = [&](const http::UriPolicy& policy) {
-    return http::make_key(parts->scheme, parts->authority, parts->path, policy, made);
+    return http::make_cache_key(parts->scheme, parts->authority, parts->path, policy, made);
   };
   const Site& named = table_->at(site);
   http::UriPolicy policy = named.uri_policy;
   // Rules see the path in the form that keys have.
-  if (named.rules && named.rules->changes_queries() && key_by({}) == http::UriError::kNone)
+  if (named.rules && named.rules->has_query_rules() && key_by({}) == http::UriError::kNone)
     policy = uri_policy_of(named, made.path().substr(0, made.path().find('?')));
   if (!changes_queries(policy)) return false;
   const http::UriError error = key_by(policy);

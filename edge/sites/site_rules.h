@@ -10,11 +10,11 @@
 namespace meridian::edge {
 
 // Turns the URLs that purges name into cache keys, by the rules of the sites of a configuration. Immutable.
-class SiteRules final : public UrlRules {
+class PurgeUrlMapper final : public CacheKeyRules {
  public:
-  explicit SiteRules(std::shared_ptr<const SiteTable> table) : table_(std::move(table)) {}
-  bool renames(std::string_view url, std::string& key) const override;
-  std::string at_own_host(std::string_view url) const override;
+  explicit PurgeUrlMapper(std::shared_ptr<const SiteTable> table) : table_(std::move(table)) {}
+  bool rewrites_query(std::string_view url, std::string& key) const override;
+  std::string canonical_host_url(std::string_view url) const override;
 
  private:
   const std::shared_ptr<const SiteTable> table_;

@@ -11,12 +11,12 @@ namespace {
 
 template <class L>
 std::string_view text_of(std::size_t value) {
-  return stats::label_row(stats::LabelTraits<L>::kSet).values[value];
+  return stats::label_set_definition(stats::LabelTraits<L>::kSet).values[value];
 }
 
 template <class Label, class Buckets, std::size_t N>
-void report(stats::Sourced metric, std::string_view site,
-            const std::array<stats::HistogramSums<Buckets>, N>& sums, stats::Scrape& to) {
+void report(stats::SourcedMetric metric, std::string_view site,
+            const std::array<stats::HistogramTotals<Buckets>, N>& sums, stats::MetricSink& to) {
   for (std::size_t i = 0; i < N; ++i) {
     if (sums[i].count() != 0)
       to.set_histogram(metric, sums[i].counts, sums[i].sum, {site, text_of<Label>(i)});
@@ -25,13 +25,13 @@ void report(stats::Sourced metric, std::string_view site,
 
 }  // namespace
 
-SiteCells& SiteSeries::cells_of(const EventLoop& loop) {
+SiteCounters& SiteMetricSeries::counters_for(const EventLoop& loop) {
   const MutexLock lock(mutex_);
   return cells_[&loop];
 }
 
-SiteSums SiteSeries::sums() const {
-  SiteSums sums;
+SiteCounterTotals SiteMetricSeries::sum_counters() const {
+  SiteCounterTotals sums;
   const MutexLock lock(mutex_);
   for (const auto& [loop, cells] : cells_) {
     for (std::size_t i = 0; i < sums.requests.size(); ++i) sums.requests[i] += cells.requests[i].read();
@@ -43,10 +43,10 @@ SiteSums SiteSeries::sums() const {
   return sums;
 }
 
-SiteErrors SiteSeries::errors() const {
+SiteErrorCounts SiteMetricSeries::error_counts() const {
   using stats::CacheResult;
   constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;
-  SiteErrors sums;
+  SiteErrorCounts sums;
   const MutexLock lock(mutex_);
   for (const auto& [loop, cells] : cells_) {
     for (std::size_t i = 0; i < cells.requests.size(); ++i) {
@@ -65,30 +65,31 @@ SiteErrors SiteSeries::errors() const {
   return sums;
 }
 
-void SiteSeries::report(stats::Scrape& to) const {
-  const SiteSums sums = this->sums();
+void SiteMetricSeries::report(stats::MetricSink& to) const {
+  const SiteCounterTotals sums = this->sum_counters();
   constexpr std::size_t kStatuses = stats::LabelTraits<stats::StatusClass>::kCount;
   for (std::size_t i = 0; i < sums.requests.size(); ++i) {
     if (sums.requests[i] == 0) continue;
-    to.set(stats::Sourced::kSiteRequests, static_cast<double>(sums.requests[i]),
+    to.set(stats::SourcedMetric::kSiteRequests, static_cast<double>(sums.requests[i]),
            {name_, text_of<stats::CacheResult>(i / kStatuses), text_of<stats::StatusClass>(i % kStatuses)});
   }
   if (sums.sent_bytes != 0)
-    to.set(stats::Sourced::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
-  edge::report<stats::AnsweredFrom>(stats::Sourced::kSiteFirstByte, name_, sums.first_byte, to);
-  edge::report<stats::OriginPhase>(stats::Sourced::kOriginPhases, name_, sums.phases, to);
+    to.set(stats::SourcedMetric::kSiteBytesOut, static_cast<double>(sums.sent_bytes), {name_});
+  edge::report<stats::AnsweredFrom>(stats::SourcedMetric::kSiteFirstByte, name_, sums.first_byte, to);
+  edge::report<stats::OriginPhase>(stats::SourcedMetric::kOriginPhases, name_, sums.phases, to);
 }
 
-const std::shared_ptr<OriginTotals>& SiteSeries::origin(const std::string& target) {
-  if (origins_.size() >= kMostOrigins && !origins_.contains(target))
+const std::shared_ptr<OriginTotals>& SiteMetricSeries::origin_totals(const std::string& target) {
+  if (origins_.size() >= kMaxOrigins && !origins_.contains(target))
     std::erase_if(origins_, [](const auto& each) { return each.second.use_count() == 1; });
   std::shared_ptr<OriginTotals>& totals = origins_[target];
   if (!totals) totals = std::make_shared<OriginTotals>();
   return totals;
 }
 
-std::vector<std::shared_ptr<SiteSeries>> SeriesBook::assign(const config::EdgeConfig& config) {
-  std::vector<std::shared_ptr<SiteSeries>> series;
+std::vector<std::shared_ptr<SiteMetricSeries>> SiteSeriesRegistry::assign_series(
+    const config::EdgeConfig& config) {
+  std::vector<std::shared_ptr<SiteMetricSeries>> series;
   series.reserve(config.sites.size());
   for (const config::SiteConfig& site : config.sites) {
     const bool has_own = site.own_metrics || series.size() < config.metrics.sites;
@@ -96,22 +97,22 @@ std::vector<std::shared_ptr<SiteSeries>> SeriesBook::assign(const config::EdgeCo
       series.push_back(other_);
       continue;
     }
-    std::shared_ptr<SiteSeries>& own = own_[site.name];
-    if (!own) own = std::make_shared<SiteSeries>(site.name, false);
+    std::shared_ptr<SiteMetricSeries>& own = own_[site.name];
+    if (!own) own = std::make_shared<SiteMetricSeries>(site.name, false);
     series.push_back(own);
   }
   {
-    const std::set<std::shared_ptr<const SiteSeries>> each_once(series.begin(), series.end());
+    const std::set<std::shared_ptr<const SiteMetricSeries>> each_once(series.begin(), series.end());
     const MutexLock lock(mutex_);
     current_.assign(each_once.begin(), each_once.end());
   }
   const auto is_gone = [](const auto& each) { return each.second.use_count() == 1; };
-  if (static_cast<std::size_t>(std::count_if(own_.begin(), own_.end(), is_gone)) > kMostGone)
+  if (static_cast<std::size_t>(std::count_if(own_.begin(), own_.end(), is_gone)) > kMaxRemovedSeries)
     std::erase_if(own_, is_gone);
   return series;
 }
 
-std::vector<std::shared_ptr<const SiteSeries>> SeriesBook::current() const {
+std::vector<std::shared_ptr<const SiteMetricSeries>> SiteSeriesRegistry::current_series() const {
   const MutexLock lock(mutex_);
   return current_;
 }

@@ -22,36 +22,36 @@
 namespace meridian::edge {
 
 // The counters of one loop for a series. Only that loop writes; any thread reads.
-struct alignas(64) SiteCells {
+struct alignas(64) SiteCounters {
   using Requests = stats::Labels<stats::CacheResult, stats::StatusClass>;
-  std::array<stats::Cell, Requests::kCells> requests;
-  stats::Cell sent_bytes;
+  std::array<stats::CounterCell, Requests::kCells> requests;
+  stats::CounterCell sent_bytes;
   // Answers of 400 and above, by whose fault they were.
-  std::array<stats::Cell, stats::LabelTraits<stats::Side>::kCount> errors;
+  std::array<stats::CounterCell, stats::LabelTraits<stats::Side>::kCount> errors;
   std::array<stats::HistogramCells<stats::buckets::kSiteDuration>,
              stats::LabelTraits<stats::AnsweredFrom>::kCount>
       first_byte;
-  upstream::PhaseCells phases;
-  stats::Cell abandoned;  // requests whose clients gave up after a long wait for the response
+  upstream::PhaseHistograms phases;
+  stats::CounterCell abandoned;  // requests whose clients gave up after a long wait for the response
   std::atomic<std::uint64_t> last_failed{0};  // config::site_token() of the site that has failed last
 };
 
 // The counts that show whether a site fails.
-struct SiteErrors {
+struct SiteErrorCounts {
   std::uint64_t errors = 0;                // 5xx responses and abandoned requests
   std::uint64_t uncached = 0;              // those, and all other responses that came from an origin
   std::vector<std::uint64_t> last_failed;  // of each loop that has had one
 };
 
 // The sums of all loops.
-struct SiteSums {
-  std::array<std::uint64_t, SiteCells::Requests::kCells> requests{};
+struct SiteCounterTotals {
+  std::array<std::uint64_t, SiteCounters::Requests::kCells> requests{};
   std::uint64_t sent_bytes = 0;
   std::array<std::uint64_t, stats::LabelTraits<stats::Side>::kCount> errors{};
-  std::array<stats::HistogramSums<stats::buckets::kSiteDuration>,
+  std::array<stats::HistogramTotals<stats::buckets::kSiteDuration>,
              stats::LabelTraits<stats::AnsweredFrom>::kCount>
       first_byte;
-  std::array<stats::HistogramSums<stats::buckets::kPhaseDuration>,
+  std::array<stats::HistogramTotals<stats::buckets::kPhaseDuration>,
              stats::LabelTraits<stats::OriginPhase>::kCount>
       phases;
 };
@@ -64,52 +64,54 @@ struct OriginTotals {
 };
 
 // The numbers that /metrics shows under one name of a site. All sites without metrics of their own share one.
-class SiteSeries {
+class SiteMetricSeries {
  public:
-  SiteSeries(std::string name, bool is_shared) : name_(std::move(name)), is_shared_(is_shared) {}
+  SiteMetricSeries(std::string name, bool is_shared) : name_(std::move(name)), is_shared_(is_shared) {}
 
   const std::string& name() const { return name_; }
   bool is_shared() const { return is_shared_; }
   // The same for each call of a loop. They live as long as the series.
-  SiteCells& cells_of(const EventLoop& loop) EXCLUDES(mutex_);
+  SiteCounters& counters_for(const EventLoop& loop) EXCLUDES(mutex_);
   // The sums of all loops' counters. Any thread.
-  SiteSums sums() const EXCLUDES(mutex_);
-  SiteErrors errors() const EXCLUDES(mutex_);
-  void report(stats::Scrape& to) const EXCLUDES(mutex_);
+  SiteCounterTotals sum_counters() const EXCLUDES(mutex_);
+  SiteErrorCounts error_counts() const EXCLUDES(mutex_);
+  void report(stats::MetricSink& to) const EXCLUDES(mutex_);
   // The totals of the origin that is shown as `target`. On the main thread.
-  const std::shared_ptr<OriginTotals>& origin(const std::string& target);
+  const std::shared_ptr<OriginTotals>& origin_totals(const std::string& target);
 
  private:
   // Totals of origins that are gone are kept until there are so many: an origin may come back.
-  static constexpr std::size_t kMostOrigins = 1024;
+  static constexpr std::size_t kMaxOrigins = 1024;
 
   const std::string name_;
   const bool is_shared_;
   std::unordered_map<std::string, std::shared_ptr<OriginTotals>> origins_;
   // Guards the map. Held while a loop looks its cells up, after a reload, and while a scrape adds them up.
   mutable Mutex mutex_;
-  std::map<const EventLoop*, SiteCells> cells_ GUARDED_BY(mutex_);
+  std::map<const EventLoop*, SiteCounters> cells_ GUARDED_BY(mutex_);
 };
 
 // Decides which sites have series of their own, and keeps the series over reloads, so that no counter goes
 // back. On the main thread, but for current().
-class SeriesBook {
+class SiteSeriesRegistry {
  public:
   static constexpr std::string_view kOther = "other";
   // For each site of the configuration, in its order.
-  std::vector<std::shared_ptr<SiteSeries>> assign(const config::EdgeConfig& config) EXCLUDES(mutex_);
+  std::vector<std::shared_ptr<SiteMetricSeries>> assign_series(const config::EdgeConfig& config)
+      EXCLUDES(mutex_);
   // The series that the sites of the last configuration have, each once. Any thread.
-  std::vector<std::shared_ptr<const SiteSeries>> current() const EXCLUDES(mutex_);
+  std::vector<std::shared_ptr<const SiteMetricSeries>> current_series() const EXCLUDES(mutex_);
 
  private:
   // Series of sites that are gone are kept until there are so many: a roll-back brings sites back.
-  static constexpr std::size_t kMostGone = 256;
+  static constexpr std::size_t kMaxRemovedSeries = 256;
 
-  const std::shared_ptr<SiteSeries> other_ = std::make_shared<SiteSeries>(std::string(kOther), true);
-  std::unordered_map<std::string, std::shared_ptr<SiteSeries>> own_;
+  const std::shared_ptr<SiteMetricSeries> other_ =
+      std::make_shared<SiteMetricSeries>(std::string(kOther), true);
+  std::unordered_map<std::string, std::shared_ptr<SiteMetricSeries>> own_;
   // Guards the list for other threads. Held while it is copied or replaced.
   mutable Mutex mutex_;
-  std::vector<std::shared_ptr<const SiteSeries>> current_ GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<const SiteMetricSeries>> current_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian::edge

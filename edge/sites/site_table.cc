@@ -21,7 +21,8 @@ std::string_view lower(std::string_view host, std::array<char, 256>& buffer) {
 }  // namespace
 
 Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfig& config,
-                                                         const SiteTable* previous, const TableParts& parts) {
+                                                         const SiteTable* previous,
+                                                         const SiteTableDependencies& parts) {
   auto table = std::make_shared<SiteTable>();
   table->config_ = config;
   std::vector<std::string> regions;
@@ -32,19 +33,19 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
                                parts.credentials, parts.lost);
   if (!peers) return Failure(std::move(peers.error()));
   table->peers_ = *std::move(peers);
-  std::shared_ptr<const AddressRules> reach;
-  if (config.has_foreign_sites) reach = config::origin_rules(config);
-  table->outcomes_ =
-      std::make_unique<RuleOutcomes>(reach, previous ? previous->outcomes_.get() : nullptr, parts.health);
+  std::shared_ptr<const OutboundAddressRules> reach;
+  if (config.has_fleet_sites) reach = config::origin_address_rules(config);
+  table->effective_sites_ = std::make_unique<EffectiveSiteCache>(
+      reach, previous ? previous->effective_sites_.get() : nullptr, parts.health);
   std::vector<std::unique_ptr<Site>> sites;
   sites.reserve(config.sites.size());
-  KeyBook own_keys;
+  KeySourceRegistry own_keys;
   for (const config::SiteConfig& site_config : config.sites) {
-    auto made = make_site(site_config, reach, table->outcomes_->files());
+    auto made = make_site(site_config, reach, table->effective_sites_->files());
     if (!made) return Failure(made.error());
     std::unique_ptr<Site> site = *std::move(made);
     for (std::size_t i = 0; previous != nullptr && i < previous->size() && !site->origins; ++i) {
-      if (same_origins(previous->at(i).origin_options, site->origin_options))
+      if (same_origin_options(previous->at(i).origin_options, site->origin_options))
         site->origins = previous->at(i).origins;
     }
     if (!site->origins) {
@@ -52,22 +53,23 @@ Result<std::shared_ptr<const SiteTable>> SiteTable::make(const config::EdgeConfi
       if (!group) return Failure(group.error());
       site->origins = *std::move(group);
     }
-    site->budget_share = budget_share(config, site_config);
+    site->budget_share = origin_budget_share(config, site_config);
     if (!site_config.rules.empty()) {
       site->rules = std::make_shared<const RuleSet>(std::move(site->config.rules));
       site->config.rules.clear();
-      if (auto checked = table->outcomes_->prepare(*site); !checked) return Failure(checked.error());
+      if (auto checked = table->effective_sites_->preload_rules(*site); !checked)
+        return Failure(checked.error());
     }
-    auto access =
-        SiteAccess::make(site->config, site->rules, reach, parts.keys == nullptr ? own_keys : *parts.keys);
+    auto access = SiteAccessPolicy::make(site->config, site->rules, reach,
+                                         parts.keys == nullptr ? own_keys : *parts.keys);
     if (!access) return Failure(access.error());
     site->access = *std::move(access);
     sites.push_back(std::move(site));
   }
   // What the table before shares with this one changes only now that nothing can be refused.
-  SeriesBook own_book;
-  std::vector<std::shared_ptr<SiteSeries>> series =
-      (parts.series == nullptr ? own_book : *parts.series).assign(config);
+  SiteSeriesRegistry own_book;
+  std::vector<std::shared_ptr<SiteMetricSeries>> series =
+      (parts.series == nullptr ? own_book : *parts.series).assign_series(config);
   for (std::size_t i = 0; i < sites.size(); ++i) {
     sites[i]->series = std::move(series[i]);
     upstream::set_budget_share(*sites[i]->origins, sites[i]->budget_share);

@@ -52,78 +52,80 @@ http::FieldNames hidden_fields(const config::SiteConfig& site) {
 
 }  // namespace
 
-void CurrentSites::use(std::shared_ptr<const SiteTable> table) {
+void CurrentSites::set_site_table(std::shared_ptr<const SiteTable> table) {
   auto view = std::make_shared<SiteView>();
   view->table = std::move(table);
   view->limits = config::server_limits(view->table->config().limits);
   if (view->table->peers()) {
-    view->peers = std::make_shared<PeerView>(loop_, resolver_, view->table->peers(),
-                                             view_ ? view_->peers.get() : nullptr);
+    view->peers = std::make_shared<WorkerPeers>(loop_, resolver_, view->table->peers(),
+                                                view_ ? view_->peers.get() : nullptr);
   }
   for (std::size_t i = 0; i < view->table->size(); ++i)
-    view->sites.push_back(use_site(view->table->share(i), *view));
-  view->outcomes.resize(view->table->size());
+    view->sites.push_back(make_worker_site(view->table->shared_site(i), *view));
+  view->rule_variants.resize(view->table->size());
   view_ = std::move(view);
   last_authority_.clear();
   last_site_ = SiteTable::kNone;
 }
 
-std::unique_ptr<const SiteUse> CurrentSites::use_site(std::shared_ptr<const Site> site,
-                                                      SiteView& view) const {
-  std::shared_ptr<upstream::Group>& group = view.groups[site->origins.get()];
+std::unique_ptr<const WorkerSite> CurrentSites::make_worker_site(std::shared_ptr<const Site> site,
+                                                                 SiteView& view) const {
+  std::shared_ptr<upstream::UpstreamGroup>& group = view.groups[site->origins.get()];
   // Pools of origins that did not change are kept.
   if (const auto before = view_ ? view_->groups.find(site->origins.get()) : view.groups.end();
       !group && view_ && before != view_->groups.end())
     group = before->second;
-  if (!group) group = upstream::Group::create(loop_, resolver_, site->origins);
-  auto use = std::make_unique<SiteUse>();
-  use->cells = &site->series->cells_of(loop_);
-  group->count_phases({site->series, &use->cells->phases});
+  if (!group) group = upstream::UpstreamGroup::create(loop_, resolver_, site->origins);
+  auto use = std::make_unique<WorkerSite>();
+  use->counters = &site->series->counters_for(loop_);
+  group->set_phase_histograms({site->series, &use->counters->phases});
   use->group = group;
   use->uri_policy = site->uri_policy;
   use->store_policy = store_policy(site->config.cache);
   use->vary_policy = vary_policy(*site);
   use->hidden_fields = hidden_fields(site->config);
-  if (view.peers) use->shield = view.table->peers()->shield_of(site->config);
+  if (view.peers) use->shield = view.table->peers()->shield_ring(site->config);
   use->site = std::move(site);
   return use;
 }
 
-Result<std::size_t> CurrentSites::find_outcome(SiteView& view, std::size_t site,
-                                               const RuleSet::Match& match) {
+Result<std::size_t> CurrentSites::find_effective_site(SiteView& view, std::size_t site,
+                                                      const RuleSet::Match& match) {
   const bool is_plain = !match.is_selective && match.added_limits.empty();
   if (match.rules.empty() && is_plain) return site;
   const bool is_one = match.rules.size() == 1 && is_plain;
-  if (const std::size_t found = is_one ? known_outcome(view, site, match) : 0; found != 0) return found;
-  SiteView::Outcomes& known = view.outcomes[site];
+  if (const std::size_t found = is_one ? cached_effective_site(view, site, match) : 0; found != 0)
+    return found;
+  SiteView::RuleVariantIndex& known = view.rule_variants[site];
   std::string name;
   if (!is_one) {
     for (const std::uint32_t rule : match.rules) name.append(std::to_string(rule)) += ' ';
     if (match.is_selective) name += '+';
     for (const std::uint32_t rule : match.added_limits) name.append(std::to_string(rule)) += 'L';
-    if (const auto found = known.of_more.find(name); found != known.of_more.end()) return found->second;
+    if (const auto found = known.by_rule_combination.find(name); found != known.by_rule_combination.end())
+      return found->second;
   }
-  auto made = view.table->outcomes().make(*view.sites[site]->site, match);
+  auto made = view.table->effective_sites().get_or_build(*view.sites[site]->site, match);
   if (!made) return Failure(made.error());
   const std::size_t index = view.sites.size();
-  view.sites.push_back(use_site(*std::move(made), view));
+  view.sites.push_back(make_worker_site(*std::move(made), view));
   if (is_one) {
-    known.of_one.resize(view.sites[site]->site->rules->size());
-    known.of_one[match.rules[0]] = static_cast<std::uint32_t>(index);
+    known.by_single_rule.resize(view.sites[site]->site->rules->size());
+    known.by_single_rule[match.rules[0]] = static_cast<std::uint32_t>(index);
   } else {
-    known.of_more.emplace(std::move(name), index);
+    known.by_rule_combination.emplace(std::move(name), index);
   }
-  if (index >= view.table->size() + kMostOutcomes && &view == view_.get()) use(view.table);
+  if (index >= view.table->size() + kMaxRuleVariants && &view == view_.get()) set_site_table(view.table);
   return index;
 }
 
 // By the same normal form that the key has: else one site's answers could be stored under another's keys.
 std::size_t CurrentSites::find(std::string_view authority, const SiteView& view) {
   const bool is_in_force = &view == view_.get();
-  if (is_in_force && http::same_text(authority, last_authority_) && last_site_ != SiteTable::kNone)
+  if (is_in_force && http::fast_equals(authority, last_authority_) && last_site_ != SiteTable::kNone)
     return last_site_;
   const std::size_t site =
-      http::host_of(authority, last_host_) ? view.table->find(last_host_) : SiteTable::kNone;
+      http::extract_host(authority, last_host_) ? view.table->find(last_host_) : SiteTable::kNone;
   if (is_in_force) {
     last_site_ = site;
     last_authority_.assign(authority);

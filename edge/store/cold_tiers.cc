@@ -10,7 +10,7 @@
 
 namespace meridian::edge {
 
-std::optional<SliceForSsd> slice_missing_on(const SsdTier& ssd, const Object& slice) {
+std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Object& slice) {
   SliceKey key;
   std::uint64_t length = 0;
   const std::string_view head = slice.head();
@@ -64,7 +64,7 @@ void ColdTiers::remove_from_ssd(std::uint64_t hash) {
   if (ssd() == nullptr) {
     MutexLock lock(missed_mutex_);
     if (ssd() == nullptr) {
-      if (missed_.size() < kMostMissed) {
+      if (missed_.size() < kMaxMissedRemovals) {
         missed_.push_back(hash);
       } else {
         missed_too_many_ = true;
@@ -75,14 +75,14 @@ void ColdTiers::remove_from_ssd(std::uint64_t hash) {
   if (ssd()->may_have(hash)) ssd()->remove(hash);
 }
 
-void ColdTiers::take_evicted(const RamTier& ram, const RamTier::Evicted& evicted) {
+void ColdTiers::on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evicted) {
   SsdTier* const ssd = this->ssd();
   const Object& object = *evicted.object;
   // A marker lives for seconds.
   if (ssd == nullptr || is_hit_for_miss(object.meta())) return;
-  if (object.is_hot_copy() || is_dead(object)) return;
+  if (object.is_hot_copy() || is_hard_purged(object)) return;
   if (is_slice(object.meta())) {
-    const auto slice = slice_missing_on(*ssd, object);
+    const auto slice = prepare_slice_for_ssd(*ssd, object);
     if (slice) ssd->offer_chunks(slice->large, slice->begin, slice->body, object.key_hash(), evicted.reused);
     return;
   }
@@ -90,23 +90,23 @@ void ColdTiers::take_evicted(const RamTier& ram, const RamTier::Evicted& evicted
   if (object.detached_body() != nullptr) return;
   // It came from there, and is there still.
   if (object.has_cold_copy() && ssd->may_have(object.key_hash())) return;
-  SsdTier::Offer offer;
+  SsdTier::PutOptions offer;
   offer.reused = evicted.reused;
-  const std::uint64_t primary = primary_hash_of(object.key());
+  const std::uint64_t primary = primary_key_hash(object.key());
   const std::int64_t time_s = object.meta().response_time_s;
   // It was invalidated, or what RAM has of its key by now is newer.
-  const auto is_overtaken = [&] {
-    return removals_.covers(primary, time_s, false) || is_dead(object) ||
+  const auto is_superseded = [&] {
+    return removals_.was_removed_since(primary, time_s, false) || is_hard_purged(object) ||
            ram.has(object.key_hash(), object.key());
   };
-  offer.still_valid = [&] { return !is_overtaken(); };
+  offer.still_valid = [&] { return !is_superseded(); };
   // Either may happen between the two. Who invalidates notes it before he looks at SSD, and who stores into
   // RAM looks at SSD afterwards; this is the other way round, so one of them sees what the other has done.
-  if (ssd->put(evicted.object, offer) && is_overtaken()) ssd->remove(object.key());
+  if (ssd->put(evicted.object, offer) && is_superseded()) ssd->remove(object.key());
 }
 
-bool ColdTiers::is_dead(const Object& object) const {
-  return purges_ != nullptr && judge(*purges_, object).verdict == Judgement::kDead;
+bool ColdTiers::is_hard_purged(const Object& object) const {
+  return purges_ != nullptr && check_purges(*purges_, object).status == PurgeStatus::kHardPurged;
 }
 
 }  // namespace meridian::edge

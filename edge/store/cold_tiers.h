@@ -20,12 +20,12 @@ namespace meridian::edge {
 
 // A slice from RAM in the form that SSD stores: as chunks of the same fill that its head belongs to.
 struct SliceForSsd {
-  SsdLarge large;
+  SsdChunkedObject large;
   std::uint64_t begin = 0;
-  std::vector<Slice> body;
+  std::vector<SharedBytes> body;
 };
 // Empty: SSD has all of it, or does not have the head, without which nobody would find the slice.
-std::optional<SliceForSsd> slice_missing_on(const SsdTier& ssd, const Object& slice);
+std::optional<SliceForSsd> prepare_slice_for_ssd(const SsdTier& ssd, const Object& slice);
 
 // The tiers behind RAM (SSD, memcached), shared by all workers. Either may be missing. SSD may be added
 // later, when another process has released its file or the disk works again. Any thread.
@@ -37,7 +37,7 @@ class ColdTiers {
     memcached_ = std::move(pool);
   }
   // The index by which everything that is kept is judged. To be set before anything is stored.
-  void use_purges(PurgeIndex& purges) { purges_ = &purges; }
+  void set_purge_index(PurgeIndex& purges) { purges_ = &purges; }
   PurgeIndex* purges() const { return purges_; }
   // Notes that the configuration has an SSD tier, which is not open yet. Call this before the workers run.
   void expect_ssd() { expects_ssd_ = true; }
@@ -49,7 +49,7 @@ class ColdTiers {
   SsdTier* ssd() const { return ssd_.load(std::memory_order_acquire); }
   memcached::ServerPool* memcached() const { return memcached_.get(); }
   // Only with memcached servers.
-  memcached::HotObjects& hot() { return *hot_; }
+  memcached::HotObjectTracker& hot_objects() { return *hot_; }
   RecentRemovals& removals() { return removals_; }
   RemovalFeed& removal_feed() { return removal_feed_; }
 
@@ -58,25 +58,25 @@ class ColdTiers {
   void remove_from_ssd(std::uint64_t hash) EXCLUDES(missed_mutex_);
   // The same for a key that this process has changed, so that another process which uses the tier is notified
   // too. `hash` is hash_of_key(key).
-  void outdate_on_ssd(std::uint64_t hash, std::string_view key) EXCLUDES(missed_mutex_) {
+  void invalidate_on_ssd(std::uint64_t hash, std::string_view key) EXCLUDES(missed_mutex_) {
     removal_feed_.add(key);
     remove_from_ssd(hash);
   }
 
   // Whether a hard purge applies to the object.
-  bool is_dead(const Object& object) const;
+  bool is_hard_purged(const Object& object) const;
 
   // Takes an object that RAM has evicted; see RamTier::Options::on_evict.
-  void take_evicted(const RamTier& ram, const RamTier::Evicted& evicted);
+  void on_ram_eviction(const RamTier& ram, const RamTier::Evicted& evicted);
 
   // Each missed removal takes 8 bytes.
-  static constexpr std::size_t kMostMissed = 1 << 20;
+  static constexpr std::size_t kMaxMissedRemovals = 1 << 20;
 
  private:
   std::unique_ptr<SsdTier> owned_ssd_;
   std::atomic<SsdTier*> ssd_{nullptr};
   std::unique_ptr<memcached::ServerPool> memcached_;
-  std::optional<memcached::HotObjects> hot_;
+  std::optional<memcached::HotObjectTracker> hot_;
   RecentRemovals removals_;
   RemovalFeed removal_feed_;
   PurgeIndex* purges_ = nullptr;

@@ -12,7 +12,7 @@ namespace meridian::edge {
 namespace {
 
 // Steps of a walk in one turn: about a millisecond of the main thread.
-constexpr int kStepsInTurn = 256;
+constexpr int kStepsPerIteration = 256;
 constexpr std::int64_t kWatchMs = 500;
 // Many edges ask when a drain begins.
 constexpr std::int64_t kKeepMs = 10'000;
@@ -33,12 +33,12 @@ bool add_fields(std::string_view lines, wire::HotObject& to) {
     fields.add(name, value);
     to.fields.emplace_back(name, value);
   }
-  return !http::may_be_personal(fields, {}) && !http::has_token(fields);
+  return !http::may_be_personal(fields, {}) && !http::has_token_header(fields);
 }
 
 }  // namespace
 
-std::optional<wire::HotObject> hot_object_of(const Object& object) {
+std::optional<wire::HotObject> to_hot_object(const Object& object) {
   const ObjectMeta& meta = object.meta();
   if (is_slice(meta) || is_marker(meta) || (meta.flags & http::kStoredPartial) != 0 ||
       object.detached_body() != nullptr)
@@ -54,85 +54,85 @@ std::optional<wire::HotObject> hot_object_of(const Object& object) {
   if (!is_spelled) return to;
   const std::size_t path = to.url.find('/', to.url.find("://") + 3);
   to.url.resize(std::min(path, to.url.size()));
-  to.url += http::spelling_of(key.substr(0, entry_end));
+  to.url += http::original_target_of(key.substr(0, entry_end));
   return to;
 }
 
-HotList::HotList(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites)
+HotObjectLister::HotObjectLister(EventLoop& loop, RamTier& ram, PurgeIndex& purges, SecretSites secret_sites)
     : loop_(loop),
       ram_(ram),
       purges_(purges),
       find_secret_sites_(std::move(secret_sites)),
-      timer_(loop, [this] { on_turn(); }) {}
+      timer_(loop, [this] { on_timer(); }) {}
 
-HotList::~HotList() { *self_ = nullptr; }
+HotObjectLister::~HotObjectLister() { *self_ = nullptr; }
 
-void HotList::ask(EventLoop& loop, Done done) {
+void HotObjectLister::request_list(EventLoop& loop, Done done) {
   loop_.post([self = self_, &loop, done = std::move(done)]() mutable {
-    if (*self != nullptr) (*self)->take({loop, std::move(done)});
+    if (*self != nullptr) (*self)->handle_request({loop, std::move(done)});
   });
 }
 
-void HotList::take(Asker asker) {
+void HotObjectLister::handle_request(Requester requester) {
   if (last_ != nullptr && loop_.now_ms() - last_ms_ < kKeepMs)
-    return asker.loop.post([done = std::move(asker.done), text = last_] { done(text); });
-  askers_.push_back(std::move(asker));
+    return requester.loop.post([done = std::move(requester.done), text = last_] { done(text); });
+  requesters_.push_back(std::move(requester));
   if (phase_ != Phase::kIdle) return;
   secret_sites_ = find_secret_sites_();
   frequency_ = EvictionPolicy::kMaxFrequency;
-  phase_ = ram_.stats().objects > kMostObjects ? Phase::kLower : Phase::kCollect;
+  phase_ = ram_.stats().objects > kMaxObjects ? Phase::kLower : Phase::kCollect;
   timer_.arm(0);
 }
 
-void HotList::on_turn() {
+void HotObjectLister::on_timer() {
   if (phase_ == Phase::kWatch) phase_ = Phase::kCollect;
   if (phase_ == Phase::kCollect) return collect();
-  for (int i = 0; i < kStepsInTurn; ++i) {
-    if (ram_.lower_highest(place_)) continue;
+  for (int i = 0; i < kStepsPerIteration; ++i) {
+    if (ram_.decay_saturated_counts(scan_cursor_)) continue;
     phase_ = Phase::kWatch;
     return timer_.arm(kWatchMs);
   }
   timer_.arm(0);
 }
 
-void HotList::collect() {
-  for (int i = 0; i < kStepsInTurn; ++i) {
+void HotObjectLister::collect() {
+  for (int i = 0; i < kStepsPerIteration; ++i) {
     batch_.clear();
-    if (!ram_.walk(place_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
-    for (const Ref<const Object>& object : batch_) look_at(*object);
-    if (frequency_ < 0 || count_ == kMostObjects) return finish();
+    if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
+    for (const Ref<const Object>& object : batch_) add_if_eligible(*object);
+    if (frequency_ < 0 || count_ == kMaxObjects) return finish();
   }
   timer_.arm(0);
 }
 
-void HotList::look_at(const Object& object) {
+void HotObjectLister::add_if_eligible(const Object& object) {
   // Hot copies are on the list of the edge that owns them.
-  if (count_ == kMostObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
-  const Judged judged = judge(purges_, object);
-  if (!judged.alive() ||
-      !is_worth_copying(object.meta(), judged, loop_.wall_ms() / 1000, CopyTime::kBackground, false))
+  if (count_ == kMaxObjects || object.is_hot_copy() || secret_sites_.contains(object.meta().site)) return;
+  const PurgeCheckResult judged = check_purges(purges_, object);
+  if (!judged.is_unpurged() ||
+      !is_worth_copying(object.meta(), judged, loop_.wall_ms() / 1000, CopyPhase::kBackground, false))
     return;
-  const std::optional<wire::HotObject> hot = hot_object_of(object);
+  const std::optional<wire::HotObject> hot = to_hot_object(object);
   if (!hot) return;
   const std::size_t before = text_.size();
-  if (!append_line(*hot, text_)) return;
-  if (text_.size() > wire::HotObject::kMostAnswerBytes) {
+  if (!append_hot_object_line(*hot, text_)) return;
+  if (text_.size() > wire::HotObject::kMaxAnswerBytes) {
     text_.resize(before);
-    count_ = kMostObjects;
+    count_ = kMaxObjects;
   } else {
     ++count_;
   }
 }
 
-void HotList::finish() {
+void HotObjectLister::finish() {
   phase_ = Phase::kIdle;
-  place_ = {};
+  scan_cursor_ = {};
   batch_.clear();
   count_ = 0;
   last_ = std::make_shared<const std::string>(std::exchange(text_, {}));
   last_ms_ = loop_.now_ms();
-  for (Asker& asker : std::exchange(askers_, {}))
-    asker.loop.post([done = std::move(asker.done), text = last_] { done(text); });
+  for (Requester& requester : std::exchange(requesters_, {}))
+    requester.loop.post([done = std::move(requester.done), text = last_] { done(text); });
 }
 
 }  // namespace meridian::edge

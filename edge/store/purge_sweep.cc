@@ -20,13 +20,13 @@ constexpr std::int64_t kSweepAgainMs = 60'000;
 }  // namespace
 
 PurgeSweep::PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
-                       AskRunning ask_running)
+                       QueryOldestFetch query_oldest_fetch)
     : loop_(loop),
       ram_(ram),
       cold_(cold),
       purges_(purges),
       options_(options),
-      ask_running_(std::move(ask_running)),
+      query_oldest_fetch_(std::move(query_oldest_fetch)),
       timer_(loop, [this] { tick(); }) {
   timer_.arm(kIdleMs);
 }
@@ -35,59 +35,59 @@ PurgeSweep::~PurgeSweep() { *self_ = nullptr; }
 
 void PurgeSweep::tick() {
   const bool has_new = purges_.newest_purge() > std::max(walked_seq_, purges_.floor());
-  const bool has_old = purges_.records() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
-  if (!walking_ && !asking_ && (has_new || has_old)) begin();
-  if (walking_) look();
+  const bool has_old = purges_.record_count() > 0 && loop_.now_ms() - walked_ms_ >= kSweepAgainMs;
+  if (!walking_ && !query_pending_ && (has_new || has_old)) begin_scan();
+  if (walking_) scan_batch();
   timer_.arm(walking_ ? kTickMs : kIdleMs);
 }
 
 // What comes later than this is asked of an origin, or vouched for, by who has applied as much.
-void PurgeSweep::begin() {
+void PurgeSweep::begin_scan() {
   walked_seq_ = purges_.newest_purge();
-  least_ = std::min(purges_.applied_seq(), least_of_ssd());
-  asking_ = true;
-  ask_running_([this, self = self_](std::uint64_t running) {
+  min_fill_seq_ = std::min(purges_.applied_seq(), min_ssd_fill_seq());
+  query_pending_ = true;
+  query_oldest_fetch_([this, self = self_](std::uint64_t running) {
     if (*self == nullptr) return;
-    least_ = std::min(least_, running);
-    asking_ = false;
+    min_fill_seq_ = std::min(min_fill_seq_, running);
+    query_pending_ = false;
     walking_ = true;
     timer_.arm(0);
   });
 }
 
-void PurgeSweep::look() {
+void PurgeSweep::scan_batch() {
   const std::uint64_t most = std::max<std::uint64_t>(options_.objects_per_s / kTicksPerS, 1);
   for (std::uint64_t looked = 0; looked < most && walking_;) {
     batch_.clear();
-    walking_ = ram_.walk(place_, batch_);
+    walking_ = ram_.scan_step(scan_cursor_, batch_);
     looked += batch_.size() + 1;
-    for (const Ref<const Object>& object : batch_) look_at(*object);
+    for (const Ref<const Object>& object : batch_) check_object(*object);
   }
   batch_.clear();
-  if (!walking_) end();
+  if (!walking_) end_scan();
 }
 
-void PurgeSweep::look_at(const Object& object) {
-  const Judged judged = judge(purges_, object);
-  if (judged.verdict == Judgement::kDead) return drop_dead(ram_, &cold_, purges_, object, judged);
+void PurgeSweep::check_object(const Object& object) {
+  const PurgeCheckResult judged = check_purges(purges_, object);
+  if (judged.status == PurgeStatus::kHardPurged) return remove_purged(ram_, &cold_, purges_, object, judged);
   // Slices and forms are judged by their response, and a list of variants holds no answer.
   if (is_slice(object.meta()) || is_marker(object.meta())) return;
   std::uint64_t seq = object.meta().fill_seq;
-  if (seq < least_) seq = std::max(seq, edge_fields(object).vouched_seq);
-  least_ = std::min(least_, seq);
+  if (seq < min_fill_seq_) seq = std::max(seq, parse_edge_only_fields(object).vouched_seq);
+  min_fill_seq_ = std::min(min_fill_seq_, seq);
 }
 
 // What was on its way from SSD to memory, or back, was seen at one end or at the other.
-void PurgeSweep::end() {
-  ++walks_;
+void PurgeSweep::end_scan() {
+  ++completed_scans_;
   walked_ms_ = loop_.now_ms();
-  least_ = std::min(least_, least_of_ssd());
-  if (least_ > purges_.floor()) purges_.raise_floor(least_);
+  min_fill_seq_ = std::min(min_fill_seq_, min_ssd_fill_seq());
+  if (min_fill_seq_ > purges_.floor()) purges_.mark_unknown_up_to(min_fill_seq_);
 }
 
-std::uint64_t PurgeSweep::least_of_ssd() const {
+std::uint64_t PurgeSweep::min_ssd_fill_seq() const {
   if (!options_.has_ssd) return UINT64_MAX;
-  return cold_.ssd() == nullptr ? 0 : cold_.ssd()->least_fill_seq();
+  return cold_.ssd() == nullptr ? 0 : cold_.ssd()->min_fill_seq();
 }
 
 }  // namespace meridian::edge

@@ -23,37 +23,37 @@ class PurgeSweep {
     bool has_ssd = false;  // whether or not it is open yet
   };
   // `ask_running`: calls back, on the same loop, with the least began_seq() of the fetches that run.
-  using AskRunning = std::function<void(std::function<void(std::uint64_t)> done)>;
+  using QueryOldestFetch = std::function<void(std::function<void(std::uint64_t)> done)>;
   PurgeSweep(EventLoop& loop, RamTier& ram, ColdTiers& cold, PurgeIndex& purges, Options options,
-             AskRunning ask_running);
+             QueryOldestFetch query_oldest_fetch);
   ~PurgeSweep();
   PurgeSweep(const PurgeSweep&) = delete;
   PurgeSweep& operator=(const PurgeSweep&) = delete;
 
   // For tests: how many walks have come to their end.
-  std::uint64_t walks() const { return walks_; }
+  std::uint64_t completed_scans() const { return completed_scans_; }
 
  private:
   void tick();
-  void begin();
-  void look();
-  void look_at(const Object& object);
-  void end();
-  std::uint64_t least_of_ssd() const;
+  void begin_scan();
+  void scan_batch();
+  void check_object(const Object& object);
+  void end_scan();
+  std::uint64_t min_ssd_fill_seq() const;
 
   EventLoop& loop_;
   RamTier& ram_;
   ColdTiers& cold_;
   PurgeIndex& purges_;
   const Options options_;
-  const AskRunning ask_running_;
+  const QueryOldestFetch query_oldest_fetch_;
   bool walking_ = false;
-  bool asking_ = false;
-  std::uint64_t walked_seq_ = 0;  // the newest purge when the last walk began
-  std::int64_t walked_ms_ = 0;    // when that ended
-  std::uint64_t least_ = 0;       // of this walk
-  std::uint64_t walks_ = 0;
-  RamTier::WalkPlace place_;
+  bool query_pending_ = false;
+  std::uint64_t walked_seq_ = 0;    // the newest purge when the last walk began
+  std::int64_t walked_ms_ = 0;      // when that ended
+  std::uint64_t min_fill_seq_ = 0;  // of this walk
+  std::uint64_t completed_scans_ = 0;
+  RamTier::ScanCursor scan_cursor_;
   std::vector<Ref<const Object>> batch_;
   std::shared_ptr<PurgeSweep*> self_ = std::make_shared<PurgeSweep*>(this);
   Timer timer_;

@@ -19,14 +19,14 @@ namespace meridian::edge {
 class RecentRemovals {
  public:
   // `hash` is of the primary key.
-  void note(std::uint64_t hash, std::int64_t now_s);
+  void record_removal(std::uint64_t hash, std::int64_t now_s);
   // Whether a response that came at that time was invalidated since, exactly or (`with_forgotten`) perhaps.
-  bool covers(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
+  bool was_removed_since(std::uint64_t hash, std::int64_t response_time_s, bool with_forgotten) const;
 
   // The time of the invalidation, if it is remembered.
-  std::optional<std::int64_t> time_of(std::uint64_t hash) const;
+  std::optional<std::int64_t> removal_time_s(std::uint64_t hash) const;
 
-  static constexpr std::size_t kMost = 65536;
+  static constexpr std::size_t kMaxEntries = 65536;
 
  private:
   struct Entry {
@@ -42,6 +42,6 @@ class RecentRemovals {
 };
 
 // The hash of the primary key that a key of the store belongs to: itself, that of its variants, of its parts.
-std::uint64_t primary_hash_of(std::string_view key);
+std::uint64_t primary_key_hash(std::string_view key);
 
 }  // namespace meridian::edge

@@ -19,38 +19,38 @@ class RemovalFeed {
  public:
   // `wake` is called when keys wait to be taken, on the thread that has removed the first of them, so it must
   // only post.
-  void begin(std::function<void()> wake) EXCLUDES(mutex_) {
+  void start_recording(std::function<void()> wake) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     wake_ = std::move(wake);
     is_on_.store(true, std::memory_order_release);
   }
-  void end() EXCLUDES(mutex_) {
+  void stop_recording() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     is_on_.store(false, std::memory_order_release);
     wake_ = nullptr;
     keys_.clear();
-    has_lost_ = false;
+    has_overflowed_ = false;
   }
   // One load while there is no other process.
   void add(std::string_view key) EXCLUDES(mutex_) {
     if (!is_on_.load(std::memory_order_acquire)) return;
     MutexLock lock(mutex_);
     if (!wake_) return;
-    if (keys_.size() == kMost) {
-      has_lost_ = true;
+    if (keys_.size() == kMaxQueuedKeys) {
+      has_overflowed_ = true;
     } else {
       keys_.emplace_back(key);
     }
     if (keys_.size() == 1) wake_();
   }
   // Returns nullopt if more keys were removed than this class remembers.
-  std::optional<std::vector<std::string>> take() EXCLUDES(mutex_) {
+  std::optional<std::vector<std::string>> take_queued_keys() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    if (has_lost_) return std::nullopt;
+    if (has_overflowed_) return std::nullopt;
     return std::exchange(keys_, {});
   }
 
-  static constexpr std::size_t kMost = 1 << 20;
+  static constexpr std::size_t kMaxQueuedKeys = 1 << 20;
 
  private:
   std::atomic<bool> is_on_{false};
@@ -58,7 +58,7 @@ class RemovalFeed {
   Mutex mutex_;
   std::function<void()> wake_ GUARDED_BY(mutex_);
   std::vector<std::string> keys_ GUARDED_BY(mutex_);
-  bool has_lost_ GUARDED_BY(mutex_) = false;
+  bool has_overflowed_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace meridian::edge

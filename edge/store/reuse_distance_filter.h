@@ -14,7 +14,7 @@ class ReuseDistanceFilter {
  public:
   // A hit of that many bytes. True when the last one of this key was at most `window_bytes` ago, and then not
   // before it has come twice again.
-  bool hit(std::uint64_t hash, std::uint64_t bytes, std::uint64_t window_bytes) {
+  bool record_hit(std::uint64_t hash, std::uint64_t bytes, std::uint64_t window_bytes) {
     if (slots_.empty()) slots_.resize(kSlots);  // an edge without a slow tier never needs them
     Slot& slot = slots_[hash % kSlots];
     const std::uint64_t tag = hash >> kTagShift;

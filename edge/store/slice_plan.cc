@@ -17,18 +17,18 @@ SliceGrid::SliceGrid(std::uint64_t length, std::uint64_t slice_bytes, std::uint6
   CHECK(slice_bytes_ > 0);
 }
 
-Span SliceGrid::around(std::uint64_t at) const {
+ByteSpan SliceGrid::slice_containing(std::uint64_t at) const {
   DCHECK(at < length_);
   const std::uint64_t begin = at - at % slice_bytes_;
   return {begin, std::min(begin + slice_bytes_, length_)};
 }
 
-bool SliceGrid::has_whole_slice(const Span& part) const {
+bool SliceGrid::has_whole_slice(const ByteSpan& part) const {
   const std::uint64_t first = (part.begin + slice_bytes_ - 1) / slice_bytes_ * slice_bytes_;
   return first < part.end && std::min(first + slice_bytes_, length_) <= part.end;
 }
 
-std::uint64_t SliceGrid::count(const Span& wanted) const {
+std::uint64_t SliceGrid::count_overlapping(const ByteSpan& wanted) const {
   if (wanted.size() == 0) return 0;
   return (wanted.end - 1) / slice_bytes_ - wanted.begin / slice_bytes_ + 1;
 }
@@ -52,36 +52,37 @@ std::string_view strong_validator(const http::FieldList& fields, std::int64_t re
 
 namespace {
 
-bool is_gone(int status) { return status == 404 || status == 410 || status == 416; }
+bool is_missing_status(int status) { return status == 404 || status == 410 || status == 416; }
 
 }  // namespace
 
-SliceAnswer judge_slice(const http::ResponseHead& answer, const Span& asked, const http::FieldList& stored,
-                        std::uint64_t length, std::int64_t received_s) {
+SliceResponseKind classify_slice_response(const http::ResponseHead& answer, const ByteSpan& requested,
+                                          const http::FieldList& stored, std::uint64_t length,
+                                          std::int64_t received_s) {
   const http::FieldList& fields = answer.fields;
-  if (is_gone(answer.status)) return SliceAnswer::kChanged;
+  if (is_missing_status(answer.status)) return SliceResponseKind::kChanged;
   if (answer.status == 200) {
     // By If-Range, unless the origin does not serve ranges (any more).
     return strong_validator(fields, received_s) == strong_validator(stored, received_s)
-               ? SliceAnswer::kNotSliced
-               : SliceAnswer::kChanged;
+               ? SliceResponseKind::kNotSliced
+               : SliceResponseKind::kChanged;
   }
-  if (answer.status != 206) return SliceAnswer::kFailed;
+  if (answer.status != 206) return SliceResponseKind::kFailed;
   const auto range = fields.count(http::FieldId::kContentRange) == 1
                          ? http::parse_content_range(fields.value(http::FieldId::kContentRange))
                          : std::nullopt;
-  if (!range || !range->has_range || !range->complete_length) return SliceAnswer::kNotSliced;
-  if (*range->complete_length != length) return SliceAnswer::kChanged;
+  if (!range || !range->has_range || !range->complete_length) return SliceResponseKind::kNotSliced;
+  if (*range->complete_length != length) return SliceResponseKind::kChanged;
   const std::string_view validator = strong_validator(fields, received_s);
-  if (validator.empty()) return SliceAnswer::kNotSliced;
-  if (validator != strong_validator(stored, received_s)) return SliceAnswer::kChanged;
-  const bool as_asked = range->range.first == asked.begin && range->range.last + 1 == asked.end;
-  return as_asked ? SliceAnswer::kGood : SliceAnswer::kNotSliced;
+  if (validator.empty()) return SliceResponseKind::kNotSliced;
+  if (validator != strong_validator(stored, received_s)) return SliceResponseKind::kChanged;
+  const bool as_asked = range->range.first == requested.begin && range->range.last + 1 == requested.end;
+  return as_asked ? SliceResponseKind::kGood : SliceResponseKind::kNotSliced;
 }
 
-void append_slice_request(const Span& asked, std::string_view validator, std::string& block) {
-  block.append("Range: bytes=").append(std::to_string(asked.begin)).append("-");
-  block.append(std::to_string(asked.end - 1)).append("\r\n");
+void append_slice_request(const ByteSpan& requested, std::string_view validator, std::string& block) {
+  block.append("Range: bytes=").append(std::to_string(requested.begin)).append("-");
+  block.append(std::to_string(requested.end - 1)).append("\r\n");
   http::append_field(block, "If-Range", validator);
 }
 

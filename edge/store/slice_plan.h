@@ -12,11 +12,11 @@
 namespace meridian::edge {
 
 // Bytes [begin, end) of a body.
-struct Span {
+struct ByteSpan {
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
   std::uint64_t size() const { return end - begin; }
-  bool operator==(const Span&) const = default;
+  bool operator==(const ByteSpan&) const = default;
 };
 
 // A body cut into slices of one size; the last one ends with the body.
@@ -26,11 +26,11 @@ class SliceGrid {
   SliceGrid(std::uint64_t length, std::uint64_t slice_bytes, std::uint64_t unit_bytes);
   std::uint64_t slice_bytes() const { return slice_bytes_; }
   // The slice that the byte lies in; `at` is less than the length.
-  Span around(std::uint64_t at) const;
+  ByteSpan slice_containing(std::uint64_t at) const;
   // Whether a slice lies in `part` as a whole.
-  bool has_whole_slice(const Span& part) const;
+  bool has_whole_slice(const ByteSpan& part) const;
   // How many slices bytes of `wanted` lie in.
-  std::uint64_t count(const Span& wanted) const;
+  std::uint64_t count_overlapping(const ByteSpan& wanted) const;
 
  private:
   std::uint64_t length_;
@@ -39,7 +39,7 @@ class SliceGrid {
 
 // A body that is announced as longer than this is not sliced: the stored formats cannot represent such
 // offsets.
-inline constexpr std::uint64_t kMostSlicedBytes = std::uint64_t{1} << 44U;
+inline constexpr std::uint64_t kMaxSlicedBytes = std::uint64_t{1} << 44U;
 
 // The validator by which parts of one representation are known to belong together (RFC 9110 section 13.1.5):
 // the strong entity tag, else Last-Modified where that is strong by section 8.8.2.2. "" when there is none.
@@ -47,19 +47,20 @@ inline constexpr std::uint64_t kMostSlicedBytes = std::uint64_t{1} << 44U;
 std::string_view strong_validator(const http::FieldList& fields, std::int64_t received_s);
 
 // The meaning of the origin's answer to the request for a slice.
-enum class SliceAnswer : std::uint8_t {
+enum class SliceResponseKind : std::uint8_t {
   kGood,       // a 206 with the bytes that were asked for, of the same representation
   kChanged,    // the representation has changed or is gone: all stored slices are invalid
   kNotSliced,  // the origin sends something other than the range, or does not identify the representation
   kFailed,     // nothing is said of the representation: the origin failed, or refused this request
 };
 // `stored`: the head that the slices belong to. `length`: of the whole body.
-SliceAnswer judge_slice(const http::ResponseHead& answer, const Span& asked, const http::FieldList& stored,
-                        std::uint64_t length, std::int64_t received_s);
+SliceResponseKind classify_slice_response(const http::ResponseHead& answer, const ByteSpan& requested,
+                                          const http::FieldList& stored, std::uint64_t length,
+                                          std::int64_t received_s);
 
 // The fields of the request for a slice. If-Range, not If-Match: when the representation has changed the
 // origin says so by a 200 whose body is not read, where If-Match would bypass every cache on the way.
-void append_slice_request(const Span& asked, std::string_view validator, std::string& block);
+void append_slice_request(const ByteSpan& requested, std::string_view validator, std::string& block);
 
 // The key under which RAM keeps a slice of the object with this key. `fill_id` tells one filling of the key
 // from every other one, so slices of two versions are never mistaken for one another.

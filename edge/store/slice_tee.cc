@@ -7,7 +7,7 @@
 
 namespace meridian::edge {
 
-SliceTee::SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid, const Span& part,
+SliceTee::SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid, const ByteSpan& part,
                    const ObjectMeta& meta, std::function<bool()> still_valid)
     : store_(store),
       object_(std::move(object)),
@@ -15,31 +15,31 @@ SliceTee::SliceTee(Store& store, Ref<const Object> object, const SliceGrid& grid
       part_(part),
       meta_(meta),
       still_valid_(std::move(still_valid)),
-      slice_(grid.around(part.begin)),
+      slice_(grid.slice_containing(part.begin)),
       at_(part.begin) {}
 
-void SliceTee::append(Slice bytes) {
-  CHECK(takes(bytes.size));
+void SliceTee::append(SharedBytes bytes) {
+  CHECK(can_accept(bytes.size));
   while (bytes.size > 0) {
     const std::uint64_t part = std::min<std::uint64_t>(bytes.size, slice_.end - at_);
     const bool is_whole = slice_.begin >= part_.begin && slice_.end <= part_.end;
     if (is_whole) {
-      pieces_.push_back(bytes.sub(0, part));
-      held_bytes_ += part;
+      pieces_.push_back(bytes.subrange(0, part));
+      buffered_bytes_ += part;
     }
     at_ += part;
-    bytes = bytes.sub(part, bytes.size - part);
+    bytes = bytes.subrange(part, bytes.size - part);
     if (at_ < slice_.end) return;
-    if (is_whole) put();
-    if (at_ < part_.end) slice_ = grid_.around(at_);
+    if (is_whole) store_slice();
+    if (at_ < part_.end) slice_ = grid_.slice_containing(at_);
   }
 }
 
-void SliceTee::put() {
+void SliceTee::store_slice() {
   const bool kept = store_.put_slice(*object_, slice_.begin, meta_, pieces_, still_valid_);
-  ++(kept ? kept_ : refused_);
+  ++(kept ? stored_slices_ : rejected_slices_);
   pieces_.clear();
-  held_bytes_ = 0;
+  buffered_bytes_ = 0;
 }
 
 }  // namespace meridian::edge

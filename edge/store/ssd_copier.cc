@@ -9,9 +9,9 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::int64_t kTurnMs = 20;
+constexpr std::int64_t kCopyTickMs = 20;
 // Where there is no SSD tier yet, how often it is looked whether there is.
-constexpr std::int64_t kLookAgainMs = 500;
+constexpr std::int64_t kSsdPollMs = 500;
 // Objects and steps of a walk in one turn.
 constexpr std::size_t kStepsInBackground = 1000;
 constexpr std::size_t kStepsInDrain = 20'000;
@@ -24,50 +24,50 @@ constexpr std::uint64_t kQuietBytes = 3 << 20;
 constexpr std::uint64_t kWaitingInDrain = 8 << 20;
 // The rest of the write budget is for what RAM evicts.
 constexpr double kBudgetShare = 0.5;
-constexpr std::int64_t kLeastFreshS = 30;
+constexpr std::int64_t kMinFreshS = 30;
 // A restart takes some seconds.
-constexpr std::int64_t kLeastServedS = 5;
+constexpr std::int64_t kMinServedS = 5;
 
 }  // namespace
 
-bool is_worth_copying(const ObjectMeta& meta, const Judged& judged, std::int64_t now_s, CopyTime when,
-                      bool is_outdated) {
-  if (judged.verdict == Judgement::kDead || is_hit_for_miss(meta)) return false;
+bool is_worth_copying(const ObjectMeta& meta, const PurgeCheckResult& judged, std::int64_t now_s,
+                      CopyPhase when, bool is_outdated) {
+  if (judged.status == PurgeStatus::kHardPurged || is_hit_for_miss(meta)) return false;
   // These live as long as what they belong to.
   if (is_slice(meta) || (meta.flags & kObjectVaryIndex) != 0) return true;
-  if (is_outdated && when == CopyTime::kDrain) return true;
+  if (is_outdated && when == CopyPhase::kDrain) return true;
   // What this process is unsure of, as it is after an upgrade, is judged anew by the one that finds the copy.
-  const bool is_unsure = judged.verdict == Judgement::kUnsure;
-  const http::StoredTimes times = times_of(meta, is_unsure ? Judged() : judged, now_s);
+  const bool is_unsure = judged.status == PurgeStatus::kUnknown;
+  const http::StoredFreshness times = stored_times(meta, is_unsure ? PurgeCheckResult() : judged, now_s);
   if (times.has(http::kStoredNoCache)) return false;
   const std::int64_t fresh_s = times.ttl_at(now_s);
-  if (when == CopyTime::kBackground) return fresh_s >= kLeastFreshS;
+  if (when == CopyPhase::kBackground) return fresh_s >= kMinFreshS;
   const bool may_be_stale = !times.has(http::kStoredMustRevalidate);
   const std::int64_t stale_s = std::max(times.stale_revalidate_s, times.stale_error_s);
-  return fresh_s + (may_be_stale ? stale_s : 0) >= kLeastServedS;
+  return fresh_s + (may_be_stale ? stale_s : 0) >= kMinServedS;
 }
 
 SsdCopier::SsdCopier(EventLoop& loop, RamTier& ram, ColdTiers& cold, Options options)
-    : loop_(loop), ram_(ram), cold_(cold), options_(options), timer_(loop, [this] { on_turn(); }) {
-  if (options_.bytes_per_s > 0) timer_.arm(std::min(options_.pause_ms, kLookAgainMs));
+    : loop_(loop), ram_(ram), cold_(cold), options_(options), timer_(loop, [this] { on_timer(); }) {
+  if (options_.bytes_per_s > 0) timer_.arm(std::min(options_.pause_ms, kSsdPollMs));
 }
 
 SsdCopier::~SsdCopier() { *self_ = nullptr; }
 
 void SsdCopier::resume() {
-  revive();
+  renew_callback_guard();
   walking_ = false;
   if (options_.bytes_per_s > 0) timer_.arm(options_.pause_ms);
 }
 
 // What was asked of the disk before the last drain ended is not waited for.
-void SsdCopier::revive() {
+void SsdCopier::renew_callback_guard() {
   if (*self_ != nullptr) return;
   self_ = std::make_shared<SsdCopier*>(this);
   flushes_ = 0;
 }
 
-void SsdCopier::drain(std::int64_t most_ms, std::function<void()> done) {
+void SsdCopier::drain(std::int64_t max_ms, std::function<void()> done) {
   if (is_draining()) {
     done_ = [first = std::move(done_), second = std::move(done)] {
       first();
@@ -75,22 +75,22 @@ void SsdCopier::drain(std::int64_t most_ms, std::function<void()> done) {
     };
     return;
   }
-  revive();
+  renew_callback_guard();
   done_ = std::move(done);
-  until_ms_ = loop_.now_ms() + most_ms;
-  begin_walk();
+  until_ms_ = loop_.now_ms() + max_ms;
+  begin_scan();
   timer_.arm(0);
 }
 
-void SsdCopier::on_turn() {
+void SsdCopier::on_timer() {
   SsdTier* const ssd = cold_.ssd();
-  if (is_draining()) return go_on_draining(ssd);
-  if (ssd == nullptr) return timer_.arm(kLookAgainMs);
-  if (!walking_) begin_walk();
-  const auto share_bytes = static_cast<std::int64_t>(options_.bytes_per_s) * kTurnMs / 1000 + 1;
+  if (is_draining()) return continue_drain(ssd);
+  if (ssd == nullptr) return timer_.arm(kSsdPollMs);
+  if (!walking_) begin_scan();
+  const auto share_bytes = static_cast<std::int64_t>(options_.bytes_per_s) * kCopyTickMs / 1000 + 1;
   credit_bytes_ = std::min(credit_bytes_ + share_bytes, share_bytes);
-  walk(*ssd);
-  walking_ ? timer_.arm(kTurnMs) : flush(*ssd);
+  continue_scan(*ssd);
+  walking_ ? timer_.arm(kCopyTickMs) : flush(*ssd);
 }
 
 // Copies count once the disk has them.
@@ -107,27 +107,27 @@ void SsdCopier::on_flushed(bool is_written) {
   // The drain may have begun while the disk was asked for the walk before.
   if (--flushes_ > 0 || (is_draining() && walking_)) return;
   if (is_draining()) return end_drain(is_written);
-  if (is_written) ++walks_;
+  if (is_written) ++completed_scans_;
   timer_.arm(options_.pause_ms);
 }
 
-void SsdCopier::go_on_draining(SsdTier* ssd) {
-  if (ssd == nullptr || ssd->writes_fail() || loop_.now_ms() >= until_ms_)
-    return end_drain(ssd != nullptr && ssd->state() == ssd::Health::State::kOk);
+void SsdCopier::continue_drain(SsdTier* ssd) {
+  if (ssd == nullptr || ssd->are_writes_failing() || loop_.now_ms() >= until_ms_)
+    return end_drain(ssd != nullptr && ssd->state() == ssd::DiskHealth::State::kOk);
   if (walking_) {
-    walk(*ssd);
+    continue_scan(*ssd);
     if (!walking_) flush(*ssd);
   }
-  timer_.arm(walking_ ? 0 : kTurnMs);
+  timer_.arm(walking_ ? 0 : kCopyTickMs);
 }
 
-void SsdCopier::begin_walk() {
+void SsdCopier::begin_scan() {
   const std::uint64_t evictions = ram_.stats().evictions;
   const bool evicts = evictions != std::exchange(evictions_, evictions);
   walking_ = true;
   frequency_ = EvictionPolicy::kMaxFrequency;
-  least_frequency_ = evicts && !is_draining() ? 1 : 0;
-  place_ = {};
+  min_frequency_ = evicts && !is_draining() ? 1 : 0;
+  scan_cursor_ = {};
   batch_.clear();
   next_ = 0;
   seen_ = 0;
@@ -147,14 +147,14 @@ void SsdCopier::end_drain(bool is_written) {
   std::exchange(done_, nullptr)();
 }
 
-void SsdCopier::walk(SsdTier& ssd) {
+void SsdCopier::continue_scan(SsdTier& ssd) {
   const std::size_t most = is_draining() ? kStepsInDrain : kStepsInBackground;
   for (std::size_t step = 0; step < most && may_write(ssd); ++step) {
     if (copy_) {
-      if (!go_on()) return;
+      if (!continue_copy()) return;
     } else if (next_ < batch_.size()) {
       ++seen_;
-      look_at(ssd, batch_[next_++]);
+      copy_if_eligible(ssd, batch_[next_++]);
     } else if (!next_batch(ssd)) {
       walking_ = false;
       return;
@@ -166,50 +166,51 @@ bool SsdCopier::next_batch(const SsdTier& ssd) {
   batch_.clear();
   next_ = 0;
   // More would take the place of what was written first.
-  if (frequency_ < least_frequency_ || kept_bytes_ > ssd.capacity_bytes() / 2) return false;
-  if (!ram_.walk(place_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
+  if (frequency_ < min_frequency_ || kept_bytes_ > ssd.capacity_bytes() / 2) return false;
+  if (!ram_.scan_step(scan_cursor_, batch_, static_cast<unsigned>(frequency_))) --frequency_;
   return true;
 }
 
 bool SsdCopier::may_write(SsdTier& ssd) const {
-  if (ssd.state() != ssd::Health::State::kOk) return false;
-  if (is_draining()) return ssd.waiting_bytes() < kWaitingInDrain;
-  return credit_bytes_ > 0 && ssd.waiting_bytes() < kQuietBytes && ssd.at_rest() &&
-         ssd.scarcity() < kBudgetShare;
+  if (ssd.state() != ssd::DiskHealth::State::kOk) return false;
+  if (is_draining()) return ssd.pending_write_bytes() < kWaitingInDrain;
+  return credit_bytes_ > 0 && ssd.pending_write_bytes() < kQuietBytes && ssd.is_cleaner_idle() &&
+         ssd.budget_pressure() < kBudgetShare;
 }
 
-void SsdCopier::look_at(SsdTier& ssd, const Ref<const Object>& object) {
+void SsdCopier::copy_if_eligible(SsdTier& ssd, const Ref<const Object>& object) {
   // Another edge owns it, or its body is on SSD.
   if (object->is_hot_copy() || object->detached_body() != nullptr) return;
   const ObjectMeta& meta = object->meta();
   const bool is_there = !is_slice(meta) && ssd.may_have(object->key_hash());
   const bool is_copied = is_there && object->has_cold_copy();
-  const Judged judged = cold_.purges() != nullptr ? judge(*cold_.purges(), *object) : Judged();
-  const CopyTime when = is_draining() ? CopyTime::kDrain : CopyTime::kBackground;
+  const PurgeCheckResult judged =
+      cold_.purges() != nullptr ? check_purges(*cold_.purges(), *object) : PurgeCheckResult();
+  const CopyPhase when = is_draining() ? CopyPhase::kDrain : CopyPhase::kBackground;
   if (!is_worth_copying(meta, judged, loop_.wall_ms() / 1000, when, is_there && !is_copied)) return;
   const std::uint64_t bytes = object->key().size() + object->head().size() + object->body_size();
   kept_bytes_ += bytes;
   if (is_copied || !is_current(*object)) return;
   if (is_slice(meta)) return copy_slice(ssd, *object, bytes);
-  if (!ssd.takes(object->key(), object->head(), object->body_size())) {
+  if (!ssd.can_store(object->key(), object->head(), object->body_size())) {
     ++counts().left;
-  } else if (pay(ssd, bytes)) {
+  } else if (charge_write_budget(ssd, bytes)) {
     copy_.emplace(ssd, object);
   }
 }
 
 void SsdCopier::copy_slice(SsdTier& ssd, const Object& object, std::uint64_t bytes) {
-  const std::optional<SliceForSsd> slice = slice_missing_on(ssd, object);
-  if (!slice || !pay(ssd, bytes)) return;
+  const std::optional<SliceForSsd> slice = prepare_slice_for_ssd(ssd, object);
+  if (!slice || !charge_write_budget(ssd, bytes)) return;
   credit_bytes_ -= static_cast<std::int64_t>(bytes);
   const bool written = ssd.put_chunks(slice->large, slice->begin, slice->body);
   ++(written ? counts().written : counts().left);
 }
 
-bool SsdCopier::pay(SsdTier& ssd, std::uint64_t bytes) {
-  const bool has_budget = ssd.scarcity() < 1;
+bool SsdCopier::charge_write_budget(SsdTier& ssd, std::uint64_t bytes) {
+  const bool has_budget = ssd.budget_pressure() < 1;
   if (has_budget) {
-    ssd.charge(bytes);
+    ssd.charge_write_budget(bytes);
   } else {
     ++counts().left;
   }
@@ -217,15 +218,15 @@ bool SsdCopier::pay(SsdTier& ssd, std::uint64_t bytes) {
 }
 
 // One step of the copy. False: the disk has to catch up first.
-bool SsdCopier::go_on() {
-  using Write = SsdFill::Write;
-  Copy& copy = *copy_;
+bool SsdCopier::continue_copy() {
+  using Write = SsdFill::WriteResult;
+  ActiveCopy& copy = *copy_;
   const Object& object = *copy.object;
   Write written = Write::kDone;
   if (copy.piece < object.piece_count()) {
-    const Slice piece = object.piece(copy.piece);
+    const SharedBytes piece = object.piece(copy.piece);
     const std::uint64_t bytes = std::min<std::uint64_t>(kStepBytes, piece.size - copy.offset);
-    written = copy.fill.append(piece.sub(copy.offset, bytes));
+    written = copy.fill.append(piece.subrange(copy.offset, bytes));
     credit_bytes_ -= static_cast<std::int64_t>(bytes);
     copy.offset += bytes;
     if (copy.offset == piece.size) ++copy.piece, copy.offset = 0;
@@ -237,7 +238,7 @@ bool SsdCopier::go_on() {
   if (written == Write::kDone) {
     object.mark_cold_copy();
     ++counts().written;
-  } else if (!copy.fill.overtaken()) {
+  } else if (!copy.fill.was_superseded()) {
     ++counts().left;
   }
   copy_.reset();
@@ -247,18 +248,19 @@ bool SsdCopier::go_on() {
 // Who removes or replaces an object in RAM looks at SSD afterwards, and the log asks this before and after
 // the copy can be found: so one of them sees what the other has done.
 bool SsdCopier::is_current(const Object& object) const {
-  return ram_.holds(object) && !cold_.is_dead(object) &&
-         !cold_.removals().covers(primary_hash_of(object.key()), object.meta().response_time_s, false);
+  return ram_.holds_instance(object) && !cold_.is_hard_purged(object) &&
+         !cold_.removals().was_removed_since(primary_key_hash(object.key()), object.meta().response_time_s,
+                                             false);
 }
 
-void SsdCopier::report(stats::Scrape& to) const {
+void SsdCopier::report(stats::MetricSink& to) const {
   const auto set = [&to](std::uint64_t count, std::string_view event) {
-    to.set(stats::Sourced::kSsdEvents, static_cast<double>(count), {event});
+    to.set(stats::SourcedMetric::kSsdEvents, static_cast<double>(count), {event});
   };
-  set(counts(CopyTime::kBackground).written, "copied");
-  set(walks_, "copied-all");
-  set(counts(CopyTime::kDrain).written, "copied-at-drain");
-  set(counts(CopyTime::kDrain).left, "left-at-drain");
+  set(counts(CopyPhase::kBackground).written, "copied");
+  set(completed_scans_, "copied-all");
+  set(counts(CopyPhase::kDrain).written, "copied-at-drain");
+  set(counts(CopyPhase::kDrain).left, "left-at-drain");
 }
 
 }  // namespace meridian::edge

@@ -14,8 +14,8 @@ namespace {
 // How soon a file is tried again that another process has, and one that could not be opened. The kernel lets
 // go of a ring of io_uring, and of its file, a moment after the process that had it is gone: so the first
 // tries follow sooner, and nothing is said of them.
-constexpr std::int64_t kSoonMs = 25;
-constexpr int kSoonTries = 20;
+constexpr std::int64_t kQuickRetryMs = 25;
+constexpr int kQuickRetries = 20;
 constexpr std::int64_t kBusyMs = 500;
 constexpr std::int64_t kBrokenMs = 10'000;
 // For how many objects the admission to SSD remembers how often they were asked for.
@@ -43,66 +43,69 @@ SsdOptions options_of(const config::SsdConfig& ssd) {
 
 }  // namespace
 
-SsdKeeper::SsdKeeper(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
-                     std::function<void()> is_open)
+SsdTierController::SsdTierController(EventLoop& loop, ColdTiers& cold, const config::SsdConfig& config,
+                                     std::function<void()> is_open)
     : loop_(loop), cold_(cold), config_(config), is_open_(std::move(is_open)), retry_(loop, [this] {
         open();
       }) {
   cold_.expect_ssd();
 }
 
-void SsdKeeper::tell(std::function<void(const std::string&)> say) { say_ = std::move(say); }
+void SsdTierController::set_log_callback(std::function<void(const std::string&)> say) {
+  say_ = std::move(say);
+}
 
-void SsdKeeper::say(const std::string& what) const {
+void SsdTierController::say(const std::string& what) const {
   if (say_) say_("cache.ssd " + what);
 }
 
-void SsdKeeper::set_write_budget(std::uint64_t bytes_per_day) {
+void SsdTierController::set_write_budget(std::uint64_t bytes_per_day) {
   config_.write_budget_bytes = bytes_per_day;
   if (cold_.ssd() != nullptr) cold_.ssd()->set_write_budget(bytes_per_day);
 }
 
-void SsdKeeper::stop() {
+void SsdTierController::stop() {
   retry_.cancel();
   opening_.reset();
-  if (problem_.empty()) problem_ = "the edge is draining";
+  if (last_error_.empty()) last_error_ = "the edge is draining";
 }
 
-SsdOptions SsdKeeper::options() const {
+SsdOptions SsdTierController::options() const {
   SsdOptions options = options_of(config_);
   if (const PurgeIndex* const purges = cold_.purges()) {
     options.is_dead = [purges](std::string_view key, const ObjectMeta& meta, std::string_view head) {
-      return judge(*purges, key, meta, head).verdict == Judgement::kDead;
+      return check_purges(*purges, key, meta, head).status == PurgeStatus::kHardPurged;
     };
   }
   options.start_empty = start_empty_;
   return options;
 }
 
-void SsdKeeper::open() {
-  opening_ = std::make_unique<SsdOpening>(
-      loop_, options(), [this](Result<std::unique_ptr<SsdTier>> opened) { take(std::move(opened)); });
+void SsdTierController::open() {
+  opening_ = std::make_unique<SsdOpenOperation>(
+      loop_, options(),
+      [this](Result<std::unique_ptr<SsdTier>> opened) { on_open_result(std::move(opened)); });
 }
 
-bool SsdKeeper::open_held(std::int64_t most_ms) {
+bool SsdTierController::open_after_handover(std::int64_t max_ms) {
   SsdOpenProgress progress;
   SsdOptions options = this->options();
   options.held = true;
   options.progress = &progress;
   auto opening = std::async(std::launch::async, [&options] { return SsdTier::open(std::move(options)); });
-  if (opening.wait_for(std::chrono::milliseconds(most_ms)) != std::future_status::ready) progress.stop = true;
+  if (opening.wait_for(std::chrono::milliseconds(max_ms)) != std::future_status::ready) progress.stop = true;
   Result<std::unique_ptr<SsdTier>> opened = opening.get();
   is_held_ = opened && cold_.set_ssd(*std::move(opened));
   return is_held_;
 }
 
-void SsdKeeper::begin_writing() {
+void SsdTierController::begin_writing() {
   if (std::exchange(is_held_, false)) cold_.ssd()->begin_writing();
 }
 
-void SsdKeeper::take(Result<std::unique_ptr<SsdTier>> opened) {
+void SsdTierController::on_open_result(Result<std::unique_ptr<SsdTier>> opened) {
   opening_.reset();
-  if (!opened) return have_problem(opened.error());
+  if (!opened) return on_open_error(opened.error());
   if (!cold_.set_ssd(*std::move(opened))) {
     say("starts empty: too many keys were removed while it was not open");
     start_empty_ = true;
@@ -110,31 +113,31 @@ void SsdKeeper::take(Result<std::unique_ptr<SsdTier>> opened) {
   }
   // It may have been changed while the tier was being opened.
   cold_.ssd()->set_write_budget(config_.write_budget_bytes);
-  problem_.clear();
-  if (!said_.empty()) say("is " + state());
+  last_error_.clear();
+  if (!logged_error_.empty()) say("is " + state());
   is_open_();
 }
 
-void SsdKeeper::have_problem(const Error& error) {
-  if (error.retryable && ++tries_ <= kSoonTries) return retry_.arm(kSoonMs);
+void SsdTierController::on_open_error(const Error& error) {
+  if (error.retryable && ++tries_ <= kQuickRetries) return retry_.arm(kQuickRetryMs);
   retry_.arm(error.retryable ? kBusyMs : kBrokenMs);
-  problem_ = error.context;
-  if (problem_ == said_) return;
-  said_ = problem_;
+  last_error_ = error.context;
+  if (last_error_ == logged_error_) return;
+  logged_error_ = last_error_;
   say("is " + state() + "; the edge serves without it and tries again");
 }
 
-bool SsdKeeper::is_recovering() const {
+bool SsdTierController::is_recovering() const {
   if (cold_.ssd() != nullptr) return false;
-  return problem_.empty() || (opening_ != nullptr && opening_->is_recovering());
+  return last_error_.empty() || (opening_ != nullptr && opening_->is_recovering());
 }
 
-std::string SsdKeeper::state() const {
+std::string SsdTierController::state() const {
   if (const SsdTier* ssd = cold_.ssd()) {
     const std::string reason = ssd->reason();
     return std::string(name_of(ssd->state())) + (reason.empty() ? "" : ": " + reason);
   }
-  return is_recovering() ? "recovering" : "off: " + problem_;
+  return is_recovering() ? "recovering" : "off: " + last_error_;
 }
 
 }  // namespace meridian::edge

@@ -10,7 +10,7 @@
 namespace meridian::edge {
 namespace {
 
-constexpr std::uint64_t kMostChunksLookedAt = 256;
+constexpr std::uint64_t kMaxChunksSampled = 256;
 // Of the bytes that memory holds, how many SSD may have served between two hits of what is promoted. A copy
 // into memory costs what about three hits there save (bench/tiers, 64 KiB), so it must be likely to be hit as
 // often before it leaves again.
@@ -21,19 +21,20 @@ constexpr std::uint32_t kWorthRewritingS = 60;
 
 // The same object in memory of its own: what a tier has read into is needed for the next read.
 Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>& pages) {
-  std::vector<Slice> body;
+  std::vector<SharedBytes> body;
   std::optional<PageWriter> writer;
   if (pages && object.body_size() > Object::kInlineBody) writer.emplace(pages, object.body_size());
   for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    Slice piece = object.piece(i);
+    SharedBytes piece = object.piece(i);
     if (!writer && object.body_size() > Object::kInlineBody) {
-      body.push_back(Slice::copy_of(piece.view()));
+      body.push_back(SharedBytes::copy_of(piece.view()));
       continue;
     }
     while (writer && piece.size > 0) {
-      const Slice copy = writer->take(piece);
-      body.push_back(copy.owner && copy.owner->file_place(copy.data).fd < 0 ? Slice::copy_of(copy.view())
-                                                                            : copy);
+      const SharedBytes copy = writer->consume_prefix(piece);
+      body.push_back(copy.owner && copy.owner->file_location(copy.data).fd < 0
+                         ? SharedBytes::copy_of(copy.view())
+                         : copy);
     }
     if (!writer) body.push_back(std::move(piece));
   }
@@ -44,14 +45,14 @@ Ref<const Object> own_copy(const Object& object, const std::shared_ptr<PageFile>
 }
 
 // Returns the object in RAM that is `response` with another form as its body, if a thread has made one since.
-Ref<const Object> repacked(RamTier& ram, const Object& response) {
+Ref<const Object> find_reencoded(RamTier& ram, const Object& response) {
   if (!ram.has(response.key_hash(), response.key())) return {};
   Ref<const Object> now = ram.find(response.key_hash(), response.key());
-  const std::optional<BodyNote> note = now ? body_note(*now) : std::nullopt;
-  if (!note || note->plain_bytes != plain_size(response)) return {};
+  const std::optional<BodyEncodingInfo> note = now ? body_encoding_info(*now) : std::nullopt;
+  if (!note || note->plain_bytes != original_body_size(response)) return {};
   ObjectMeta meta = response.meta();
   std::string head(response.head());
-  set_body_note(*note, head, meta);
+  set_body_encoding_info(*note, head, meta);
   const bool is_same = head == now->head() && meta.fill_seq == now->meta().fill_seq &&
                        meta.response_time_s == now->meta().response_time_s;
   return is_same ? now : Ref<const Object>();
@@ -59,16 +60,16 @@ Ref<const Object> repacked(RamTier& ram, const Object& response) {
 
 // Does `change` to the object in RAM that is `response`, in whichever form. False: RAM has none.
 template <class Change>
-bool change_any_form(RamTier& ram, const Object& response, const Change& change) {
+bool apply_to_any_encoding(RamTier& ram, const Object& response, const Change& change) {
   if (change(response)) return true;
-  const Ref<const Object> now = repacked(ram, response);
+  const Ref<const Object> now = find_reencoded(ram, response);
   return now && change(*now);
 }
 
 }  // namespace
 
 std::size_t DetachedBody::footprint_bytes() const noexcept {
-  return allocated_bytes(this) + sizeof(SsdLarge) + large_->key.capacity() + large_->head.capacity();
+  return allocated_bytes(this) + sizeof(SsdChunkedObject) + large_->key.capacity() + large_->head.capacity();
 }
 
 Store::Store(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, EventLoop& loop,
@@ -78,7 +79,7 @@ Store::Store(RamTier& ram, std::shared_ptr<PageFile> pages, ColdTiers& cold, Eve
     memcached_ = std::make_unique<MemcachedTier>(loop, resolver, *cold.memcached());
 }
 
-void Store::use_ssd() {
+void Store::attach_ssd_tier() {
   SsdTier* const ssd = cold_->ssd();
   if (ssd != nullptr && !ssd_) ssd_ = std::make_unique<SsdReader>(*ssd, *loop_);
 }
@@ -87,23 +88,25 @@ bool Store::put_if(const Ref<const Object>& object, const std::function<bool()>&
   const bool stored = ram_.put_if(object, still_valid);
   if (!stored || !object) return stored;
   const std::uint64_t hash = object->key_hash();
-  if (cold_ != nullptr) cold_->outdate_on_ssd(hash, object->key());
+  if (cold_ != nullptr) cold_->invalidate_on_ssd(hash, object->key());
   if (!memcached_) return stored;
-  const bool was_shared = cold_->hot().is_shared(hash, 0);
-  if (cold_->hot().on_store(hash, memcached::content_bytes(*object))) {
-    share(object);
+  const bool was_shared = cold_->hot_objects().is_in_memcached(hash, 0);
+  if (cold_->hot_objects().on_store(hash, memcached::content_bytes(*object))) {
+    put_in_memcached(object);
   } else if (was_shared) {
     memcached_->remove(object->key());
   }
   return stored;
 }
 
-Ref<Object> Store::freshened(const Object& stale, const ObjectMeta& meta, std::string_view head) const {
+Ref<Object> Store::with_updated_head(const Object& stale, const ObjectMeta& meta,
+                                     std::string_view head) const {
   // The body stays, and so does its note.
   ObjectMeta noted_meta = meta;
   std::string noted_head(head);
-  if (const std::optional<BodyNote> note = body_note(stale)) set_body_note(*note, noted_head, noted_meta);
-  Ref<Object> fresh = stale.with(noted_meta, noted_head);
+  if (const std::optional<BodyEncodingInfo> note = body_encoding_info(stale))
+    set_body_encoding_info(*note, noted_head, noted_meta);
+  Ref<Object> fresh = stale.with_new_head(noted_meta, noted_head);
   // Otherwise SSD gets it when RAM has no room for it any more.
   if (!fresh) return fresh;
   const bool writes_through =
@@ -116,7 +119,7 @@ Ref<Object> Store::freshened(const Object& stale, const ObjectMeta& meta, std::s
 void Store::replace(const Object& stale, const Ref<const Object>& fresh,
                     const std::function<bool()>& still_valid) {
   Ref<const Object> kept = fresh;
-  if (!change_any_form(ram_, stale, [&](const Object& held) { return ram_.replace(held, fresh); })) {
+  if (!apply_to_any_encoding(ram_, stale, [&](const Object& held) { return ram_.replace(held, fresh); })) {
     if (!stale.has_cold_copy()) return;
     // It was in no RAM when it was asked about.
     const bool borrows = fresh->detached_body() == nullptr && fresh->body_size() <= ram_.max_object_bytes();
@@ -125,80 +128,83 @@ void Store::replace(const Object& stale, const Ref<const Object>& fresh,
   }
   // What has come to RAM meanwhile is newer, and what the other tiers have is its own business.
   const Object* const expected = kept->footprint_bytes() <= ram_.max_object_bytes() ? kept.get() : nullptr;
-  freshen_behind(
+  freshen_cold_tiers(
       fresh, [&] { return still_valid() && ram_.find(fresh->key_hash(), fresh->key()).get() == expected; });
-  if (!fresh->has_cold_copy()) kept->forget_cold_copy();
+  if (!fresh->has_cold_copy()) kept->clear_cold_copy();
 }
 
 // What the tiers behind RAM have of it would be asked about again, once RAM has let go of it.
-void Store::freshen_behind(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
+void Store::freshen_cold_tiers(const Ref<const Object>& fresh, const std::function<bool()>& still_valid) {
   const std::uint64_t hash = fresh->key_hash();
   if (ssd_ && fresh->has_cold_copy() && cold_->ssd()->may_have(hash)) {
     if (fresh->detached_body() == nullptr) {
-      if (!cold_->ssd()->freshen(*fresh, still_valid)) fresh->forget_cold_copy();
+      if (!cold_->ssd()->update_head(*fresh, still_valid)) fresh->clear_cold_copy();
     } else if (detached_body_of(*fresh).on_ssd()) {
-      cold_->ssd()->freshen(large_of(*fresh), fresh->meta(), fresh->head(), still_valid);
+      cold_->ssd()->update_head(ssd_object_of(*fresh), fresh->meta(), fresh->head(), still_valid);
     }
   }
   if (memcached_ && fresh->detached_body() == nullptr &&
-      cold_->hot().is_shared(hash, memcached::content_bytes(*fresh)) && still_valid()) {
-    share(fresh);
+      cold_->hot_objects().is_in_memcached(hash, memcached::content_bytes(*fresh)) && still_valid()) {
+    put_in_memcached(fresh);
   }
 }
 
 void Store::remove(std::string_view key) {
   ram_.remove(key);
-  remove_behind(key);
+  remove_from_cold_tiers(key);
 }
 
-void Store::remove_if(const Object& object) {
-  if (change_any_form(ram_, object, [this](const Object& held) { return ram_.remove_if(held); }))
-    remove_behind(object.key());
+void Store::remove_if_current(const Object& object) {
+  if (apply_to_any_encoding(ram_, object,
+                            [this](const Object& held) { return ram_.remove_if_current(held); }))
+    remove_from_cold_tiers(object.key());
 }
 
-void Store::drop_dead(const Object& object, const Judged& judged) {
-  if (purges_ != nullptr) edge::drop_dead(ram_, cold_, *purges_, object, judged);
+void Store::remove_purged(const Object& object, const PurgeCheckResult& judged) {
+  if (purges_ != nullptr) edge::remove_purged(ram_, cold_, *purges_, object, judged);
 }
 
-void Store::remove_behind(std::string_view key) {
-  if (cold_ != nullptr) cold_->outdate_on_ssd(hash_of_key(key), key);
+void Store::remove_from_cold_tiers(std::string_view key) {
+  if (cold_ != nullptr) cold_->invalidate_on_ssd(hash_of_key(key), key);
   if (memcached_) memcached_->remove(key);
 }
 
-void Store::share_if_hot(const Ref<const Object>& object) {
-  if (cold_->hot().on_hit(object->key_hash(), memcached::content_bytes(*object))) share(object);
+void Store::put_in_memcached_if_hot(const Ref<const Object>& object) {
+  if (cold_->hot_objects().on_hit(object->key_hash(), memcached::content_bytes(*object)))
+    put_in_memcached(object);
 }
 
-void Store::share(const Ref<const Object>& object) {
+void Store::put_in_memcached(const Ref<const Object>& object) {
   if (is_marker(object->meta()) || object->is_hot_copy() || was_invalidated(*object)) return;
-  if (judge(*object).verdict == Judgement::kDead) return;
+  if (check_purges(*object).status == PurgeStatus::kHardPurged) return;
   memcached_->put(object);
 }
 
 bool Store::was_invalidated(const Object& object) const {
-  return cold_ != nullptr &&
-         cold_->removals().covers(primary_hash_of(object.key()), object.meta().response_time_s, true);
+  return cold_ != nullptr && cold_->removals().was_removed_since(primary_key_hash(object.key()),
+                                                                 object.meta().response_time_s, true);
 }
 
 // The index of SSD knows what is there, so that is asked first: a disk of our own is nearer than a server of
 // the region, and what it does not have costs no time.
-void Store::recall(std::uint64_t hash, std::string_view key, Recalled done) {
-  if (!ssd_ || !cold_->ssd()->may_have(hash)) return ask_memcached(std::string(key), std::move(done));
+void Store::lookup_cold_tiers(std::uint64_t hash, std::string_view key, ColdLookupCallback done) {
+  if (!ssd_ || !cold_->ssd()->may_have(hash)) return lookup_memcached(std::string(key), std::move(done));
   std::string wanted(memcached_ ? key : std::string_view());
-  auto take = [this, wanted = std::move(wanted), done = std::move(done)](const SsdFound& found) mutable {
-    if (!found) return ask_memcached(std::move(wanted), std::move(done));
+  auto take = [this, wanted = std::move(wanted),
+               done = std::move(done)](const SsdLookupResult& found) mutable {
+    if (!found) return lookup_memcached(std::move(wanted), std::move(done));
     if (found.object) return done(found.object);
-    const SsdLarge& large = *found.large;
+    const SsdChunkedObject& large = *found.large;
     // A packed body is never read piece by piece: the origin could not replace a lost piece.
-    if (is_packed(large.meta)) return gather(found.large, std::move(done));
+    if (is_stored_compressed(large.meta)) return read_whole_from_ssd(found.large, std::move(done));
     done(Object::make_detached(large.key, large.meta, large.head, large.length,
-                               DetachedBody::of(found.large)));
+                               DetachedBody::create(found.large)));
   };
   ssd_->find(hash, key, std::move(take)).detach();
 }
 
-void Store::gather(std::shared_ptr<const SsdLarge> large, Recalled done) {
-  ssd_->gather(std::move(large), [this, done = std::move(done)](const Ref<const Object>& whole) {
+void Store::read_whole_from_ssd(std::shared_ptr<const SsdChunkedObject> large, ColdLookupCallback done) {
+  ssd_->read_whole_object(std::move(large), [this, done = std::move(done)](const Ref<const Object>& whole) {
     done(whole ? own_copy(*whole, pages_) : Ref<const Object>());
   });
 }
@@ -207,12 +213,12 @@ std::uint64_t Store::max_body_bytes() const {
   return ssd_ ? std::max(ram_.max_object_bytes(), cold_->ssd()->max_object_bytes()) : ram_.max_object_bytes();
 }
 
-std::unique_ptr<SsdFill> Store::begin_fill(std::string_view key, const ObjectMeta& meta,
-                                           std::string_view head, std::optional<std::uint64_t> length) {
-  return ssd_ ? cold_->ssd()->begin(key, meta, head, length) : nullptr;
+std::unique_ptr<SsdFill> Store::begin_ssd_fill(std::string_view key, const ObjectMeta& meta,
+                                               std::string_view head, std::optional<std::uint64_t> length) {
+  return ssd_ ? cold_->ssd()->begin_fill(key, meta, head, length) : nullptr;
 }
 
-void Store::filled(std::string_view key) {
+void Store::on_ssd_fill_committed(std::string_view key) {
   cold_->removal_feed().add(key);
   ram_.remove(key);
   if (memcached_) memcached_->remove(key);
@@ -220,53 +226,54 @@ void Store::filled(std::string_view key) {
 
 bool Store::has_body(const Object& object) const {
   if (!ssd_ || !detached_body_of(object).on_ssd()) return false;
-  const SsdLarge& large = large_of(object);
+  const SsdChunkedObject& large = ssd_object_of(object);
   // The log gives up neighbours together, so of a very large body a sample tells enough; what it misses cuts
   // the response.
   const std::uint64_t last = large.chunk_count() - 1;
-  const std::uint64_t step = std::max<std::uint64_t>(1, last / kMostChunksLookedAt);
+  const std::uint64_t step = std::max<std::uint64_t>(1, last / kMaxChunksSampled);
   for (std::uint64_t chunk = 0; chunk < last; chunk += step) {
     if (!cold_->ssd()->may_have_chunk(large, chunk)) return false;
   }
   return cold_->ssd()->may_have_chunk(large, last);
 }
 
-SsdRead Store::read_body(const SsdLarge& large, std::uint64_t chunk, SsdReader::OnChunk done) {
-  if (ssd_) return ssd_->read_chunk(large, chunk, std::move(done), WhenBusy::kWait);
+SsdReadHandle Store::read_body(const SsdChunkedObject& large, std::uint64_t chunk, SsdReader::OnChunk done) {
+  if (ssd_) return ssd_->read_chunk(large, chunk, std::move(done), BusyPolicy::kWait);
   done({});
   return {};
 }
 
-bool Store::comes_again_soon(const Object& object) {
-  return warm_.hit(object.key_hash(), object.body_size(), ram_.capacity_bytes() / kWindowShare);
+bool Store::is_reused_soon(const Object& object) {
+  return ssd_reuse_filter_.record_hit(object.key_hash(), object.body_size(),
+                                      ram_.capacity_bytes() / kWindowShare);
 }
 
-void Store::note_detached_hit(const Ref<const Object>& object) {
+void Store::record_detached_hit(const Ref<const Object>& object) {
   if (!ssd_ || !detached_body_of(*object).on_ssd() || object->body_size() > ram_.max_object_bytes()) return;
-  if (!comes_again_soon(*object)) return;
+  if (!is_reused_soon(*object)) return;
   const std::uint64_t hash = object->key_hash();
   if (!promoting_.insert(hash).second) return;
-  ssd_->gather(detached_body_of(*object).shared_large(),
-               [this, hash, detached = object](const Ref<const Object>& whole) {
-                 promoting_.erase(hash);
-                 if (!whole) return;
-                 // Under the head that RAM has, which may have been confirmed since it was written. Anything
-                 // else that came to RAM meanwhile is newer.
-                 const Ref<const Object> copy = own_copy(*whole, pages_);
-                 if (copy) ram_.replace(*detached, copy->with(detached->meta(), detached->head()));
-               });
+  ssd_->read_whole_object(detached_body_of(*object).shared_ssd_object(), [this, hash, detached = object](
+                                                                             const Ref<const Object>& whole) {
+    promoting_.erase(hash);
+    if (!whole) return;
+    // Under the head that RAM has, which may have been confirmed since it was written. Anything
+    // else that came to RAM meanwhile is newer.
+    const Ref<const Object> copy = own_copy(*whole, pages_);
+    if (copy) ram_.replace(*detached, copy->with_new_head(detached->meta(), detached->head()));
+  });
 }
 
-void Store::ask_memcached(std::string key, Recalled done) {
+void Store::lookup_memcached(std::string key, ColdLookupCallback done) {
   if (!memcached_) return done({});
   memcached_->get(key, [this, done = std::move(done)](Ref<const Object> found) {
     if (found && was_invalidated(*found)) found.reset();
-    if (found) cold_->hot().on_found(found->key_hash());
+    if (found) cold_->hot_objects().on_memcached_hit(found->key_hash());
     done(std::move(found));
   });
 }
 
-Ref<const Object> Store::promote(Ref<const Object> object, const std::function<bool()>& still_valid) {
+Ref<const Object> Store::promote_to_ram(Ref<const Object> object, const std::function<bool()>& still_valid) {
   if (object->detached_body() != nullptr) {
     // Its head is worth remembering: the next time nothing has to be read to judge it.
     ram_.put_if_absent(object, still_valid);
@@ -275,7 +282,7 @@ Ref<const Object> Store::promote(Ref<const Object> object, const std::function<b
   const bool from_ssd = object->has_cold_copy();
   // The list of a key's variants is needed for all of them.
   const bool is_list = (object->meta().flags & kObjectVaryIndex) != 0;
-  if (from_ssd && !is_list && !comes_again_soon(*object)) return object;
+  if (from_ssd && !is_list && !is_reused_soon(*object)) return object;
   if (object->body_size() > ram_.max_object_bytes()) return object;
   Ref<const Object> copy = own_copy(*object, pages_);
   if (!copy) return object;

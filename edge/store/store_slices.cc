@@ -18,20 +18,22 @@ constexpr std::uint64_t kRamUnit = 64 << 10;
 
 }  // namespace
 
-Ref<const Object> Store::begin_sliced(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                      std::uint64_t length, std::uint64_t slice_bytes, const Object* replaces,
-                                      const std::function<bool()>& still_valid) {
-  std::shared_ptr<const SsdLarge> large;
-  if (ssd_) large = cold_->ssd()->prepare_chunks(key, meta, head, length);
+Ref<const Object> Store::begin_sliced_object(std::string_view key, const ObjectMeta& meta,
+                                             std::string_view head, std::uint64_t length,
+                                             std::uint64_t slice_bytes, const Object* replaces,
+                                             const std::function<bool()>& still_valid) {
+  std::shared_ptr<const SsdChunkedObject> large;
+  if (ssd_) large = cold_->ssd()->prepare_chunked_object(key, meta, head, length);
   const bool on_ssd = large != nullptr;
   if (!on_ssd) {
     if (slice_bytes > ram_.max_object_bytes()) return {};
     std::random_device random;
     const std::uint64_t id = (std::uint64_t{random()} << 32U) | random();
-    large = std::make_shared<const SsdLarge>(
-        SsdLarge{std::string(key), hash_of_key(key), id, meta, std::string(head), length, kRamUnit});
+    large = std::make_shared<const SsdChunkedObject>(
+        SsdChunkedObject{std::string(key), hash_of_key(key), id, meta, std::string(head), length, kRamUnit});
   }
-  Ref<const Object> made = Object::make_detached(key, meta, head, length, DetachedBody::of(large, on_ssd));
+  Ref<const Object> made =
+      Object::make_detached(key, meta, head, length, DetachedBody::create(large, on_ssd));
   const std::uint64_t hash = large->hash;
   // Whoever comes first to RAM is the one: then all others fill the same.
   const bool is_first =
@@ -39,27 +41,27 @@ Ref<const Object> Store::begin_sliced(std::string_view key, const ObjectMeta& me
   if (!is_first) return {};
   // Meanwhile it may have been invalidated, or another one may have come to RAM.
   const auto is_current = [&] { return still_valid() && ram_.find(hash, key).get() == made.get(); };
-  const bool shown = on_ssd && cold_->ssd()->show_chunks(*large, is_current);
+  const bool shown = on_ssd && cold_->ssd()->publish_chunked_object(*large, is_current);
   // What SSD has is older then; unless that is of whoever came after this.
-  if (!shown && cold_ != nullptr && is_current()) cold_->outdate_on_ssd(hash, key);
+  if (!shown && cold_ != nullptr && is_current()) cold_->invalidate_on_ssd(hash, key);
   if (memcached_) memcached_->remove(key);
   return made;
 }
 
 bool Store::belongs_on_ssd(const Object& object) const {
   const DetachedBody& body = detached_body_of(object);
-  return ssd_ && !body.on_ssd() && cold_->ssd()->takes(object.key(), object.head(), object.body_size());
+  return ssd_ && !body.on_ssd() && cold_->ssd()->can_store(object.key(), object.head(), object.body_size());
 }
 
 Ref<const Object> Store::find_slice(const Object& object, std::uint64_t begin) {
-  slice_key(object.key(), large_of(object).fill_id, begin, slice_key_);
+  slice_key(object.key(), ssd_object_of(object).fill_id, begin, slice_key_);
   return ram_.find(hash_of_key(slice_key_), slice_key_);
 }
 
-bool Store::has_of_slice(const Object& object, std::uint64_t begin, const Span& wanted) {
+bool Store::has_slice_range(const Object& object, std::uint64_t begin, const ByteSpan& wanted) {
   const Ref<const Object> in_ram = find_slice(object, begin);
   if (in_ram && wanted.end <= begin + in_ram->body_size()) return true;
-  const std::uint64_t chunk_bytes = large_of(object).chunk_bytes;
+  const std::uint64_t chunk_bytes = ssd_object_of(object).chunk_bytes;
   for (std::uint64_t at = wanted.begin; at < wanted.end; at += chunk_bytes - at % chunk_bytes) {
     if (!may_read_chunk_at(object, at)) return false;
   }
@@ -68,20 +70,21 @@ bool Store::has_of_slice(const Object& object, std::uint64_t begin, const Span& 
 
 // A disk that hangs has it, and whoever asked would wait for it in vain, chunk by chunk.
 bool Store::may_read_chunk_at(const Object& object, std::uint64_t at) const {
-  return has_chunk_at(object, at) && !disk_hangs();
+  return has_chunk_at(object, at) && !is_disk_stalled();
 }
 
 bool Store::has_chunk_at(const Object& object, std::uint64_t at) const {
   const DetachedBody& body = detached_body_of(object);
-  return ssd_ && body.on_ssd() && cold_->ssd()->may_have_chunk(body.large(), at / body.large().chunk_bytes);
+  return ssd_ && body.on_ssd() &&
+         cold_->ssd()->may_have_chunk(body.ssd_object(), at / body.ssd_object().chunk_bytes);
 }
 
 bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMeta& meta,
-                      std::span<const Slice> body, const std::function<bool()>& still_valid) {
+                      std::span<const SharedBytes> body, const std::function<bool()>& still_valid) {
   const DetachedBody& detached = detached_body_of(object);
   std::uint64_t bytes = 0;
-  for (const Slice& piece : body) bytes += piece.size;
-  slice_key(object.key(), detached.large().fill_id, begin, slice_key_);
+  for (const SharedBytes& piece : body) bytes += piece.size;
+  slice_key(object.key(), detached.ssd_object().fill_id, begin, slice_key_);
   if (bytes <= ram_.max_object_bytes()) {
     ObjectMeta own;
     own.fill_seq = meta.fill_seq;
@@ -92,14 +95,14 @@ bool Store::put_slice(const Object& object, std::uint64_t begin, const ObjectMet
     return slice && ram_.put_if(slice, still_valid);
   }
   if (!ssd_ || !detached.on_ssd() || !still_valid()) return false;
-  return cold_->ssd()->offer_chunks(detached.large(), begin, body, hash_of_key(slice_key_), false);
+  return cold_->ssd()->offer_chunks(detached.ssd_object(), begin, body, hash_of_key(slice_key_), false);
 }
 
-void Store::drop_sliced(const Object& object) {
+void Store::remove_sliced_object(const Object& object) {
   const Ref<const Object> now = ram_.find(object.key_hash(), object.key());
   // By its filling, as a 304 may have given it another head since.
-  const bool another =
-      now && (now->detached_body() == nullptr || large_of(*now).fill_id != large_of(object).fill_id);
+  const bool another = now && (now->detached_body() == nullptr ||
+                               ssd_object_of(*now).fill_id != ssd_object_of(object).fill_id);
   if (!another) remove(object.key());
 }
 

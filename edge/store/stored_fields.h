@@ -12,7 +12,7 @@ namespace meridian::edge {
 class StoredFields {
  public:
   StoredFields(const Object& object, std::string_view via_name) {
-    http::parse_block(whole_head(object, via_name, text_), fields_);
+    http::parse_header_block(restore_full_head(object, via_name, text_), fields_);
   }
   StoredFields(const StoredFields&) = delete;
   StoredFields& operator=(const StoredFields&) = delete;

@@ -41,7 +41,7 @@ std::size_t find_date(std::string_view head, std::int64_t at_s) {
   return whole ? found : std::string_view::npos;
 }
 
-void take_out_date(std::string& head, ObjectMeta& meta) {
+void strip_date_line(std::string& head, ObjectMeta& meta) {
   for (std::int64_t code = 1; code <= kMaxDateCode; ++code) {
     const std::size_t found = find_date(head, meta.response_time_s - (code - 1));
     if (found == std::string_view::npos) continue;
@@ -56,11 +56,11 @@ void take_out_date(std::string& head, ObjectMeta& meta) {
 
 // Own parts stand one behind the other, each with its length in two bytes and what it is, in a byte that no
 // line ends with.
-enum class Own : std::uint8_t { kLines, kTags, kTagsAndMore, kVouched, kCount };
+enum class RecordType : std::uint8_t { kLines, kTags, kTagsAndMore, kVouched, kCount };
 constexpr std::size_t kTailBytes = 3;
-constexpr std::size_t kMostOwnBytes = 0xffff;
+constexpr std::size_t kMaxRecordBytes = 0xffff;
 
-void append_own(Own what, std::string_view bytes, std::string& to) {
+void append_record(RecordType what, std::string_view bytes, std::string& to) {
   to.append(bytes);
   to.push_back(static_cast<char>(bytes.size() & 0xffU));
   to.push_back(static_cast<char>(bytes.size() >> 8U));
@@ -68,92 +68,95 @@ void append_own(Own what, std::string_view bytes, std::string& to) {
 }
 
 // Takes the last one off; false: there is none.
-bool take_own(std::string_view& kept, Own& what, std::string_view& bytes) {
-  if (kept.size() < kTailBytes ||
-      static_cast<unsigned char>(kept.back()) >= static_cast<unsigned char>(Own::kCount))
+bool pop_record(std::string_view& stored_head, RecordType& what, std::string_view& bytes) {
+  if (stored_head.size() < kTailBytes ||
+      static_cast<unsigned char>(stored_head.back()) >= static_cast<unsigned char>(RecordType::kCount))
     return false;
-  const std::string_view tail = kept.substr(kept.size() - kTailBytes);
+  const std::string_view tail = stored_head.substr(stored_head.size() - kTailBytes);
   const auto low = static_cast<unsigned char>(tail[0]);
   const auto high = static_cast<unsigned char>(tail[1]);
   const std::size_t size = low + (std::size_t{high} << 8U);
-  if (size + kTailBytes > kept.size()) return false;
-  what = static_cast<Own>(tail[2]);
-  bytes = kept.substr(kept.size() - kTailBytes - size, size);
-  kept.remove_suffix(size + kTailBytes);
+  if (size + kTailBytes > stored_head.size()) return false;
+  what = static_cast<RecordType>(tail[2]);
+  bytes = stored_head.substr(stored_head.size() - kTailBytes - size, size);
+  stored_head.remove_suffix(size + kTailBytes);
   return true;
 }
 
 }  // namespace
 
-std::string pack_head(std::string_view head, const EdgeFields& own, std::string_view via_name,
-                      ObjectMeta& meta) {
+std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
+                               ObjectMeta& meta) {
   std::string packed(head);
   meta.flags = static_cast<std::uint16_t>(meta.flags & ~(kObjectDateMask | kObjectOwnVia));
-  take_out_date(packed, meta);
+  strip_date_line(packed, meta);
   const std::string via = std::string(kViaStart).append(via_name).append(kLineEnd);
   const bool begins_line = packed.size() == via.size() || packed.ends_with(std::string(kLineEnd).append(via));
   if (packed.ends_with(via) && begins_line) {
     packed.resize(packed.size() - via.size());
     meta.flags = static_cast<std::uint16_t>(meta.flags | kObjectOwnVia);
   }
-  append_edge_fields(own, packed);
+  append_edge_only_fields(own, packed);
   return packed;
 }
 
-void append_edge_fields(const EdgeFields& own, std::string& kept) {
-  if (!own.lines.empty() && own.lines.size() <= kMostOwnBytes) append_own(Own::kLines, own.lines, kept);
+void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head) {
+  if (!own.lines.empty() && own.lines.size() <= kMaxRecordBytes)
+    append_record(RecordType::kLines, own.lines, stored_head);
   if (!own.tags.empty() || own.more_tags) {
-    const bool fits = own.tags.size() <= kMostOwnBytes;
+    const bool fits = own.tags.size() <= kMaxRecordBytes;
     const bool more = own.more_tags || !fits;
-    append_own(more ? Own::kTagsAndMore : Own::kTags, fits ? own.tags : std::string_view(), kept);
+    append_record(more ? RecordType::kTagsAndMore : RecordType::kTags, fits ? own.tags : std::string_view(),
+                  stored_head);
   }
   if (own.vouched_seq == 0) return;
   char bytes[sizeof own.vouched_seq];
   std::memcpy(bytes, &own.vouched_seq, sizeof bytes);
-  append_own(Own::kVouched, {bytes, sizeof bytes}, kept);
+  append_record(RecordType::kVouched, {bytes, sizeof bytes}, stored_head);
 }
 
-std::string_view lines_of(std::string_view kept) {
-  Own what{};
+std::string_view stored_header_lines(std::string_view stored_head) {
+  RecordType what{};
   std::string_view bytes;
-  while (take_own(kept, what, bytes)) {
+  while (pop_record(stored_head, what, bytes)) {
   }
-  return kept;
+  return stored_head;
 }
 
-EdgeFieldsView edge_fields(std::string_view kept) {
-  EdgeFieldsView own;
-  Own what{};
+EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head) {
+  EdgeOnlyFieldsView own;
+  RecordType what{};
   std::string_view bytes;
-  while (take_own(kept, what, bytes)) {
-    if (what == Own::kLines) own.lines = bytes;
-    if (what == Own::kTags || what == Own::kTagsAndMore) own.tags = {bytes, what == Own::kTagsAndMore};
-    if (what == Own::kVouched && bytes.size() == sizeof own.vouched_seq)
+  while (pop_record(stored_head, what, bytes)) {
+    if (what == RecordType::kLines) own.lines = bytes;
+    if (what == RecordType::kTags || what == RecordType::kTagsAndMore)
+      own.tags = {bytes, what == RecordType::kTagsAndMore};
+    if (what == RecordType::kVouched && bytes.size() == sizeof own.vouched_seq)
       std::memcpy(&own.vouched_seq, bytes.data(), bytes.size());
   }
   return own;
 }
 
 // The note is the last part. It has the kind of vouched_seq and another size, which older releases skip.
-std::optional<BodyNote> body_note(std::string_view kept) {
-  Own what{};
+std::optional<BodyEncodingInfo> body_encoding_info(std::string_view stored_head) {
+  RecordType what{};
   std::string_view bytes;
-  BodyNote note;
-  if (!take_own(kept, what, bytes) || what != Own::kVouched || bytes.size() != sizeof note)
+  BodyEncodingInfo note;
+  if (!pop_record(stored_head, what, bytes) || what != RecordType::kVouched || bytes.size() != sizeof note)
     return std::nullopt;
   std::memcpy(&note, bytes.data(), sizeof note);
   return note;
 }
 
-void set_body_note(const BodyNote& note, std::string& kept, ObjectMeta& meta) {
-  if (body_note(kept)) kept.resize(kept.size() - sizeof note - kTailBytes);
-  append_own(Own::kVouched, {reinterpret_cast<const char*>(&note), sizeof note}, kept);
+void set_body_encoding_info(const BodyEncodingInfo& note, std::string& stored_head, ObjectMeta& meta) {
+  if (body_encoding_info(stored_head)) stored_head.resize(stored_head.size() - sizeof note - kTailBytes);
+  append_record(RecordType::kVouched, {reinterpret_cast<const char*>(&note), sizeof note}, stored_head);
   if (meta.status != 0 && note.coding != coding::Coding::kPlain) meta.flags |= kObjectHitForMiss;
 }
 
-std::string_view whole_head(const Object& object, std::string_view via_name, std::string& buffer) {
+std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer) {
   const ObjectMeta& meta = object.meta();
-  const std::string_view lines = lines_of(object.head());
+  const std::string_view lines = stored_header_lines(object.head());
   if ((meta.flags & (kObjectDateMask | kObjectOwnVia)) == 0) return lines;
   // Every hit comes here, with the buffer of an earlier one: it only grows, so that nothing is cleared.
   const std::size_t most =
@@ -171,18 +174,18 @@ std::string_view whole_head(const Object& object, std::string_view via_name, std
   return {buffer.data(), static_cast<std::size_t>(to - buffer.data())};
 }
 
-void join_edge_fields(const EdgeFieldsView& other, std::size_t most_tags, EdgeFields& to) {
-  TagList tags(most_tags);
-  for (const TagWords& words : {to.tag_words(), other.tags}) {
-    for (std::size_t i = 0; i < words.size(); ++i) tags.add_word(words[i]);
-    if (words.more()) tags.set_more();
+void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to) {
+  TagList tags(max_tags);
+  for (const TagHashes& words : {to.tag_words(), other.tags}) {
+    for (std::size_t i = 0; i < words.size(); ++i) tags.add_hash(words[i]);
+    if (words.is_incomplete()) tags.set_incomplete();
   }
   to.tags = tags.view().bytes();
-  to.more_tags = tags.view().more();
+  to.more_tags = tags.view().is_incomplete();
   to.vouched_seq = std::min(to.vouched_seq, other.vouched_seq);
 }
 
-void append_tag_words(const TagWords& tags, std::string& lines) {
+void append_tag_hash_header(const TagHashes& tags, std::string& lines) {
   if (tags.empty()) return;
   std::string value;
   std::array<char, 16> digits;
@@ -190,30 +193,30 @@ void append_tag_words(const TagWords& tags, std::string& lines) {
     const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), tags[i], 16);
     value.append(digits.data(), end.ptr).push_back(' ');
   }
-  value.append(tags.more() ? kMoreTags : std::string_view());
+  value.append(tags.is_incomplete() ? kMoreTags : std::string_view());
   while (value.back() == ' ') value.pop_back();
   http::append_field(lines, http::field_name(http::FieldId::kMeridianTags), value);
 }
 
-bool parse_tag_words(const http::FieldList& response, TagList& to) {
+bool parse_tag_hash_header(const http::FieldList& response, TagList& to) {
   if (response.count(http::FieldId::kMeridianTags) != 1) return false;
   std::string_view value = response.value(http::FieldId::kMeridianTags);
   while (!value.empty()) {
     const std::string_view word = value.substr(0, value.find(' '));
     value.remove_prefix(std::min(word.size() + 1, value.size()));
     if (word == kMoreTags) {
-      to.set_more();
+      to.set_incomplete();
       continue;
     }
     std::uint64_t bits = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), bits, 16);
     if (error != std::errc() || end != word.data() + word.size()) return false;
-    to.add_word(bits);
+    to.add_hash(bits);
   }
   return true;
 }
 
-void append_own_lines(const http::FieldList& response, std::string& to) {
+void append_edge_only_headers(const http::FieldList& response, std::string& to) {
   if (!response.has(http::FieldId::kMeridianCacheControl)) return;
   for (const http::Field& field : response) {
     if (field.id == http::FieldId::kMeridianCacheControl) http::append_field(to, field.name, field.value);

@@ -15,7 +15,7 @@ namespace meridian::edge {
 
 // The fields of a stored head that only edges read, behind the lines for clients. Most heads have none, which
 // takes no space.
-struct EdgeFields {
+struct EdgeOnlyFields {
   std::string lines = {};  // our own targeted field
   std::string tags = {};   // the response's tags, for purges: TagWords
   bool more_tags = false;  // the response had more tags than these
@@ -23,45 +23,47 @@ struct EdgeFields {
   // response. Else 0.
   std::uint64_t vouched_seq = 0;
 
-  TagWords tag_words() const { return {tags, more_tags}; }
+  TagHashes tag_words() const { return {tags, more_tags}; }
 };
 // A view of the EdgeFields in a stored head.
-struct EdgeFieldsView {
+struct EdgeOnlyFieldsView {
   std::string_view lines;
-  TagWords tags;
+  TagHashes tags;
   std::uint64_t vouched_seq = 0;
 
-  EdgeFields copy() const {
-    return {std::string(lines), std::string(tags.bytes()), tags.more(), vouched_seq};
+  EdgeOnlyFields copy() const {
+    return {std::string(lines), std::string(tags.bytes()), tags.is_incomplete(), vouched_seq};
   }
 };
 
 // Takes the Date line out of `head` when it is the time of the response or a few seconds before, and the last
 // line when it is our own Via, and notes both in the flags of `meta`. The other lines stay in order; `own` is
 // kept behind them.
-std::string pack_head(std::string_view head, const EdgeFields& own, std::string_view via_name,
-                      ObjectMeta& meta);
+std::string encode_stored_head(std::string_view head, const EdgeOnlyFields& own, std::string_view via_name,
+                               ObjectMeta& meta);
 // For heads that are kept as they are: of a part, of a marker.
-void append_edge_fields(const EdgeFields& own, std::string& kept);
+void append_edge_only_fields(const EdgeOnlyFields& own, std::string& stored_head);
 
 // Returns the whole head, with the lines that pack_head removed: Date first and our Via last. A view of the
 // object or of `buffer`.
-std::string_view whole_head(const Object& object, std::string_view via_name, std::string& buffer);
+std::string_view restore_full_head(const Object& object, std::string_view via_name, std::string& buffer);
 // Returns the head as stored, without those lines.
-std::string_view lines_of(std::string_view kept);
+std::string_view stored_header_lines(std::string_view stored_head);
 
-EdgeFieldsView edge_fields(std::string_view kept);
-inline EdgeFieldsView edge_fields(const Object& object) { return edge_fields(object.head()); }
+EdgeOnlyFieldsView parse_edge_only_fields(std::string_view stored_head);
+inline EdgeOnlyFieldsView parse_edge_only_fields(const Object& object) {
+  return parse_edge_only_fields(object.head());
+}
 
 // Keeps in `to` the fields that two parts of one body have in common.
-void join_edge_fields(const EdgeFieldsView& other, std::size_t most_tags, EdgeFields& to);
+void merge_edge_only_fields(const EdgeOnlyFieldsView& other, std::size_t max_tags, EdgeOnlyFields& to);
 
 // Between edges: the words of a response's tags in hexadecimal digits, and "more" where they are not all.
-void append_tag_words(const TagWords& tags, std::string& lines);
+void append_tag_hash_header(const TagHashes& tags, std::string& lines);
 // Returns false if the text is malformed.
-[[nodiscard]] bool parse_tag_words(const http::FieldList& response, TagList& to);
+[[nodiscard]] bool parse_tag_hash_header(const http::FieldList& response, TagList& to);
 
 // Appends the lines of a received response that only edges read.
-void append_own_lines(const http::FieldList& response, std::string& to);
+void append_edge_only_headers(const http::FieldList& response, std::string& to);
 
 }  // namespace meridian::edge

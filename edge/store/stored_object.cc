@@ -6,24 +6,25 @@
 
 namespace meridian::edge {
 
-http::StoredTimes times_of(const ObjectMeta& meta) {
+http::StoredFreshness stored_times(const ObjectMeta& meta) {
   return {meta.response_time_s,    meta.initial_age_s, meta.lifetime_s,
           meta.stale_revalidate_s, meta.stale_error_s, meta.flags};
 }
 
-http::StoredTimes times_of(const ObjectMeta& meta, const Judged& judged, std::int64_t now_s) {
-  http::StoredTimes times = times_of(meta);
-  if (judged.verdict == Judgement::kStale) {
+http::StoredFreshness stored_times(const ObjectMeta& meta, const PurgeCheckResult& judged,
+                                   std::int64_t now_s) {
+  http::StoredFreshness times = stored_times(meta);
+  if (judged.status == PurgeStatus::kSoftPurged) {
     // Whoever gave it may have a clock that is ahead of ours.
     const std::int64_t age_s = times.age_at(std::min(judged.stale_since_s, now_s));
     times.lifetime_s = static_cast<std::uint32_t>(std::min<std::int64_t>(times.lifetime_s, age_s));
-  } else if (judged.verdict == Judgement::kUnsure) {
+  } else if (judged.status == PurgeStatus::kUnknown) {
     times.flags |= http::kStoredNoCache;
   }
   return times;
 }
 
-void set_times(ObjectMeta& meta, const http::StoredTimes& times) {
+void set_times(ObjectMeta& meta, const http::StoredFreshness& times) {
   meta.response_time_s = times.response_time_s;
   meta.initial_age_s = times.initial_age_s;
   meta.lifetime_s = times.lifetime_s;
@@ -32,7 +33,7 @@ void set_times(ObjectMeta& meta, const http::StoredTimes& times) {
   meta.flags = times.flags;
 }
 
-void part_key(std::string_view key, std::string& to) {
+void partial_response_key(std::string_view key, std::string& to) {
   // A line feed cannot stand in a primary key, and no Vary name is empty.
   to.assign(key).append("\n\n206");
 }
@@ -40,31 +41,31 @@ void part_key(std::string_view key, std::string& to) {
 namespace {
 
 // Of one primary key.
-struct Place {
+struct LookupContext {
   Store& tier;
   std::span<const Ref<const Object>> recalled;
   std::string_view primary;
   std::uint64_t primary_hash;
 };
 
-struct Found {
+struct CheckedObject {
   Ref<const Object> object;
-  Judged judged;
+  PurgeCheckResult judged;
 };
 
-Found find_in(const Place& place, std::uint64_t hash, std::string_view key, bool& purged) {
-  Found found{place.tier.find(hash, key), {}};
+CheckedObject find_in(const LookupContext& place, std::uint64_t hash, std::string_view key, bool& purged) {
+  CheckedObject found{place.tier.find(hash, key), {}};
   if (found.object) {
-    found.judged = place.tier.judge(*found.object, place.primary, place.primary_hash);
-    if (found.judged.verdict != Judgement::kDead) return found;
-    place.tier.drop_dead(*found.object, found.judged);
+    found.judged = place.tier.check_purges(*found.object, place.primary, place.primary_hash);
+    if (found.judged.status != PurgeStatus::kHardPurged) return found;
+    place.tier.remove_purged(*found.object, found.judged);
     found.object.reset();
     purged = true;
   }
-  for (const Ref<const Object>& recalled : place.recalled) {
-    if (recalled->key() != key) continue;
-    found.judged = place.tier.judge(*recalled, place.primary, place.primary_hash);
-    if (found.judged.verdict != Judgement::kDead) return {recalled, found.judged};
+  for (const Ref<const Object>& cold_results : place.recalled) {
+    if (cold_results->key() != key) continue;
+    found.judged = place.tier.check_purges(*cold_results, place.primary, place.primary_hash);
+    if (found.judged.status != PurgeStatus::kHardPurged) return {cold_results, found.judged};
     purged = true;
   }
   return {};
@@ -79,66 +80,67 @@ std::string body_of(const Object& object) {
 // A variant that its index does not list is one that outlived an older index: what invalidated the resource
 // since then could not know of it (RFC 9111 section 4.4), so it is never used.
 bool lists_variant(Store& tier, const Ref<const Object>& index, std::string_view variant) {
-  return tier.variant_lists().has(index, hash_of_key(variant), variant);
+  return tier.variant_lists().contains_variant(index, hash_of_key(variant), variant);
 }
 
 // Looks for a variant by each of the Vary lists that were seen, newest first.
-Lookup look_up_variant(const Place& place, const Ref<const Object>& index, const http::FieldList& request,
-                       const http::VaryPolicy& policy, std::string& variant) {
+CacheLookupResult look_up_variant(const LookupContext& place, const Ref<const Object>& index,
+                                  const http::FieldList& request, const http::VaryPolicy& policy,
+                                  std::string& variant) {
   std::string first;
   std::string_view lists = index->head();
-  Lookup found;
+  CacheLookupResult found;
   found.reason = http::MissReason::kVaryMiss;
   while (!lists.empty() && !found.object) {
     const std::string_view names = lists.substr(0, lists.find('\n'));
     lists.remove_prefix(std::min(lists.size(), names.size() + 1));
-    if (!http::may_select_by(names, policy)) continue;
+    if (!http::is_vary_list_usable(names, policy)) continue;
     variant.assign(index->key());
-    http::append_variant(names, request, policy, variant);
-    Found one = find_in(place, hash_of_key(variant), variant, found.purged);
+    http::append_variant_key(names, request, policy, variant);
+    CheckedObject one = find_in(place, hash_of_key(variant), variant, found.purged);
     found.object = std::move(one.object);
-    found.judged = one.judged;
+    found.purge_result = one.judged;
     if (found.object && !is_hit_for_miss(found.object->meta()) && !lists_variant(place.tier, index, variant))
       found.object.reset();
     if (first.empty()) first = variant;
   }
   if (found.object) return found;
   variant = first;
-  found.parts = lists_variant(place.tier, index, variant);
-  found.absent = found.parts;
+  found.may_use_partial = lists_variant(place.tier, index, variant);
+  found.absent = found.may_use_partial;
   return found;
 }
 
 bool marker_alive(const Object& marker, std::int64_t now_s) {
-  return times_of(marker.meta()).ttl_at(now_s) > 0;
+  return stored_times(marker.meta()).ttl_at(now_s) > 0;
 }
 
 // Requests keep a marker alive: at its end one of them would go ahead again, and all others wait for it. A
 // response that can be stored takes its place.
 void renew_marker(Store& tier, const Object& marker, std::int64_t now_s) {
   ObjectMeta meta = marker.meta();
-  if (2 * times_of(meta).ttl_at(now_s) >= std::int64_t{meta.lifetime_s}) return;
+  if (2 * stored_times(meta).ttl_at(now_s) >= std::int64_t{meta.lifetime_s}) return;
   meta.response_time_s = now_s;
   tier.replace(marker, Object::make(marker.key(), meta, marker.head(), {}), [] { return true; });
 }
 
 }  // namespace
 
-Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::string_view key,
-               std::uint64_t hash, const http::FieldList& request, const http::VaryPolicy& policy,
-               std::int64_t now_s, std::string& variant) {
-  const Place place{tier, recalled, key, hash};
-  Lookup found;
+CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
+                                  std::string_view key, std::uint64_t hash, const http::FieldList& request,
+                                  const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant) {
+  const LookupContext place{tier, cold_results, key, hash};
+  CacheLookupResult found;
   const bool is_primary = variant.empty();
-  Found one =
+  CheckedObject one =
       find_in(place, is_primary ? hash : hash_of_key(variant), is_primary ? key : variant, found.purged);
   found.object = std::move(one.object);
-  found.judged = one.judged;
+  found.purge_result = one.judged;
   found.absent = !found.object;
   if (!found.object) return found;
   if (!is_marker(found.object->meta())) {
     // It was stored for all requests, before the site had rules that tell them apart.
-    if (policy.selector) found.object.reset(), found.parts = false;
+    if (policy.selector) found.object.reset(), found.may_use_partial = false;
     return found;
   }
   if ((found.object->meta().flags & kObjectVaryIndex) != 0) {
@@ -146,7 +148,7 @@ Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::st
     found = look_up_variant(place, index, request, policy, variant);
   }
   if (found.object && is_hit_for_miss(found.object->meta())) {
-    found.hit_for_miss = marker_alive(*found.object, now_s) && found.judged.alive();
+    found.hit_for_miss = marker_alive(*found.object, now_s) && found.purge_result.is_unpurged();
     found.reason = found.hit_for_miss ? http::MissReason::kHitForMiss : http::MissReason::kUriMiss;
     if (found.hit_for_miss) renew_marker(tier, *found.object, now_s);
     found.object.reset();
@@ -154,15 +156,15 @@ Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::st
   return found;
 }
 
-bool may_still_use(const Object& object, const http::StorePolicy& policy) {
+bool is_allowed_by_policy(const Object& object, const http::StorePolicy& policy) {
   using enum http::SetCookiePolicy;
   if (is_marker(object.meta())) return true;
   const bool guesses =
-      policy.freshness.heuristics || http::has_lifetime(policy.freshness, object.meta().status);
-  if ((object.meta().flags & http::kStoredGuessed) != 0 && !guesses) return false;
+      policy.freshness.heuristics || http::has_default_lifetime(policy.freshness, object.meta().status);
+  if ((object.meta().flags & http::kStoredAssumedPublic) != 0 && !guesses) return false;
   if (policy.set_cookie != kNever && policy.set_cookie != kStrip) return true;
   http::FieldList fields;
-  http::parse_block(lines_of(object.head()), fields);
+  http::parse_header_block(stored_header_lines(object.head()), fields);
   return !fields.has(http::FieldId::kSetCookie);
 }
 
@@ -171,7 +173,7 @@ namespace {
 void remove_with_part(Store& tier, std::string_view key) {
   tier.remove(key);
   std::string part;
-  part_key(key, part);
+  partial_response_key(key, part);
   tier.remove(part);
 }
 
@@ -181,8 +183,8 @@ constexpr std::size_t kMaxVaryLists = 4;
 // `first`, then the items of `list` other than it, `max` in all. Items end with `end`. What does not fit is
 // given to `drop`.
 template <class Drop>
-std::string with_first(std::string_view first, std::string_view list, char end, std::size_t max,
-                       Drop&& drop) {
+std::string move_to_front(std::string_view first, std::string_view list, char end, std::size_t max,
+                          Drop&& drop) {
   std::string to(first);
   to.push_back(end);
   for (std::size_t kept = 1; !list.empty();) {
@@ -200,12 +202,12 @@ std::string with_first(std::string_view first, std::string_view list, char end, 
 }  // namespace
 
 std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
-                        const AddVariant& with) {
+                        const AddVariantOptions& with) {
   std::string_view lists, variants;
   const std::uint64_t hash = hash_of_key(key);
   Ref<const Object> old = tier.find(hash, key);
   // What it lists is gone.
-  if (old && tier.judge(*old).verdict == Judgement::kDead) old.reset();
+  if (old && tier.check_purges(*old).status == PurgeStatus::kHardPurged) old.reset();
   std::string body_of_old;
   ObjectMeta meta;
   meta.fill_seq = with.fill_seq;
@@ -218,8 +220,8 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   // What is found under a name that was not listed is left from an older index.
   if (!has_item(variants, variant)) remove_with_part(tier, variant);
   std::size_t dropped = 0;
-  const std::string head = with_first(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});
-  const std::string body = with_first(variant, variants, '\0', with.max, [&](std::string_view oldest) {
+  const std::string head = move_to_front(names, lists, '\n', kMaxVaryLists, [](std::string_view) {});
+  const std::string body = move_to_front(variant, variants, '\0', with.max, [&](std::string_view oldest) {
     remove_with_part(tier, oldest);
     ++dropped;
   });
@@ -227,12 +229,12 @@ std::size_t add_variant(Store& tier, std::string_view key, std::string_view name
   meta.response_time_s = with.now_s;
   meta.flags = kObjectVaryIndex;
   meta.site = with.site;
-  const Slice slice = Slice::of_static(body);
+  const SharedBytes slice = SharedBytes::from_static(body);
   tier.put(Object::make(key, meta, head, std::span(&slice, 1)));
   return dropped;
 }
 
-void remove_all(Store& tier, std::string_view key) {
+void remove_with_variants(Store& tier, std::string_view key) {
   const Ref<const Object> index = tier.find(hash_of_key(key), key);
   remove_with_part(tier, key);
   if (!index || (index->meta().flags & kObjectVaryIndex) == 0) return;
@@ -245,7 +247,7 @@ void remove_all(Store& tier, std::string_view key) {
 }
 
 void mark_hit_for_miss(Store& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
-                       const ObjectMeta& like, const EdgeFields& own) {
+                       const ObjectMeta& like, const EdgeOnlyFields& own) {
   ObjectMeta meta;
   meta.fill_seq = like.fill_seq;
   meta.site = like.site;
@@ -253,9 +255,9 @@ void mark_hit_for_miss(Store& tier, std::string_view key, std::int64_t lifetime_
   meta.lifetime_s = static_cast<std::uint32_t>(lifetime_s);
   meta.flags = kObjectHitForMiss;
   std::string head;
-  EdgeFields names = own;
+  EdgeOnlyFields names = own;
   names.lines.clear();
-  append_edge_fields(names, head);
+  append_edge_only_fields(names, head);
   tier.put(Object::make(key, meta, head, {}));
 }
 

@@ -48,60 +48,61 @@ inline bool is_marker(const ObjectMeta& meta) {
 // Whether the object is a response whose body the edge has compressed (body_note.h). Releases that know
 // nothing of this take it for a hit-for-miss marker when they find it on disk or in memcached, and so never
 // send it.
-inline bool is_packed(const ObjectMeta& meta) {
+inline bool is_stored_compressed(const ObjectMeta& meta) {
   return (meta.flags & kObjectHitForMiss) != 0 && meta.status != 0;
 }
 
-http::StoredTimes times_of(const ObjectMeta& meta);
+http::StoredFreshness stored_times(const ObjectMeta& meta);
 // The object's times after purges. A soft purge ends freshness at the time of the purge. An unsure object is
 // revalidated before use, whatever else would be allowed.
-http::StoredTimes times_of(const ObjectMeta& meta, const Judged& judged, std::int64_t now_s);
-void set_times(ObjectMeta& meta, const http::StoredTimes& times);
+http::StoredFreshness stored_times(const ObjectMeta& meta, const PurgeCheckResult& judged,
+                                   std::int64_t now_s);
+void set_times(ObjectMeta& meta, const http::StoredFreshness& times);
 
 // The key under which a part (206) of the object with this key is kept.
-void part_key(std::string_view key, std::string& to);
+void partial_response_key(std::string_view key, std::string& to);
 
-struct Lookup {
+struct CacheLookupResult {
   Ref<const Object> object;
   http::MissReason reason = http::MissReason::kUriMiss;  // when there is no object
   bool hit_for_miss = false;
   // RAM has nothing under the key in `variant` (empty: under the primary key). A cold tier may have the
   // response.
   bool absent = false;
-  Judged judged;        // the effect of purges on the object
-  bool purged = false;  // an object was found, but a hard purge makes it count as missing
+  PurgeCheckResult purge_result;  // the effect of purges on the object
+  bool purged = false;            // an object was found, but a hard purge makes it count as missing
   // Parts of the variant may be used: an index that does not list the variant knows nothing of them.
-  bool parts = true;
+  bool may_use_partial = true;
 };
 
 // Finds the response for a request in RAM, or among what the request has `recalled` from elsewhere. `variant`
 // is the key to look under where the request spells its target in a way of its own
 // (http::TargetKey::spelled), else empty. Where variants exist it is left holding the key of the one that the
 // request selects by the newest Vary.
-Lookup look_up(Store& tier, std::span<const Ref<const Object>> recalled, std::string_view key,
-               std::uint64_t hash, const http::FieldList& request, const http::VaryPolicy& policy,
-               std::int64_t now_s, std::string& variant);
+CacheLookupResult lookup_response(Store& tier, std::span<const Ref<const Object>> cold_results,
+                                  std::string_view key, std::uint64_t hash, const http::FieldList& request,
+                                  const http::VaryPolicy& policy, std::int64_t now_s, std::string& variant);
 
 // Whether the site's current rules allow an object from a cold tier, which outlives an upgrade. A heuristic
 // lifetime counts only if the site uses heuristics. No client gets a cookie that would not be stored today.
-bool may_still_use(const Object& object, const http::StorePolicy& policy);
+bool is_allowed_by_policy(const Object& object, const http::StorePolicy& policy);
 
 // Makes `names` the newest Vary of this key and `variant` its newest variant. Removes the oldest variants
 // beyond `max`; returns how many.
-struct AddVariant {
+struct AddVariantOptions {
   std::size_t max = 1;
   std::uint32_t site = 0;
   std::int64_t now_s = 0;
   std::uint64_t fill_seq = 0;  // of the variant's response
 };
 std::size_t add_variant(Store& tier, std::string_view key, std::string_view names, std::string_view variant,
-                        const AddVariant& with);
+                        const AddVariantOptions& with);
 
 // Removes whatever is stored for a primary key: the response, its variants, and parts of either.
-void remove_all(Store& tier, std::string_view key);
+void remove_with_variants(Store& tier, std::string_view key);
 
 // `like`: of the response that could not be shared, status and freshness aside.
 void mark_hit_for_miss(Store& tier, std::string_view key, std::int64_t lifetime_s, std::int64_t now_s,
-                       const ObjectMeta& like, const EdgeFields& own);
+                       const ObjectMeta& like, const EdgeOnlyFields& own);
 
 }  // namespace meridian::edge

@@ -11,14 +11,14 @@
 namespace meridian::edge {
 
 // Reports the state of the tiers as metrics.
-void report(std::string_view tier, const TierStats& stats, stats::Scrape& to);
+void report(std::string_view tier, const TierStats& stats, stats::MetricSink& to);
 // `ssd` may be null: configured, but not there; perhaps not yet.
-void report_ssd(const SsdTier* ssd, bool is_recovering, stats::Scrape& to);
+void report_ssd(const SsdTier* ssd, bool is_recovering, stats::MetricSink& to);
 // The miss ratio that the tier would have at other sizes.
 void report_miss_ratio(std::string_view tier, const MissRatioCurve& curve, std::uint64_t capacity_bytes,
-                       stats::Scrape& to);
+                       stats::MetricSink& to);
 // `era`: of the log that they are from; see docs/serve/purging.md.
-void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::Scrape& to);
-std::string_view name_of(ssd::Health::State state);
+void report_purges(const PurgeIndex& purges, std::uint64_t era, stats::MetricSink& to);
+std::string_view name_of(ssd::DiskHealth::State state);
 
 }  // namespace meridian::edge

@@ -21,23 +21,24 @@ bool has_item(std::string_view items, std::string_view item) {
   return false;
 }
 
-bool VariantLists::has(const Ref<const Object>& list, std::uint64_t hash, std::string_view variant) {
+bool VariantListCache::contains_variant(const Ref<const Object>& list, std::uint64_t hash,
+                                        std::string_view variant) {
   const bool is_inline = list->piece_count() == 1;
   if (is_inline && list->body_size() <= kLongBytes) {
-    ++reads_;
+    ++full_scans_;
     return has_item(list->piece(0).view(), variant);
   }
   const auto found = std::find_if(long_.begin(), long_.end(),
-                                  [&](const Long& known) { return known.list.get() == list.get(); });
+                                  [&](const IndexedList& known) { return known.list.get() == list.get(); });
   if (found == long_.end()) {
     // While variants are added, each list is asked once or twice: that is not worth the sorting.
-    Long& known = long_[next_];
+    IndexedList& known = long_[next_];
     next_ = (next_ + 1) % long_.size();
     known = {list, is_inline ? std::string() : joined_pieces(*list), {}};
-    ++reads_;
+    ++full_scans_;
     return has_item(known.items(), variant);
   }
-  if (found->places.empty()) sort(*found);
+  if (found->places.empty()) build_hash_index(*found);
   const std::string_view items = found->items();
   auto at = std::lower_bound(found->places.begin(), found->places.end(), std::pair(hash, std::uint32_t{0}));
   for (; at != found->places.end() && at->first == hash; ++at) {
@@ -47,8 +48,8 @@ bool VariantLists::has(const Ref<const Object>& list, std::uint64_t hash, std::s
   return false;
 }
 
-void VariantLists::sort(Long& known) {
-  ++reads_;
+void VariantListCache::build_hash_index(IndexedList& known) {
+  ++full_scans_;
   const std::string_view items = known.items();
   for (std::size_t at = 0; at < items.size();) {
     const std::size_t end = std::min(items.find('\0', at), items.size());

@@ -12,8 +12,8 @@ Result<std::unique_ptr<AccessLog>> AccessLog::open(const config::AccessLogConfig
     if (!opened) return Failure(opened.error());
     writer = *std::move(opened);
   }
-  return std::unique_ptr<AccessLog>(
-      new AccessLog(config, RecordWriter(std::move(edge), std::move(region), config), std::move(writer)));
+  return std::unique_ptr<AccessLog>(new AccessLog(
+      config, RequestLogFormatter(std::move(edge), std::move(region), config), std::move(writer)));
 }
 
 std::uint64_t LogBuffer::flush() {

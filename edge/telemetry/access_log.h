@@ -24,9 +24,9 @@ class AccessLog {
   bool enabled() const { return writer_ != nullptr; }
   config::LogFormat format() const { return format_; }
   // One in this many requests is logged.
-  std::uint64_t sample() const { return sample_; }
+  std::uint64_t sample_interval() const { return sample_interval_; }
   // Also where the log is disabled.
-  const RecordWriter& records() const { return records_; }
+  const RequestLogFormatter& record_formatter() const { return records_; }
   // Opens the file again by its name, after it has been moved away (log rotation).
   void reopen() {
     if (enabled()) writer_->reopen();
@@ -37,15 +37,16 @@ class AccessLog {
   bool submit(std::string_view lines) { return writer_->write(lines); }
 
  private:
-  AccessLog(const config::AccessLogConfig& config, RecordWriter records, std::unique_ptr<LineWriter> writer)
+  AccessLog(const config::AccessLogConfig& config, RequestLogFormatter records,
+            std::unique_ptr<LineWriter> writer)
       : format_(config.format),
-        sample_(config.sample),
+        sample_interval_(config.sample),
         records_(std::move(records)),
         writer_(std::move(writer)) {}
 
   const config::LogFormat format_;
-  const std::uint64_t sample_;
-  const RecordWriter records_;
+  const std::uint64_t sample_interval_;
+  const RequestLogFormatter records_;
   const std::unique_ptr<LineWriter> writer_;  // nullptr: there is no log
 };
 
@@ -58,21 +59,21 @@ class LogBuffer {
   template <class Record>
   std::uint64_t add(const Record& record) {
     if (log_.format() == config::LogFormat::kJson)
-      log_.records().json(record, lines_);
+      log_.record_formatter().append_json(record, lines_);
     else
-      log_.records().combined(record, lines_);
+      log_.record_formatter().append_combined_line(record, lines_);
     lines_.push_back('\n');
     ++count_;
-    return lines_.size() >= kHandOver ? flush() : 0;
+    return lines_.size() >= kFlushBytes ? flush() : 0;
   }
   // Hands the buffered lines to the log.
   std::uint64_t flush();
   bool enabled() const { return log_.enabled(); }
-  std::uint64_t sample() const { return log_.sample(); }
-  const RecordWriter& records() const { return log_.records(); }
+  std::uint64_t sample_interval() const { return log_.sample_interval(); }
+  const RequestLogFormatter& record_formatter() const { return log_.record_formatter(); }
 
  private:
-  static constexpr std::size_t kHandOver = 32 * 1024;
+  static constexpr std::size_t kFlushBytes = 32 * 1024;
 
   AccessLog& log_;
   std::string lines_;

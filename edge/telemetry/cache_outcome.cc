@@ -2,22 +2,23 @@
 
 namespace meridian::edge {
 
-void CacheOutcome::forwarded(stats::CacheResult result) {
+void CacheOutcome::record_forwarded(stats::CacheResult result) {
   result_ = result;
   is_forwarded_ = true;
 }
 
-void CacheOutcome::throttled(std::string_view detail) {
-  restarted();
+void CacheOutcome::record_throttled(std::string_view detail) {
+  reset_for_retry();
   detail_ = detail;
 }
 
-void CacheOutcome::stale_instead(stats::Tier tier, std::int64_t ttl_s) {
-  stale({}, tier, detail_);
+void CacheOutcome::record_throttled_stale(stats::Tier tier, std::int64_t ttl_s) {
+  record_stale({}, tier, detail_);
   ttl_s_ = ttl_s;
 }
 
-void CacheOutcome::fetched(const Fetch& fetch, stats::Tier tier, bool is_stored, std::string_view detail) {
+void CacheOutcome::record_fetched(const FetchResult& fetch, stats::Tier tier, bool is_stored,
+                                  std::string_view detail) {
   if (fetch.is_collapsed) result_ = stats::CacheResult::kCollapsed;
   fetch_ = fetch;
   tier_ = tier;
@@ -27,21 +28,21 @@ void CacheOutcome::fetched(const Fetch& fetch, stats::Tier tier, bool is_stored,
     detail_ = tier == stats::Tier::kPeer ? "peer" : tier == stats::Tier::kShield ? "shield" : "";
 }
 
-void CacheOutcome::revalidated(const Fetch& fetch, stats::Tier tier) {
+void CacheOutcome::record_revalidated(const FetchResult& fetch, stats::Tier tier) {
   result_ = stats::CacheResult::kRevalidated;
   fetch_ = fetch;
   tier_ = tier;
   is_stored_ = true;
 }
 
-void CacheOutcome::stale(const Fetch& fetch, stats::Tier tier, std::string_view reason) {
+void CacheOutcome::record_stale(const FetchResult& fetch, stats::Tier tier, std::string_view reason) {
   result_ = stats::CacheResult::kStale;
   fetch_ = fetch;
   tier_ = tier;
   detail_ = reason;
 }
 
-void CacheOutcome::partial(bool will_store, std::string_view detail) {
+void CacheOutcome::record_partial_miss(bool will_store, std::string_view detail) {
   if (!has_result()) {
     result_ = stats::CacheResult::kMiss;
     miss_ = http::MissReason::kPartial;
@@ -53,23 +54,23 @@ void CacheOutcome::partial(bool will_store, std::string_view detail) {
   detail_ = detail;
 }
 
-void CacheOutcome::first_slice_fetched(stats::Tier tier, bool is_collapsed) {
+void CacheOutcome::record_first_slice_fetch(stats::Tier tier, bool is_collapsed) {
   tier_ = tier;
   fetch_.is_collapsed = fetch_.is_collapsed || is_collapsed;
 }
 
-void CacheOutcome::tunneled() {
+void CacheOutcome::record_tunnel() {
   result_ = stats::CacheResult::kTunnel;
   tier_ = stats::Tier::kOrigin;
 }
 
-void CacheOutcome::redirected(std::string_view detail) {
+void CacheOutcome::record_redirect(std::string_view detail) {
   result_ = stats::CacheResult::kLocal;
   tier_ = stats::Tier::kNone;
   detail_ = detail;
 }
 
-void CacheOutcome::restarted() {
+void CacheOutcome::reset_for_retry() {
   const http::MissReason reason = miss_;
   *this = CacheOutcome();
   miss_ = reason;

@@ -15,12 +15,12 @@ namespace meridian::edge {
 class CacheOutcome {
  public:
   // The request bypasses the cache, or the lookup has found no response that may be used as it is.
-  void miss(http::MissReason reason, std::string_view detail = {}) {
+  void record_miss(http::MissReason reason, std::string_view detail = {}) {
     miss_ = reason;
     detail_ = detail;
   }
   // A stored response answers without a fetch.
-  void hit(stats::Tier tier, bool is_fresh, std::int64_t ttl_s) {
+  void record_hit(stats::Tier tier, bool is_fresh, std::int64_t ttl_s) {
     result_ = is_fresh ? stats::CacheResult::kHit : stats::CacheResult::kStale;
     tier_ = tier;
     ttl_s_ = ttl_s;
@@ -28,35 +28,35 @@ class CacheOutcome {
   }
 
   // The request waits for a fetch. `result` is kMiss, kHitForMiss or kPass.
-  void forwarded(stats::CacheResult result);
+  void record_forwarded(stats::CacheResult result);
   // A rate limit or overload has prevented the fetch.
-  void throttled(std::string_view detail);
+  void record_throttled(std::string_view detail);
   // After throttled(), a stale response in `tier` answers.
-  void stale_instead(stats::Tier tier, std::int64_t ttl_s);
+  void record_throttled_stale(stats::Tier tier, std::int64_t ttl_s);
 
   // The answer of an origin or another edge.
-  struct Fetch {
+  struct FetchResult {
     int status = 0;  // 0 if there is none
     bool is_collapsed = false;
   };
   // The fetch supplies the response. An empty `detail` is replaced by the name of a peer or shield tier.
-  void fetched(const Fetch& fetch, stats::Tier tier, bool is_stored, std::string_view detail);
+  void record_fetched(const FetchResult& fetch, stats::Tier tier, bool is_stored, std::string_view detail);
   // The origin has confirmed the response whose body is in `tier`.
-  void revalidated(const Fetch& fetch, stats::Tier tier);
+  void record_revalidated(const FetchResult& fetch, stats::Tier tier);
   // A stale response in `tier` answers, because the fetch has failed or is slow.
-  void stale(const Fetch& fetch, stats::Tier tier, std::string_view reason);
+  void record_stale(const FetchResult& fetch, stats::Tier tier, std::string_view reason);
 
   // Slices of the stored response must be fetched.
-  void partial(bool will_store, std::string_view detail);
-  void first_slice_fetched(stats::Tier tier, bool is_collapsed);
+  void record_partial_miss(bool will_store, std::string_view detail);
+  void record_first_slice_fetch(stats::Tier tier, bool is_collapsed);
 
-  void tunneled();
+  void record_tunnel();
   // The edge sends a redirect of its own.
-  void redirected(std::string_view detail);
+  void record_redirect(std::string_view detail);
   // The edge sends an error page.
-  void refused(std::string_view detail) { detail_ = detail; }
+  void record_error_page(std::string_view detail) { detail_ = detail; }
   // The lookup or the fetch starts again. Only the reason for the miss stays.
-  void restarted();
+  void reset_for_retry();
 
   bool has_result() const { return result_ != stats::CacheResult::kLocal; }
   stats::CacheResult result() const { return result_; }
@@ -89,7 +89,7 @@ class CacheOutcome {
   http::MissReason miss_ = http::MissReason::kNone;
   bool is_forwarded_ = false;
   bool is_stored_ = false;
-  Fetch fetch_;
+  FetchResult fetch_;
   std::int64_t ttl_s_ = 0;
   std::string_view detail_;
 };

@@ -7,7 +7,7 @@
 namespace meridian::edge {
 namespace {
 
-char small_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
+char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; }
 
 // The next character of a name that may be percent-encoded: an app knows "%74oken" as "token".
 char take_decoded(std::string_view& text) {
@@ -26,20 +26,20 @@ char take_decoded(std::string_view& text) {
 
 }  // namespace
 
-HiddenQuery::HiddenQuery(std::vector<std::string> names) : names_(std::move(names)) {
-  for (std::string& name : names_) std::transform(name.begin(), name.end(), name.begin(), small_letter);
+QueryRedactor::QueryRedactor(std::vector<std::string> names) : names_(std::move(names)) {
+  for (std::string& name : names_) std::transform(name.begin(), name.end(), name.begin(), ascii_lower);
 }
 
-bool HiddenQuery::is_hidden(std::string_view name) const {
+bool QueryRedactor::is_sensitive(std::string_view name) const {
   return std::any_of(names_.begin(), names_.end(), [name](std::string_view hidden) {
     std::string_view rest = name;
-    while (!rest.empty() && !hidden.empty() && small_letter(take_decoded(rest)) == hidden[0])
+    while (!rest.empty() && !hidden.empty() && ascii_lower(take_decoded(rest)) == hidden[0])
       hidden.remove_prefix(1);
     return rest.empty() && hidden.empty();
   });
 }
 
-std::string_view HiddenQuery::without_values(std::string_view url, std::string& memory) const {
+std::string_view QueryRedactor::replace_values(std::string_view url, std::string& memory) const {
   std::size_t at = url.find('?');
   if (at == std::string_view::npos) return url;
   std::size_t copied = 0;
@@ -48,12 +48,12 @@ std::string_view HiddenQuery::without_values(std::string_view url, std::string& 
     const std::size_t begin = at + 1;
     std::size_t end = std::min(url.find_first_of("&;#", begin), url.size());
     const std::size_t equals = url.substr(begin, end - begin).find('=');
-    if (equals != std::string_view::npos && is_hidden(url.substr(begin, equals))) {
+    if (equals != std::string_view::npos && is_sensitive(url.substr(begin, equals))) {
       const std::size_t value = begin + equals + 1;
       // Most apps take a semicolon for a part of the value.
       end = std::min(url.find_first_of("&#", value), url.size());
       if (value < end) {
-        memory.append(url.substr(copied, value - copied)).append(kInstead);
+        memory.append(url.substr(copied, value - copied)).append(kPlaceholder);
         copied = end;
       }
     }

@@ -11,7 +11,7 @@ namespace meridian::edge {
 // The label values of metrics, so that logs, traces and metrics use the same words.
 template <class Label>
 std::string_view text_of(Label label) {
-  return stats::label_row(stats::LabelTraits<Label>::kSet).values[static_cast<std::size_t>(label)];
+  return stats::label_set_definition(stats::LabelTraits<Label>::kSet).values[static_cast<std::size_t>(label)];
 }
 
 }  // namespace meridian::edge

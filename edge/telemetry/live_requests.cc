@@ -10,10 +10,10 @@ namespace meridian::edge {
 namespace {
 
 // Four for each key of an answer: what is not among the largest at one worker may be so in all.
-constexpr std::size_t kKeyCounters = 4 * live::kMostKeys;
+constexpr std::size_t kKeyCounters = 4 * live::kMaxKeys;
 
 // Whether a list has this request, and what it counts there.
-std::uint64_t amount_of(live::TopBy by, const live::SeenRequest& request, const RequestRecord& record) {
+std::uint64_t amount_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record) {
   switch (by) {
     case live::TopBy::kMissedUrl:
       return request.result == stats::CacheResult::kMiss ? 1 : 0;
@@ -27,10 +27,10 @@ std::uint64_t amount_of(live::TopBy by, const live::SeenRequest& request, const 
 }
 
 // Without the query, in which secrets may stand, and which would make of one page as many as it has visitors.
-std::string key_of(live::TopBy by, const live::SeenRequest& request, const RequestRecord& record,
-                   const RecordWriter& writer) {
+std::string key_of(live::TopBy by, const live::FinishedRequest& request, const RequestRecord& record,
+                   const RequestLogFormatter& writer) {
   if (by == live::TopBy::kClient) {
-    std::string address = writer.shown_address(record.client);
+    std::string address = writer.anonymized_ip(record.client);
     return address.empty() ? "-" : address;
   }
   std::string key;
@@ -40,61 +40,61 @@ std::string key_of(live::TopBy by, const live::SeenRequest& request, const Reque
 
 }  // namespace
 
-void LiveRequests::use(const live::OpenQuestions& questions) {
-  std::vector<Open> open;
+void LiveRequestCollector::set_queries(const live::ActiveQueries& questions) {
+  std::vector<QueryState> open;
   open.reserve(questions.size());
   statuses_.reset();
-  for (const std::shared_ptr<const live::OpenQuestion>& asked : questions) {
+  for (const std::shared_ptr<const live::ActiveQuery>& asked : questions) {
     statuses_ |= asked->filter.statuses();
     const auto known =
-        std::find_if(open_.begin(), open_.end(), [&](const Open& each) { return each.asked == asked; });
+        std::find_if(open_.begin(), open_.end(), [&](const QueryState& each) { return each.asked == asked; });
     if (known != open_.end()) {
       open.push_back(std::move(*known));
       continue;
     }
-    open.push_back({asked, live::PartialAnswer(asked->question, system_random().u64()), std::nullopt});
+    open.push_back({asked, live::PartialQueryResult(asked->question, system_random().u64()), std::nullopt});
     if (asked->question.top) open.back().keys.emplace(kKeyCounters, system_random().u64());
   }
   open_ = std::move(open);
 }
 
-bool LiveRequests::wants(const live::SeenRequest& request) const {
+bool LiveRequestCollector::may_match(const live::FinishedRequest& request) const {
   if (!statuses_[static_cast<std::size_t>(request.status) % live::RequestFilter::kStatuses]) return false;
   return std::any_of(open_.begin(), open_.end(),
-                     [&](const Open& open) { return open.asked->filter.takes(request); });
+                     [&](const QueryState& open) { return open.asked->filter.matches(request); });
 }
 
-void LiveRequests::add(const live::SeenRequest& request, const RequestRecord& record,
-                       const SocketAddress& client, const RecordWriter& writer) {
+void LiveRequestCollector::add(const live::FinishedRequest& request, const RequestRecord& record,
+                               const SocketAddress& client, const RequestLogFormatter& writer) {
   std::string line;
-  for (Open& open : open_) {
+  for (QueryState& open : open_) {
     const live::RequestFilter& filter = open.asked->filter;
-    if (!filter.takes(request) || !filter.takes_client(client)) continue;
+    if (!filter.matches(request) || !filter.matches_client(client)) continue;
     if (open.keys) {
       const live::TopBy by = *open.asked->question.top;
       const std::uint64_t amount = amount_of(by, request, record);
       ++open.part.requests;
       if (amount > 0) open.keys->add(key_of(by, request, record, writer), amount);
-    } else if (open.part.lines.count()) {
+    } else if (open.part.lines.count_request()) {
       if (line.empty()) {
-        writer.json(record, line);
-        line = live::shortened(std::move(line));
+        writer.append_json(record, line);
+        line = live::truncate_log_line(std::move(line));
       }
-      open.part.lines.keep({record.wall_ms, line});
+      open.part.lines.store_line({record.wall_ms, line});
     }
   }
 }
 
-std::vector<live::PartialAnswer> LiveRequests::take() {
-  std::vector<live::PartialAnswer> parts;
+std::vector<live::PartialQueryResult> LiveRequestCollector::take_results() {
+  std::vector<live::PartialQueryResult> parts;
   parts.reserve(open_.size());
-  for (Open& open : open_) {
-    const live::Question& question = open.asked->question;
+  for (QueryState& open : open_) {
+    const live::LiveQuery& question = open.asked->question;
     if (open.keys) {
-      open.part.top = open.keys->largest(static_cast<std::size_t>(question.most));
+      open.part.top = open.keys->top_keys(static_cast<std::size_t>(question.limit));
       parts.push_back(open.part);
     } else {
-      parts.push_back(std::exchange(open.part, live::PartialAnswer(question, system_random().u64())));
+      parts.push_back(std::exchange(open.part, live::PartialQueryResult(question, system_random().u64())));
     }
   }
   return parts;

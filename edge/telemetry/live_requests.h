@@ -15,27 +15,27 @@ namespace meridian::edge {
 
 // Looks at the requests of one worker for operators who ask about them. Exists only while somebody asks. On
 // the worker's loop.
-class LiveRequests {
+class LiveRequestCollector {
  public:
   // Answers these questions from now on. Questions that were already open continue.
-  void use(const live::OpenQuestions& questions);
+  void set_queries(const live::ActiveQueries& questions);
 
   // Whether any question is about such a request, perhaps: its client has not been looked at.
-  bool wants(const live::SeenRequest& request) const;
+  bool may_match(const live::FinishedRequest& request) const;
   // `writer`: shows what the configuration lets it show.
-  void add(const live::SeenRequest& request, const RequestRecord& record, const SocketAddress& client,
-           const RecordWriter& writer);
+  void add(const live::FinishedRequest& request, const RequestRecord& record, const SocketAddress& client,
+           const RequestLogFormatter& writer);
 
   // The part of this worker, in the order of the questions; lines begin anew.
-  std::vector<live::PartialAnswer> take();
+  std::vector<live::PartialQueryResult> take_results();
 
  private:
-  struct Open {
-    std::shared_ptr<const live::OpenQuestion> asked;
-    live::PartialAnswer part;
+  struct QueryState {
+    std::shared_ptr<const live::ActiveQuery> asked;
+    live::PartialQueryResult part;
     std::optional<live::TopKeys> keys;
   };
-  std::vector<Open> open_;
+  std::vector<QueryState> open_;
   live::RequestFilter::Statuses statuses_;  // that any question is about
 };
 

@@ -64,39 +64,39 @@ void append_json_time(std::string& to, std::int64_t wall_ms) {
 
 }  // namespace
 
-std::string RecordWriter::shown_address(const std::string& ip) const {
+std::string RequestLogFormatter::anonymized_ip(const std::string& ip) const {
   constexpr unsigned kIpv4Bits = 24;
   constexpr unsigned kIpv6Bits = 48;
-  if (addresses_ == config::LogAddresses::kWhole) return ip;
-  if (addresses_ == config::LogAddresses::kNone) return {};
+  if (addresses_ == config::LogAddressMode::kWhole) return ip;
+  if (addresses_ == config::LogAddressMode::kNone) return {};
   const Result<SocketAddress> address = SocketAddress::from_ip(ip, 0);
   if (!address) return {};
-  return Cidr::around(*address, address->family() == AF_INET ? kIpv4Bits : kIpv6Bits).first().ip();
+  return Cidr::containing(*address, address->family() == AF_INET ? kIpv4Bits : kIpv6Bits).base_address().ip();
 }
 
-void RecordWriter::json_client(const std::string& ip, std::string& to) const {
-  if (addresses_ == config::LogAddresses::kWhole) return member(to, "client", ip);
-  if (const std::string shown = shown_address(ip); !shown.empty()) member(to, "client", shown);
+void RequestLogFormatter::append_json_client(const std::string& ip, std::string& to) const {
+  if (addresses_ == config::LogAddressMode::kWhole) return member(to, "client", ip);
+  if (const std::string shown = anonymized_ip(ip); !shown.empty()) member(to, "client", shown);
 }
 
-void RecordWriter::json_place(std::string& to) const {
+void RequestLogFormatter::append_json_location(std::string& to) const {
   if (!edge_.empty()) member(to, "edge", edge_);
   if (!region_.empty()) member(to, "region", region_);
 }
 
-void RecordWriter::json(const RequestRecord& record, std::string& to) const {
+void RequestLogFormatter::append_json(const RequestRecord& record, std::string& to) const {
   const http::Exchange& exchange = record.exchange;
   const http::RequestHead& head = exchange.request();
   const RequestOutcome& outcome = record.outcome;
   std::string memory;
   append_json_time(to, record.wall_ms);
-  json_client(record.client, to);
+  append_json_client(record.client, to);
   if (!record.peer.empty()) member(to, "peer", record.peer);
   member(to, "site", record.site);
   member(to, "method", head.method_name);
   member(to, "scheme", head.scheme);
   member(to, "host", head.authority);
-  member(to, "path", hidden_.shown(record.target(), memory));
+  member(to, "path", redactor_.redact(record.target(), memory));
   member(to, "protocol", http::version_name(head.version));
   member(to, "status", outcome.status);
   member(to, "bytes", static_cast<std::int64_t>(exchange.bytes_sent()));
@@ -118,41 +118,42 @@ void RecordWriter::json(const RequestRecord& record, std::string& to) const {
   if (!record.completed) to.append(",\"aborted\":true");
   if (!record.request_id.empty()) member(to, "request_id", record.request_id);
   if (exchange.tls() != nullptr) member(to, "tls", exchange.tls()->version);
-  member(to, "referer", hidden_.shown(record.referer(), memory));
+  member(to, "referer", redactor_.redact(record.referer(), memory));
   member(to, "user_agent", head.fields.value(http::FieldId::kUserAgent));
-  const upstream::Phases& phases = outcome.phases;
+  const upstream::PhaseDurations& phases = outcome.phases;
   if (phases.wait_us > 0) member(to, "origin_wait_us", phases.wait_us);
   if (phases.connect_us > 0) member(to, "origin_connect_us", phases.connect_us);
   if (phases.tls_us > 0) member(to, "origin_tls_us", phases.tls_us);
   if (phases.first_byte_us > 0) member(to, "origin_first_byte_us", phases.first_byte_us);
-  json_place(to);
+  append_json_location(to);
   if (!record.trace_id.empty()) member(to, "trace_id", record.trace_id);
   if (record.weight > 1) member(to, "weight", record.weight);
   to.push_back('}');
 }
 
-void RecordWriter::json(const RefusedRecord& record, std::string& to) const {
+void RequestLogFormatter::append_json(const RejectedRequestRecord& record, std::string& to) const {
   append_json_time(to, record.wall_ms);
-  json_client(record.client, to);
+  append_json_client(record.client, to);
   member(to, "status", record.status);
   member(to, "cache", text_of(stats::CacheResult::kLocal));
   member(to, "detail", record.reason);
   member(to, "error", "the request was refused before it was read whole");
-  json_place(to);
+  append_json_location(to);
   to.push_back('}');
 }
 
-SocketAddress RecordWriter::shown_client(const SocketAddress& client) const {
-  if (addresses_ == config::LogAddresses::kWhole || !client.valid()) return client;
-  if (addresses_ == config::LogAddresses::kNone) return {};
-  return Cidr::around(client, client.family() == AF_INET ? 24 : 48).first();
+SocketAddress RequestLogFormatter::anonymized_client(const SocketAddress& client) const {
+  if (addresses_ == config::LogAddressMode::kWhole || !client.valid()) return client;
+  if (addresses_ == config::LogAddressMode::kNone) return {};
+  return Cidr::containing(client, client.family() == AF_INET ? 24 : 48).base_address();
 }
 
-void RecordWriter::combined_begin(const std::string& ip, std::int64_t wall_ms, std::string& to) const {
-  if (addresses_ == config::LogAddresses::kWhole && !ip.empty()) {
+void RequestLogFormatter::append_combined_prefix(const std::string& ip, std::int64_t wall_ms,
+                                                 std::string& to) const {
+  if (addresses_ == config::LogAddressMode::kWhole && !ip.empty()) {
     to.append(ip);
   } else {
-    const std::string shown = shown_address(ip);
+    const std::string shown = anonymized_ip(ip);
     to.append(shown.empty() ? std::string_view("-") : std::string_view(shown));
   }
   to.append(" - - [");
@@ -160,27 +161,27 @@ void RecordWriter::combined_begin(const std::string& ip, std::int64_t wall_ms, s
   to.append("] \"");
 }
 
-void RecordWriter::combined(const RequestRecord& record, std::string& to) const {
+void RequestLogFormatter::append_combined_line(const RequestRecord& record, std::string& to) const {
   const http::Exchange& exchange = record.exchange;
   const http::RequestHead& head = exchange.request();
   std::string memory;
-  combined_begin(record.client, record.wall_ms, to);
+  append_combined_prefix(record.client, record.wall_ms, to);
   append_combined(to, head.method_name);
   to.push_back(' ');
-  append_combined(to, hidden_.shown(record.target(), memory));
+  append_combined(to, redactor_.redact(record.target(), memory));
   to.append(" ").append(http::version_name(head.version)).append("\" ");
   append_number(to, record.outcome.status);
   to.push_back(' ');
   append_number(to, static_cast<std::int64_t>(exchange.body_bytes_sent()));
   to.append(" \"");
-  append_combined(to, hidden_.shown(record.referer(), memory));
+  append_combined(to, redactor_.redact(record.referer(), memory));
   to.append("\" \"");
   append_combined(to, head.fields.value(http::FieldId::kUserAgent));
   to.append("\"");
 }
 
-void RecordWriter::combined(const RefusedRecord& record, std::string& to) const {
-  combined_begin(record.client, record.wall_ms, to);
+void RequestLogFormatter::append_combined_line(const RejectedRequestRecord& record, std::string& to) const {
+  append_combined_prefix(record.client, record.wall_ms, to);
   to.append("-\" ");
   append_number(to, record.status);
   to.append(" 0 \"-\" \"-\"");

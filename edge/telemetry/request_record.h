@@ -26,7 +26,7 @@ struct RequestOutcome {
   // Why the client has not got the best coding that it accepts.
   std::optional<stats::Uncompressed> compression_skipped = {};
   std::optional<stats::Limit> compression_limit = {};
-  upstream::Phases phases = {};  // of the last attempt at the origin, or at another edge
+  upstream::PhaseDurations phases = {};  // of the last attempt at the origin, or at another edge
 
   bool has_response() const { return status != 0; }
 };
@@ -56,7 +56,7 @@ struct RequestRecord {
 };
 
 // A request that was refused before it was read whole: nothing else is known about it.
-struct RefusedRecord {
+struct RejectedRequestRecord {
   std::string client;  // the address of its connection
   int status = 0;
   std::string_view reason;

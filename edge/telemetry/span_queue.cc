@@ -10,7 +10,7 @@ void SpanQueue::add(std::string span) {
   {
     MutexLock lock(mutex_);
     const std::uint64_t bytes = span.size() + kOverhead;
-    if (held_bytes_ + bytes > most_bytes_) {
+    if (held_bytes_ + bytes > max_bytes_) {
       lost_.fetch_add(1, std::memory_order_relaxed);
       return;
     }
@@ -21,13 +21,13 @@ void SpanQueue::add(std::string span) {
   if (was_empty && filled_) filled_();
 }
 
-SpanQueue::Batch SpanQueue::take(std::uint64_t most_bytes) {
+SpanQueue::Batch SpanQueue::take_batch(std::uint64_t max_bytes) {
   Batch batch;
   std::deque<std::string> taken;
   {
     MutexLock lock(mutex_);
     while (!spans_.empty() &&
-           (batch.spans == 0 || batch.bytes + spans_.front().size() + kOverhead <= most_bytes)) {
+           (batch.spans == 0 || batch.bytes + spans_.front().size() + kOverhead <= max_bytes)) {
       batch.bytes += spans_.front().size() + kOverhead;
       ++batch.spans;
       taken.push_back(std::move(spans_.front()));
@@ -39,7 +39,7 @@ SpanQueue::Batch SpanQueue::take(std::uint64_t most_bytes) {
   return batch;
 }
 
-void SpanQueue::settle(const Batch& batch, std::uint64_t lost) {
+void SpanQueue::complete_batch(const Batch& batch, std::uint64_t lost) {
   {
     MutexLock lock(mutex_);
     held_bytes_ -= batch.bytes;

@@ -11,10 +11,10 @@ namespace meridian::edge {
 namespace {
 
 constexpr std::int64_t kFirstBackoffMs = 1000;
-constexpr std::int64_t kMostBackoffMs = 30'000;
+constexpr std::int64_t kMaxBackoffMs = 30'000;
 // A collector that asks for a longer pause is asked again after this one.
-constexpr std::int64_t kMostPauseMs = 3'600'000;
-constexpr std::size_t kMostCollectorAnswerBytes = 64 * 1024;
+constexpr std::int64_t kMaxPauseMs = 3'600'000;
+constexpr std::size_t kMaxCollectorAnswerBytes = 64 * 1024;
 
 // By the specification of OTLP/HTTP: what comes again may be taken then.
 bool is_temporary(int status) { return status == 429 || status == 502 || status == 503 || status == 504; }
@@ -33,20 +33,20 @@ SpanSender::SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Op
     : loop_(loop),
       queue_(queue),
       options_(std::move(options)),
-      client_(loop, resolver, options_.server, {.head = {}, .body_bytes = kMostCollectorAnswerBytes}),
+      client_(loop, resolver, options_.server, {.head = {}, .body_bytes = kMaxCollectorAnswerBytes}),
       timer_(loop, [this] { send(); }),
-      finish_timer_(loop, [this] { end(); }) {}
+      finish_timer_(loop, [this] { complete_shutdown(); }) {}
 
-void SpanSender::wake() {
-  if (batch_.spans == 0 && !timer_.armed()) timer_.arm(kGatherMs);
+void SpanSender::schedule_send() {
+  if (batch_.spans == 0 && !timer_.armed()) timer_.arm(kBatchDelayMs);
 }
 
 void SpanSender::send() {
   if (batch_.spans == 0) {
-    batch_ = queue_.take(kBatchBytes);
+    batch_ = queue_.take_batch(kBatchBytes);
     give_up_ms_ = loop_.now_ms() + kGiveUpMs;
   }
-  if (batch_.spans == 0) return go_on();
+  if (batch_.spans == 0) return schedule_next_batch();
   http::ClientRequest request;
   request.method = "POST";
   request.target = options_.target;
@@ -55,58 +55,58 @@ void SpanSender::send() {
   request.body.append(options_.before).append(batch_.json).append(options_.behind);
   request.timeout_ms = options_.timeout_ms;
   operation_ = client_.send(std::move(request),
-                            [this](const Result<http::ClientResponse>& answer) { on_answer(answer); });
+                            [this](const Result<http::ClientResponse>& answer) { on_response(answer); });
 }
 
-void SpanSender::on_answer(const Result<http::ClientResponse>& answer) {
+void SpanSender::on_response(const Result<http::ClientResponse>& answer) {
   operation_.reset();
-  if (!answer) return postpone(0, answer.error().context);
+  if (!answer) return schedule_retry(0, answer.error().context);
   const std::string name = options_.server.authority();
   if (is_temporary(answer->status))
-    return postpone(wanted_pause_ms(*answer), name + " answered " + std::to_string(answer->status));
+    return schedule_retry(retry_after_ms(*answer), name + " answered " + std::to_string(answer->status));
   const bool is_taken = answer->status / 100 == 2;
   if (is_taken) {
     const std::uint64_t rejected = rejected_spans(answer->body);
-    settle(rejected, name + " refused " + std::to_string(rejected) + " of them");
+    finish_batch(rejected, name + " refused " + std::to_string(rejected) + " of them");
   } else {
-    settle(batch_.spans, name + " answered " + std::to_string(answer->status));
+    finish_batch(batch_.spans, name + " answered " + std::to_string(answer->status));
   }
   backoff_ms_ = 0;
-  go_on();
+  schedule_next_batch();
 }
 
-std::int64_t SpanSender::wanted_pause_ms(const http::ClientResponse& answer) const {
+std::int64_t SpanSender::retry_after_ms(const http::ClientResponse& answer) const {
   const std::int64_t now_s = loop_.wall_ms() / 1000;
   std::int64_t pause_s = 0;
   if (const auto seconds = wire::parse_number(answer.retry_after))
-    pause_s = static_cast<std::int64_t>(std::min<std::uint64_t>(*seconds, kMostPauseMs / 1000));
+    pause_s = static_cast<std::int64_t>(std::min<std::uint64_t>(*seconds, kMaxPauseMs / 1000));
   else if (const auto date_s = http::parse_http_date(answer.retry_after, now_s))
     pause_s = *date_s - now_s;
-  return std::clamp<std::int64_t>(pause_s * 1000, 0, kMostPauseMs);
+  return std::clamp<std::int64_t>(pause_s * 1000, 0, kMaxPauseMs);
 }
 
 // The batch is sent again after the pause, or the next one if it would be too late for this one.
-void SpanSender::postpone(std::int64_t least_ms, const std::string& why) {
-  backoff_ms_ = std::clamp(2 * backoff_ms_, kFirstBackoffMs, kMostBackoffMs);
+void SpanSender::schedule_retry(std::int64_t min_ms, const std::string& why) {
+  backoff_ms_ = std::clamp(2 * backoff_ms_, kFirstBackoffMs, kMaxBackoffMs);
   // Edges that have lost the same collector do not come back to it together.
   const auto jitter_ms = static_cast<std::int64_t>(loop_.random().u64() % kFirstBackoffMs) / 2;
-  const std::int64_t pause_ms = std::max(backoff_ms_, least_ms) + jitter_ms;
-  if (finished_ || loop_.now_ms() + pause_ms > give_up_ms_) settle(batch_.spans, why);
-  if (finished_) return end();
+  const std::int64_t pause_ms = std::max(backoff_ms_, min_ms) + jitter_ms;
+  if (finished_ || loop_.now_ms() + pause_ms > give_up_ms_) finish_batch(batch_.spans, why);
+  if (finished_) return complete_shutdown();
   timer_.arm(pause_ms);
 }
 
-void SpanSender::settle(std::uint64_t lost, const std::string& why) {
-  queue_.settle(batch_, lost);
+void SpanSender::finish_batch(std::uint64_t lost, const std::string& why) {
+  queue_.complete_batch(batch_, lost);
   batch_ = {};
-  if (lost > 0 && options_.say && pacer_.may_tell(loop_.now_ms()))
+  if (lost > 0 && options_.say && pacer_.should_log(loop_.now_ms()))
     options_.say("spans of traces are lost: " + why);
 }
 
-void SpanSender::go_on() {
+void SpanSender::schedule_next_batch() {
   const std::uint64_t held_bytes = queue_.held_bytes();
-  if (finished_) return held_bytes > 0 ? send() : end();
-  if (held_bytes > 0) timer_.arm(held_bytes < kBatchBytes ? kGatherMs : 1);
+  if (finished_) return held_bytes > 0 ? send() : complete_shutdown();
+  if (held_bytes > 0) timer_.arm(held_bytes < kBatchBytes ? kBatchDelayMs : 1);
 }
 
 void SpanSender::finish(std::function<void()> done) {
@@ -116,7 +116,7 @@ void SpanSender::finish(std::function<void()> done) {
   if (operation_ == nullptr) send();
 }
 
-void SpanSender::end() {
+void SpanSender::complete_shutdown() {
   finish_timer_.cancel();
   operation_.reset();
   if (auto done = std::exchange(finished_, nullptr)) done();

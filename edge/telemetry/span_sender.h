@@ -18,14 +18,14 @@ namespace meridian::edge {
 class SpanSender {
  public:
   // Spans gather for so long before they are sent.
-  static constexpr std::int64_t kGatherMs = 500;
+  static constexpr std::int64_t kBatchDelayMs = 500;
   static constexpr std::int64_t kGiveUpMs = 60'000;
   // Time for what is left when the program ends.
   static constexpr std::int64_t kFinishMs = 1000;
   static constexpr std::uint64_t kBatchBytes = 256 * 1024;
 
   struct Options {
-    http::ClientServer server;
+    http::ServerEndpoint server;
     std::string target = {};
     std::string fields = {};  // a block, with Content-Type
     std::string before = {};  // the message's text before and behind the spans
@@ -36,18 +36,18 @@ class SpanSender {
   SpanSender(EventLoop& loop, Resolver& resolver, SpanQueue& queue, Options options);
 
   // There is something in the queue.
-  void wake();
+  void schedule_send();
   // Sends what is left; then, or after kFinishMs, calls `done`.
   void finish(std::function<void()> done);
 
  private:
   void send();
-  void on_answer(const Result<http::ClientResponse>& answer);
-  std::int64_t wanted_pause_ms(const http::ClientResponse& answer) const;
-  void postpone(std::int64_t least_ms, const std::string& why);
-  void settle(std::uint64_t lost, const std::string& why);
-  void go_on();
-  void end();
+  void on_response(const Result<http::ClientResponse>& answer);
+  std::int64_t retry_after_ms(const http::ClientResponse& answer) const;
+  void schedule_retry(std::int64_t min_ms, const std::string& why);
+  void finish_batch(std::uint64_t lost, const std::string& why);
+  void schedule_next_batch();
+  void complete_shutdown();
 
   EventLoop& loop_;
   SpanQueue& queue_;
@@ -60,7 +60,7 @@ class SpanSender {
   Timer timer_;
   Timer finish_timer_;
   std::function<void()> finished_;
-  Pacer pacer_;
+  LogRateLimiter pacer_;
 };
 
 }  // namespace meridian::edge

@@ -11,7 +11,7 @@ constexpr std::size_t kUsualBytes = 1536;
 
 }  // namespace
 
-SpanText::SpanText(const Frame& frame, Kind kind, std::string_view name) {
+SpanJsonBuilder::SpanJsonBuilder(const SpanHeader& frame, Kind kind, std::string_view name) {
   json_.reserve(kUsualBytes);
   writer_.begin_object();
   writer_.key("traceId").string(frame.trace_id);
@@ -25,31 +25,31 @@ SpanText::SpanText(const Frame& frame, Kind kind, std::string_view name) {
   writer_.key("attributes").begin_array();
 }
 
-SpanText& SpanText::attribute(std::string_view key) {
+SpanJsonBuilder& SpanJsonBuilder::begin_attribute(std::string_view key) {
   writer_.begin_object().key("key").string(key).key("value").begin_object();
   return *this;
 }
 
-SpanText& SpanText::text(std::string_view key, std::string_view value) {
+SpanJsonBuilder& SpanJsonBuilder::add_string(std::string_view key, std::string_view value) {
   if (value.empty()) return *this;
-  attribute(key);
+  begin_attribute(key);
   writer_.key("stringValue").string(value).end_object().end_object();
   return *this;
 }
 
-SpanText& SpanText::number(std::string_view key, std::int64_t value) {
-  attribute(key);
+SpanJsonBuilder& SpanJsonBuilder::add_int(std::string_view key, std::int64_t value) {
+  begin_attribute(key);
   writer_.key("intValue").string(std::to_string(value)).end_object().end_object();
   return *this;
 }
 
-SpanText& SpanText::fail(std::string_view why) {
+SpanJsonBuilder& SpanJsonBuilder::set_error(std::string_view why) {
   has_failed_ = true;
   error_ = why;
   return *this;
 }
 
-std::string SpanText::take() {
+std::string SpanJsonBuilder::finish_json() {
   writer_.end_array();
   if (has_failed_) {
     writer_.key("status").begin_object().key("code").number(kStatusError);

@@ -10,10 +10,10 @@ namespace meridian::edge {
 
 // Writes one span as OTLP has it in JSON (opentelemetry-proto, trace.proto): ids in hex, 64-bit numbers as
 // strings.
-class SpanText {
+class SpanJsonBuilder {
  public:
   enum class Kind : std::uint8_t { kServer = 2, kClient = 3 };
-  struct Frame {
+  struct SpanHeader {
     std::string_view trace_id;
     std::string_view span_id;
     std::string_view parent_id;  // empty: the span has no parent
@@ -21,17 +21,17 @@ class SpanText {
     std::int64_t began_ns = 0;   // since the Unix epoch
     std::int64_t ended_ns = 0;
   };
-  SpanText(const Frame& frame, Kind kind, std::string_view name);
+  SpanJsonBuilder(const SpanHeader& frame, Kind kind, std::string_view name);
 
   // An attribute; an empty text is left out.
-  SpanText& text(std::string_view key, std::string_view value);
-  SpanText& number(std::string_view key, std::int64_t value);
+  SpanJsonBuilder& add_string(std::string_view key, std::string_view value);
+  SpanJsonBuilder& add_int(std::string_view key, std::int64_t value);
   // The span has failed; `why` may be empty.
-  SpanText& fail(std::string_view why);
-  std::string take();
+  SpanJsonBuilder& set_error(std::string_view why);
+  std::string finish_json();
 
  private:
-  SpanText& attribute(std::string_view key);
+  SpanJsonBuilder& begin_attribute(std::string_view key);
 
   std::string json_;
   wire::JsonWriter writer_{json_};

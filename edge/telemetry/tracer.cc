@@ -7,15 +7,15 @@
 
 namespace meridian::edge {
 
-Tracer::Tracer(Tracing& tracing, EventLoop& loop)
+Tracer::Tracer(TraceExporter& tracing, EventLoop& loop)
     : tracing_(tracing),
       loop_(loop),
       ids_(loop.random()),
       slow_ms_(tracing.config().slow_ms),
-      left_(draw_gap()) {}
+      requests_until_sample_(next_sample_gap()) {}
 
 // How far it is to the next request that is chosen, where each one is with the same probability.
-std::int64_t Tracer::draw_gap() {
+std::int64_t Tracer::next_sample_gap() {
   constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   const double ratio = tracing_.config().ratio;
   if (ratio >= 1) return 1;
@@ -34,10 +34,10 @@ std::int64_t Tracer::unix_epoch_us() {
   return unix_epoch_us_;
 }
 
-std::shared_ptr<Trace> Tracer::begin(const http::Exchange& exchange, bool is_believed, bool is_drawn) {
+std::shared_ptr<Trace> Tracer::begin_trace(const http::Exchange& exchange, bool is_trusted, bool is_drawn) {
   const http::RequestHead& request = exchange.request();
-  Trace::Origin origin;
-  if (is_believed) origin.parent = http::parse_traceparent(request.fields);
+  Trace::StartContext origin;
+  if (is_trusted) origin.parent = http::parse_traceparent(request.fields);
   if (origin.parent) origin.state = http::tracestate_of(request.fields);
   origin.is_sampled = origin.parent ? origin.parent->is_sampled : is_drawn;
   origin.began_us = exchange.started_ms() == loop_.now_ms() ? loop_.now_us() : exchange.started_ms() * 1000;
@@ -45,12 +45,12 @@ std::shared_ptr<Trace> Tracer::begin(const http::Exchange& exchange, bool is_bel
   return std::make_shared<Trace>(tracing_, ids_, request, std::move(origin));
 }
 
-void Tracer::write(Trace& trace, const RequestRecord& record) {
-  TracedFor reason = trace.has_parent() ? TracedFor::kParent : TracedFor::kRatio;
+void Tracer::export_trace(Trace& trace, const RequestRecord& record) {
+  TraceReason reason = trace.has_parent() ? TraceReason::kParent : TraceReason::kRatio;
   if (!trace.is_sampled())
-    reason = is_slow(record.exchange, record.outcome) ? TracedFor::kSlow : TracedFor::kError;
+    reason = is_slow(record.exchange, record.outcome) ? TraceReason::kSlow : TraceReason::kError;
   // The time of the loop stands still within a turn, in which most hits begin and end.
-  trace.write(record, loop_.clock().mono_ns() / 1000, reason);
+  trace.export_spans(record, loop_.clock().mono_ns() / 1000, reason);
 }
 
 }  // namespace meridian::edge

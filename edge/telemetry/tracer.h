@@ -15,30 +15,31 @@ namespace meridian::edge {
 // Decides which requests of one worker are traced. Belongs to that worker's loop.
 class Tracer {
  public:
-  Tracer(Tracing& tracing, EventLoop& loop);
+  Tracer(TraceExporter& tracing, EventLoop& loop);
 
   // Whether a request is one of `ratio`; once for each request. Costs a subtraction: how many requests are
   // left out is drawn beforehand.
-  bool draw() {
-    if (--left_ > 0) return false;
-    left_ = draw_gap();
+  bool should_sample() {
+    if (--requests_until_sample_ > 0) return false;
+    requests_until_sample_ = next_sample_gap();
     return true;
   }
   // Begins a trace, or continues that of the request's traceparent if its sender is trusted, together with
   // that trace's sampling decision.
-  std::shared_ptr<Trace> begin(const http::Exchange& exchange, bool is_believed, bool is_drawn);
+  std::shared_ptr<Trace> begin_trace(const http::Exchange& exchange, bool is_trusted, bool is_drawn);
 
   // Whether a finished request should be traced regardless of sampling: it has failed, or was slow.
-  bool is_notable(const http::Exchange& exchange, const RequestOutcome& outcome, bool completed) const {
+  bool is_failed_or_slow(const http::Exchange& exchange, const RequestOutcome& outcome,
+                         bool completed) const {
     return outcome.status >= 500 || (!completed && !outcome.error.empty()) || is_slow(exchange, outcome);
   }
   // Whether one more request may be traced for that.
-  bool takes_from_budget() { return tracing_.take_from_budget(loop_.now_ms()); }
+  bool try_consume_budget() { return tracing_.try_consume_budget(loop_.now_ms()); }
   // Writes the trace of a request that is over.
-  void write(Trace& trace, const RequestRecord& record);
+  void export_trace(Trace& trace, const RequestRecord& record);
 
  private:
-  std::int64_t draw_gap();
+  std::int64_t next_sample_gap();
   std::int64_t unix_epoch_us();
   // A request without an answer counts as having waited until its end.
   bool is_slow(const http::Exchange& exchange, const RequestOutcome& outcome) const {
@@ -47,11 +48,11 @@ class Tracer {
     return slow_ms_ > 0 && waited_ms >= slow_ms_;
   }
 
-  Tracing& tracing_;
+  TraceExporter& tracing_;
   EventLoop& loop_;
   QuickRandom ids_;
   const std::int64_t slow_ms_;
-  std::int64_t left_;
+  std::int64_t requests_until_sample_;
   std::int64_t unix_epoch_us_ = 0;
 };
 

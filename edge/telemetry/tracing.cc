@@ -17,7 +17,7 @@ std::vector<std::string> all_hidden(const config::EdgeConfig& config) {
 }
 
 // The message without its spans, in two parts. It names this edge by the words of OpenTelemetry.
-void write_envelope(const RecordWriter& records, std::string_view service, std::string_view version,
+void write_envelope(const RequestLogFormatter& records, std::string_view service, std::string_view version,
                     SpanSender::Options& to) {
   wire::JsonWriter json(to.before);
   const auto attribute = [&json](std::string_view key, std::string_view value) {
@@ -51,7 +51,7 @@ Result<void> choose_server(const config::TracingConfig& config, SpanSender::Opti
     if (!context) return Failure(context.error());
     tls = *std::move(context);
   }
-  auto server = http::parse_server(std::string_view(config.endpoint).substr(0, path), std::move(tls));
+  auto server = http::parse_server_url(std::string_view(config.endpoint).substr(0, path), std::move(tls));
   if (!server) return Failure(server.error());
   to.server = *std::move(server);
   return {};
@@ -59,15 +59,16 @@ Result<void> choose_server(const config::TracingConfig& config, SpanSender::Opti
 
 }  // namespace
 
-Tracing::Tracing(const config::EdgeConfig& config, const RecordWriter& records)
+TraceExporter::TraceExporter(const config::EdgeConfig& config, const RequestLogFormatter& records)
     : config_(*config.tracing),
       records_(records),
-      hidden_(all_hidden(config)),
+      query_redactor_(all_hidden(config)),
       spans_(config.tracing->buffer_bytes) {}
 
-Result<std::unique_ptr<Tracing>> Tracing::start(const config::EdgeConfig& config, const RecordWriter& records,
-                                                std::string_view version, Say say) {
-  std::unique_ptr<Tracing> tracing(new Tracing(config, records));
+Result<std::unique_ptr<TraceExporter>> TraceExporter::start(const config::EdgeConfig& config,
+                                                            const RequestLogFormatter& records,
+                                                            std::string_view version, Say say) {
+  std::unique_ptr<TraceExporter> tracing(new TraceExporter(config, records));
   SpanSender::Options options;
   if (auto chosen = choose_server(tracing->config_, options); !chosen) return Failure(chosen.error());
   write_envelope(records, tracing->config_.service, version, options);
@@ -82,20 +83,20 @@ Result<std::unique_ptr<Tracing>> Tracing::start(const config::EdgeConfig& config
   tracing->resolver_ = Resolver::create(*tracing->loop_, config::resolver_options(config.resolver));
   tracing->sender_ =
       std::make_unique<SpanSender>(*tracing->loop_, *tracing->resolver_, tracing->spans_, std::move(options));
-  tracing->spans_.on_filled([loop = tracing->loop_.get(), sender = tracing->sender_.get()] {
-    loop->post([sender] { sender->wake(); });
+  tracing->spans_.set_non_empty_callback([loop = tracing->loop_.get(), sender = tracing->sender_.get()] {
+    loop->post([sender] { sender->schedule_send(); });
   });
   tracing->thread_ = std::thread([loop = tracing->loop_.get()] { loop->run(); });
   return tracing;
 }
 
-Tracing::~Tracing() {
+TraceExporter::~TraceExporter() {
   if (!thread_.joinable()) return;
   loop_->post([this] { sender_->finish([this] { loop_->stop(); }); });
   thread_.join();
 }
 
-bool Tracing::take_from_budget(std::int64_t now_ms) {
+bool TraceExporter::try_consume_budget(std::int64_t now_ms) {
   constexpr unsigned kCountBits = 20;
   static_assert((1U << kCountBits) > 100'000, "the most that `budget` can be");
   const std::uint64_t second = static_cast<std::uint64_t>(now_ms / 1000) << kCountBits;

@@ -20,31 +20,31 @@ namespace meridian::edge {
 
 // The tracing state that the workers share, and the thread that sends spans to the collector. Created and
 // destroyed on the main thread, before and after the workers; otherwise any thread.
-class Tracing {
+class TraceExporter {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
   // `config` has `tracing`. `records` outlives it.
-  [[nodiscard]] static Result<std::unique_ptr<Tracing>> start(const config::EdgeConfig& config,
-                                                              const RecordWriter& records,
-                                                              std::string_view version, Say say);
+  [[nodiscard]] static Result<std::unique_ptr<TraceExporter>> start(const config::EdgeConfig& config,
+                                                                    const RequestLogFormatter& records,
+                                                                    std::string_view version, Say say);
   // Sends what is left, within a second.
-  ~Tracing();
-  Tracing(const Tracing&) = delete;
-  Tracing& operator=(const Tracing&) = delete;
+  ~TraceExporter();
+  TraceExporter(const TraceExporter&) = delete;
+  TraceExporter& operator=(const TraceExporter&) = delete;
 
   const config::TracingConfig& config() const { return config_; }
-  const RecordWriter& records() const { return records_; }
-  const HiddenQuery& hidden() const { return hidden_; }
+  const RequestLogFormatter& record_formatter() const { return records_; }
+  const QueryRedactor& query_redactor() const { return query_redactor_; }
   SpanQueue& spans() { return spans_; }
   // Whether one more request may be traced that `ratio` has not chosen.
-  bool take_from_budget(std::int64_t now_ms);
+  bool try_consume_budget(std::int64_t now_ms);
 
  private:
-  Tracing(const config::EdgeConfig& config, const RecordWriter& records);
+  TraceExporter(const config::EdgeConfig& config, const RequestLogFormatter& records);
 
   const config::TracingConfig config_;
-  const RecordWriter& records_;
-  const HiddenQuery hidden_;
+  const RequestLogFormatter& records_;
+  const QueryRedactor query_redactor_;
   SpanQueue spans_;
   std::atomic<std::uint64_t> used_{0};  // the second, and how many in it
   std::unique_ptr<EventLoop> loop_;

@@ -8,7 +8,7 @@
 namespace meridian {
 namespace {
 
-constexpr std::size_t kLeastRemembered = 64;
+constexpr std::size_t kMinRemembered = 64;
 // Two bytes each. More find more that comes back, and among it more that is not worth it.
 constexpr std::size_t kGhostsPerHeld = 2;
 // Number of stored objects for each remembered one that lost a duel or left the main queue. Few are
@@ -24,42 +24,44 @@ void AdaptiveFifo::set_capacity(std::uint64_t bytes) {
   main_target_bytes_ = bytes - small_target_bytes_;
 }
 
-void AdaptiveFifo::insert(EntryId id, Entries& entries) {
-  links_.reach(id);
-  remember_as_many_as_are_held();
+void AdaptiveFifo::insert(EntryId id, EntryAccessor& entries) {
+  links_.grow_to_include(id);
+  resize_history();
   const std::uint64_t hash = entries.hash(id);
   sketch_.add(hash);
-  learn_from(hash);
-  bool to_main = ghosts_.take(hash);
-  if (to_main && !wins_duel(id, entries)) {
-    losers_.add(hash);
+  adapt_admission_bonus(hash);
+  bool to_main = ghosts_.test_and_remove(hash);
+  if (to_main && !should_admit_to_main(id, entries)) {
+    refused_by_main_.add(hash);
     to_main = false;
   }
   push(to_main ? main_ : small_, id, entries.bytes(id));
 }
 
-void AdaptiveFifo::remember_as_many_as_are_held() {
-  const auto held = std::max(static_cast<std::size_t>(small_.count + main_.count), kLeastRemembered);
-  sketch_.set_limit(held);
+void AdaptiveFifo::resize_history() {
+  const auto held = std::max(static_cast<std::size_t>(small_.count + main_.count), kMinRemembered);
+  sketch_.reserve_objects(held);
   ghosts_.set_limit(kGhostsPerHeld * held);
-  const std::size_t mistakes = std::max(held / kHeldPerMistake, kLeastRemembered);
-  losers_.set_limit(mistakes);
+  const std::size_t mistakes = std::max(held / kHeldPerMistake, kMinRemembered);
+  refused_by_main_.set_limit(mistakes);
   displaced_.set_limit(mistakes);
 }
 
-void AdaptiveFifo::learn_from(std::uint64_t hash) {
-  if (losers_.take(hash)) advantage_ = std::min(advantage_ + kAdvantageStep, kMostAdvantage);
-  if (displaced_.take(hash)) advantage_ = std::max(advantage_ - kAdvantageStep, kLeastAdvantage);
+void AdaptiveFifo::adapt_admission_bonus(std::uint64_t hash) {
+  if (refused_by_main_.test_and_remove(hash))
+    admission_bonus_ = std::min(admission_bonus_ + kAdmissionBonusStep, kMaxAdmissionBonus);
+  if (displaced_.test_and_remove(hash))
+    admission_bonus_ = std::max(admission_bonus_ - kAdmissionBonusStep, kMinAdmissionBonus);
 }
 
-bool AdaptiveFifo::wins_duel(EntryId newcomer, Entries& entries) const {
+bool AdaptiveFifo::should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const {
   // With no capacity at all, even nothing is more than nearly full.
   if (main_.count == 0) return true;
   if (static_cast<double>(main_.bytes) < kNearlyFull * static_cast<double>(main_target_bytes_)) return true;
-  return worth(newcomer, entries) + advantage_ > worth(main_.oldest, entries);
+  return retention_score(newcomer, entries) + admission_bonus_ > retention_score(main_.oldest, entries);
 }
 
-double AdaptiveFifo::worth(EntryId id, Entries& entries) const {
+double AdaptiveFifo::retention_score(EntryId id, EntryAccessor& entries) const {
   const auto count = static_cast<double>(small_.count + main_.count);
   const double mean_bytes = static_cast<double>(small_.bytes + main_.bytes) / count;
   const double beside_mean = static_cast<double>(entries.bytes(id)) / mean_bytes;
@@ -72,17 +74,17 @@ void AdaptiveFifo::resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new
   queue_of(id).bytes += new_bytes - old_bytes;
 }
 
-std::optional<EvictionPolicy::Victim> AdaptiveFifo::evict(Entries& entries) {
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::evict(EntryAccessor& entries) {
   for (unsigned rounds = 0; small_.count + main_.count > 0; ++rounds) {
     const bool from_small = small_.count > 0 && (small_.bytes >= small_target_bytes_ || main_.count == 0);
     const bool spare = rounds < kMaxRounds;
-    const auto victim = from_small ? pass_small(entries, spare) : pass_main(entries, spare);
+    const auto victim = from_small ? try_evict_small(entries, spare) : try_evict_main(entries, spare);
     if (victim) return victim;
   }
   return std::nullopt;
 }
 
-std::optional<EvictionPolicy::Victim> AdaptiveFifo::pass_small(Entries& entries, bool spare) {
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_small(EntryAccessor& entries, bool spare) {
   const EntryId id = small_.oldest;
   const std::uint64_t bytes = entries.bytes(id);
   const std::uint64_t hash = entries.hash(id);
@@ -90,7 +92,7 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::pass_small(Entries& entries,
   unlink(small_, id, bytes);
   if (frequency > 0) {
     sketch_.add(hash, frequency);
-    learn_from(hash);
+    adapt_admission_bonus(hash);
   }
   if (frequency > 0 && spare) {
     entries.set_frequency(id, 0);
@@ -101,7 +103,7 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::pass_small(Entries& entries,
   return Victim{id, frequency > 0};
 }
 
-std::optional<EvictionPolicy::Victim> AdaptiveFifo::pass_main(Entries& entries, bool spare) {
+std::optional<EvictionPolicy::Victim> AdaptiveFifo::try_evict_main(EntryAccessor& entries, bool spare) {
   const EntryId id = main_.oldest;
   const std::uint64_t bytes = entries.bytes(id);
   const unsigned frequency = entries.frequency(id);
@@ -119,7 +121,7 @@ std::optional<EvictionPolicy::Victim> AdaptiveFifo::pass_main(Entries& entries, 
 
 std::size_t AdaptiveFifo::footprint_bytes() const {
   return links_.footprint_bytes() + sketch_.footprint_bytes() + ghosts_.footprint_bytes() +
-         losers_.footprint_bytes() + displaced_.footprint_bytes();
+         refused_by_main_.footprint_bytes() + displaced_.footprint_bytes();
 }
 
 void AdaptiveFifo::push(Queue& queue, EntryId id, std::uint64_t bytes) {

@@ -34,20 +34,20 @@ class AdaptiveFifo final : public EvictionPolicy {
   explicit AdaptiveFifo(const Options& options) : options_(options) {}
 
   void set_capacity(std::uint64_t bytes) override;
-  void insert(EntryId id, Entries& entries) override;
+  void insert(EntryId id, EntryAccessor& entries) override;
   void erase(EntryId id, std::uint64_t bytes) override;
   void resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new_bytes) override;
-  std::optional<Victim> evict(Entries& entries) override;
+  std::optional<Victim> evict(EntryAccessor& entries) override;
   std::size_t footprint_bytes() const override;
 
   std::uint64_t small_bytes() const { return small_.bytes; }
   std::uint64_t main_bytes() const { return main_.bytes; }
   // The amount that is added to the worth of a returning object.
-  double advantage() const { return advantage_; }
+  double admission_bonus() const { return admission_bonus_; }
 
-  static constexpr double kLeastAdvantage = -1;
-  static constexpr double kMostAdvantage = FrequencySketch::kMax + 1;
-  static constexpr double kAdvantageStep = 0.02;
+  static constexpr double kMinAdmissionBonus = -1;
+  static constexpr double kMaxAdmissionBonus = FrequencySketch::kMax + 1;
+  static constexpr double kAdmissionBonusStep = 0.02;
   // The number of objects that one evict() may spare, in either queue, before it takes the next one
   // regardless: finding a victim must not hold up a worker when everything is popular.
   static constexpr unsigned kMaxRounds = 256;
@@ -73,14 +73,14 @@ class AdaptiveFifo final : public EvictionPolicy {
   void unlink(Queue& queue, EntryId id, std::uint64_t bytes);
   // Moves the oldest of the small queue on: to the main queue (none is returned) or out. Without `spare` it
   // leaves however often it was asked for.
-  std::optional<Victim> pass_small(Entries& entries, bool spare);
-  std::optional<Victim> pass_main(Entries& entries, bool spare);
+  std::optional<Victim> try_evict_small(EntryAccessor& entries, bool spare);
+  std::optional<Victim> try_evict_main(EntryAccessor& entries, bool spare);
 
-  void remember_as_many_as_are_held();
+  void resize_history();
   // Corrects the advantage when an evicted object is requested again.
-  void learn_from(std::uint64_t hash);
-  bool wins_duel(EntryId newcomer, Entries& entries) const;
-  double worth(EntryId id, Entries& entries) const;
+  void adapt_admission_bonus(std::uint64_t hash);
+  bool should_admit_to_main(EntryId newcomer, EntryAccessor& entries) const;
+  double retention_score(EntryId id, EntryAccessor& entries) const;
 
   Options options_;
   std::uint64_t small_target_bytes_ = 0;
@@ -89,10 +89,10 @@ class AdaptiveFifo final : public EvictionPolicy {
   Queue main_{.mark = kInMain};
   PagedArray<Link, 512> links_;
   FrequencySketch sketch_;
-  GhostQueue ghosts_;     // left the small queue
-  GhostQueue losers_;     // lost a duel lately
-  GhostQueue displaced_;  // left the main queue lately
-  double advantage_ = 0;
+  GhostQueue ghosts_;           // left the small queue
+  GhostQueue refused_by_main_;  // lost a duel lately
+  GhostQueue displaced_;        // left the main queue lately
+  double admission_bonus_ = 0;
 };
 
 }  // namespace meridian

@@ -2,15 +2,15 @@
 
 namespace meridian {
 
-bool Admission::admit(const AdmissionPolicy::Offer& offer, std::int64_t now_ms) {
+bool WriteAdmission::admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms) {
   ++counts_.offered;
   counts_.offered_bytes += offer.bytes;
   // The policy is asked even when the budget is used up: it learns from what is offered.
-  if (!policy_->admit(offer, budget_.scarcity(now_ms))) {
+  if (!policy_->admit(offer, budget_.used_fraction(now_ms))) {
     ++counts_.refused_by_policy;
     return false;
   }
-  if (!budget_.take(offer.bytes, now_ms)) {
+  if (!budget_.try_consume(offer.bytes, now_ms)) {
     ++counts_.refused_by_budget;
     return false;
   }

@@ -14,7 +14,7 @@ namespace meridian {
 //
 //   if (admission.admit({hash, bytes, reused}, clock.mono_ms())) write(...);
 //   admission.charge(bytes_moved, clock.mono_ms());   // the tier's own writes: reinsertion, tables
-class Admission {
+class WriteAdmission {
  public:
   struct Counts {
     std::uint64_t offered = 0, offered_bytes = 0;
@@ -24,18 +24,18 @@ class Admission {
   };
 
   // `bytes_per_day` 0: no budget.
-  Admission(std::unique_ptr<AdmissionPolicy> policy, std::uint64_t bytes_per_day, std::int64_t now_ms)
+  WriteAdmission(std::unique_ptr<AdmissionPolicy> policy, std::uint64_t bytes_per_day, std::int64_t now_ms)
       : policy_(std::move(policy)), budget_(bytes_per_day, now_ms) {}
 
   // If this returns true, `offer.bytes` are taken from the budget.
-  bool admit(const AdmissionPolicy::Offer& offer, std::int64_t now_ms);
+  bool admit(const AdmissionPolicy::Candidate& offer, std::int64_t now_ms);
   // Counts bytes that are written without admission.
   void charge(std::uint64_t bytes, std::int64_t now_ms) { budget_.charge(bytes, now_ms); }
   void set_budget(std::uint64_t bytes_per_day, std::int64_t now_ms) {
     budget_.set_rate(bytes_per_day, now_ms);
   }
   // From 0, the budget is full, to 1, it is used up. A tier may stop reinserting earlier.
-  double scarcity(std::int64_t now_ms) { return budget_.scarcity(now_ms); }
+  double budget_pressure(std::int64_t now_ms) { return budget_.used_fraction(now_ms); }
 
   const AdmissionPolicy& policy() const { return *policy_; }
   const Counts& counts() const { return counts_; }

@@ -12,44 +12,44 @@ namespace {
 // answered.
 constexpr unsigned kSeen = 1;
 constexpr unsigned kSeenAndReused = 2;
-constexpr double kLeastRequests = 2;
-constexpr double kMostRequests = FrequencySketch::kMax;
+constexpr double kMinRequests = 2;
+constexpr double kMaxRequests = FrequencySketch::kMax;
 
 // Counts are whole and few; the lot of the key makes the threshold a smooth one.
-bool often_enough(FrequencySketch& sketch, const AdmissionPolicy::Offer& offer, double threshold) {
+bool often_enough(FrequencySketch& sketch, const AdmissionPolicy::Candidate& offer, double threshold) {
   sketch.add(offer.hash, offer.reused ? kSeenAndReused : kSeen);
-  return sketch.estimate(offer.hash) + lot_of(offer.hash) >= threshold;
+  return sketch.estimate(offer.hash) + hash_to_unit_interval(offer.hash) >= threshold;
 }
 
 }  // namespace
 
-double lot_of(std::uint64_t hash) {
+double hash_to_unit_interval(std::uint64_t hash) {
   // Other bits than those that sketches and ghosts pick places by.
   const std::uint64_t mixed = (hash ^ (hash >> 29U)) * 0xBF58476D1CE4E5B9ULL;
   return static_cast<double>(mixed >> 11U) * 0x1p-53;
 }
 
-bool SecondHit::admit(const Offer& offer, double scarcity) {
-  const bool again = refused_.take(offer.hash) || offer.reused;
-  if (again && lot_of(offer.hash) >= scarcity) return true;
+bool SecondHitAdmission::admit(const Candidate& offer, double scarcity) {
+  const bool again = refused_.test_and_remove(offer.hash) || offer.reused;
+  if (again && hash_to_unit_interval(offer.hash) >= scarcity) return true;
   refused_.add(offer.hash);
   return false;
 }
 
-bool FrequencyAdmission::admit(const Offer& offer, double scarcity) {
-  return often_enough(sketch_, offer, kLeastRequests + scarcity * (kMostRequests + 1 - kLeastRequests));
+bool FrequencyAdmission::admit(const Candidate& offer, double scarcity) {
+  return often_enough(sketch_, offer, kMinRequests + scarcity * (kMaxRequests + 1 - kMinRequests));
 }
 
-bool SizeAwareAdmission::admit(const Offer& offer, double scarcity) {
+bool SizeAwareAdmission::admit(const Candidate& offer, double scarcity) {
   constexpr double kWeight = 0.001;
   const double log_bytes = std::log(static_cast<double>(std::max<std::uint64_t>(offer.bytes, 1)));
   usual_log_bytes_ = any_ ? usual_log_bytes_ + kWeight * (log_bytes - usual_log_bytes_) : log_bytes;
   any_ = true;
   const double beside_usual = std::exp((log_bytes - usual_log_bytes_) / 2);
-  const double more = scarcity * (kMostRequests + 1 - kLeastRequests) * beside_usual;
+  const double more = scarcity * (kMaxRequests + 1 - kMinRequests) * beside_usual;
   // With next to nothing left, small objects wait too.
-  const double least_more = scarcity * scarcity * (kMostRequests + 1 - kLeastRequests);
-  return often_enough(sketch_, offer, kLeastRequests + std::max(more, least_more));
+  const double min_more = scarcity * scarcity * (kMaxRequests + 1 - kMinRequests);
+  return often_enough(sketch_, offer, kMinRequests + std::max(more, min_more));
 }
 
 std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::size_t objects) {
@@ -57,7 +57,7 @@ std::unique_ptr<AdmissionPolicy> make_admission_policy(AdmissionKind kind, std::
     case AdmissionKind::kAll:
       return std::make_unique<AdmitAll>();
     case AdmissionKind::kSecondHit:
-      return std::make_unique<SecondHit>(objects);
+      return std::make_unique<SecondHitAdmission>(objects);
     case AdmissionKind::kFrequency:
       return std::make_unique<FrequencyAdmission>(objects);
     case AdmissionKind::kSizeAware:

@@ -10,23 +10,25 @@ namespace meridian {
 
 // A number from 0 up to 1 that is fixed for each key, so that a scarce budget always favours the same keys
 // instead of a few requests of every key.
-double lot_of(std::uint64_t hash);
+double hash_to_unit_interval(std::uint64_t hash);
 
 // Admits everything except a share that grows with scarcity.
 class AdmitAll final : public AdmissionPolicy {
  public:
   std::string_view name() const override { return "all"; }
-  bool admit(const Offer& offer, double scarcity) override { return lot_of(offer.hash) >= scarcity; }
+  bool admit(const Candidate& offer, double scarcity) override {
+    return hash_to_unit_interval(offer.hash) >= scarcity;
+  }
   std::size_t footprint_bytes() const override { return 0; }
 };
 
 // Admits objects that were requested again while in RAM, or were offered before within the last `remembered`
 // refusals. Uses two bytes for each of those.
-class SecondHit final : public AdmissionPolicy {
+class SecondHitAdmission final : public AdmissionPolicy {
  public:
-  explicit SecondHit(std::size_t remembered) { refused_.set_limit(remembered); }
+  explicit SecondHitAdmission(std::size_t remembered) { refused_.set_limit(remembered); }
   std::string_view name() const override { return "second-hit"; }
-  bool admit(const Offer& offer, double scarcity) override;
+  bool admit(const Candidate& offer, double scarcity) override;
   std::size_t footprint_bytes() const override { return refused_.footprint_bytes(); }
 
  private:
@@ -35,19 +37,19 @@ class SecondHit final : public AdmissionPolicy {
 
 // Most offers are of objects that are never offered again: counting fewer of them at a time keeps them apart.
 // Offers per object of the tier after which counts have been halved.
-inline constexpr std::size_t kCountedOffers = 3;
+inline constexpr std::size_t kAdmissionSketchWindow = 3;
 
 // Admits objects that were requested often enough recently: at least twice, and more often when writes are
 // scarce. Serves the most bytes for a given budget.
 class FrequencyAdmission final : public AdmissionPolicy {
  public:
-  explicit FrequencyAdmission(std::size_t objects) { sketch_.set_limit(objects); }
+  explicit FrequencyAdmission(std::size_t objects) { sketch_.reserve_objects(objects); }
   std::string_view name() const override { return "frequency"; }
-  bool admit(const Offer& offer, double scarcity) override;
+  bool admit(const Candidate& offer, double scarcity) override;
   std::size_t footprint_bytes() const override { return sketch_.footprint_bytes(); }
 
  private:
-  FrequencySketch sketch_{kCountedOffers};
+  FrequencySketch sketch_{kAdmissionSketchWindow};
 };
 
 // Like FrequencyAdmission, but when writes are scarce, a large object must have been requested more often
@@ -55,13 +57,13 @@ class FrequencyAdmission final : public AdmissionPolicy {
 // given budget.
 class SizeAwareAdmission final : public AdmissionPolicy {
  public:
-  explicit SizeAwareAdmission(std::size_t objects) { sketch_.set_limit(objects); }
+  explicit SizeAwareAdmission(std::size_t objects) { sketch_.reserve_objects(objects); }
   std::string_view name() const override { return "size-aware"; }
-  bool admit(const Offer& offer, double scarcity) override;
+  bool admit(const Candidate& offer, double scarcity) override;
   std::size_t footprint_bytes() const override { return sketch_.footprint_bytes(); }
 
  private:
-  FrequencySketch sketch_{kCountedOffers};
+  FrequencySketch sketch_{kAdmissionSketchWindow};
   double usual_log_bytes_ = 0;  // moving mean of the logarithm
   bool any_ = false;
 };

@@ -15,7 +15,7 @@ class AdmissionPolicy {
  public:
   // An object that could be written: it left RAM for want of room, or it came from the origin and is too
   // large for RAM. The object is offered once for each time that it came from further away than this tier.
-  struct Offer {
+  struct Candidate {
     std::uint64_t hash = 0;   // hash_of_key(key)
     std::uint64_t bytes = 0;  // bytes to write, including head and overhead
     bool reused = false;      // the object was requested again while it was in RAM
@@ -25,7 +25,7 @@ class AdmissionPolicy {
   virtual std::string_view name() const = 0;
   // Whether to write the object. `scarcity` is 0 when the write budget is full and 1 when it is nearly used
   // up; a policy becomes stricter as it grows.
-  virtual bool admit(const Offer& offer, double scarcity) = 0;
+  virtual bool admit(const Candidate& offer, double scarcity) = 0;
   // The memory that the policy uses.
   virtual std::size_t footprint_bytes() const = 0;
 };

@@ -19,7 +19,7 @@ class EvictionPolicy {
   static constexpr EntryId kMaxEntries = 0x7FFFFFFEU;
 
   // Answers the policy's questions about entries while insert() or evict() runs.
-  class Entries {
+  class EntryAccessor {
    public:
     virtual std::uint64_t bytes(EntryId id) = 0;
     virtual std::uint64_t hash(EntryId id) = 0;
@@ -27,7 +27,7 @@ class EvictionPolicy {
     virtual void set_frequency(EntryId id, unsigned frequency) = 0;
 
    protected:
-    ~Entries() = default;
+    ~EntryAccessor() = default;
   };
 
   struct Victim {
@@ -41,13 +41,13 @@ class EvictionPolicy {
   // The total size that the objects may have. The policy may divide it between queues.
   virtual void set_capacity(std::uint64_t bytes) = 0;
   // Adds a new object that has not been requested again yet.
-  virtual void insert(EntryId id, Entries& entries) = 0;
+  virtual void insert(EntryId id, EntryAccessor& entries) = 0;
   // Removes an object that left for another reason than lack of room.
   virtual void erase(EntryId id, std::uint64_t bytes) = 0;
   // The object behind an id was replaced by one of another size; its place in the order stays.
   virtual void resize(EntryId id, std::uint64_t old_bytes, std::uint64_t new_bytes) = 0;
   // Chooses the next object to evict and forgets its id. Returns nothing if there is no object.
-  virtual std::optional<Victim> evict(Entries& entries) = 0;
+  virtual std::optional<Victim> evict(EntryAccessor& entries) = 0;
   // The memory that the policy uses.
   virtual std::size_t footprint_bytes() const = 0;
 };

@@ -9,13 +9,13 @@ std::uint64_t FrequencySketch::mix(std::uint64_t hash) {
   return hash ^ (hash >> 32U);
 }
 
-FrequencySketch::Place FrequencySketch::place(std::uint64_t mixed, std::size_t row) {
+FrequencySketch::CounterPosition FrequencySketch::counter_position(std::uint64_t mixed, std::size_t row) {
   // The blocks take the low bits; the top twenty say where in the block, five for each row.
   const auto bits = static_cast<unsigned>(mixed >> (44U + 5U * row)) & 31U;
   return {2 * row + (bits >> 4U), 4 * (bits & 15U)};
 }
 
-void FrequencySketch::set_limit(std::size_t objects) {
+void FrequencySketch::reserve_objects(std::size_t objects) {
   if (blocks_.empty() && objects > 0) blocks_.resize(1);
   while (objects > blocks_.size() * kObjectsPerBlock) {
     // A block's keys belong to it or to its new twin; both get all counts, which are too high until they age.
@@ -32,7 +32,7 @@ void FrequencySketch::add(std::uint64_t hash, unsigned times) {
   Block& block = blocks_[block_of(mixed)];
   // Only counters that are below the new count are raised: the others also belong to other keys.
   for (std::size_t row = 0; row < kRows; ++row) {
-    const Place at = place(mixed, row);
+    const CounterPosition at = counter_position(mixed, row);
     std::uint64_t& word = block.words[at.word];
     if (((word >> at.shift) & kMax) >= wanted) continue;
     word = (word & ~(std::uint64_t{kMax} << at.shift)) | (std::uint64_t{wanted} << at.shift);
@@ -40,11 +40,11 @@ void FrequencySketch::add(std::uint64_t hash, unsigned times) {
   added_ += times;
   while (added_ >= window_ * kObjectsPerBlock) {
     added_ -= window_ * kObjectsPerBlock;
-    age();
+    halve_next_block();
   }
 }
 
-void FrequencySketch::age() {
+void FrequencySketch::halve_next_block() {
   constexpr std::uint64_t kLowThree = 0x7777777777777777ULL;
   for (std::uint64_t& word : blocks_[next_aged_].words) word = (word >> 1U) & kLowThree;
   next_aged_ = (next_aged_ + 1) & (blocks_.size() - 1);
@@ -56,7 +56,7 @@ unsigned FrequencySketch::estimate(std::uint64_t hash) const {
   const Block& block = blocks_[block_of(mixed)];
   unsigned least = kMax;
   for (std::size_t row = 0; row < kRows; ++row) {
-    const Place at = place(mixed, row);
+    const CounterPosition at = counter_position(mixed, row);
     least = std::min(least, static_cast<unsigned>(block.words[at.word] >> at.shift) & kMax);
   }
   return least;

@@ -22,7 +22,7 @@ class FrequencySketch {
   explicit FrequencySketch(std::size_t window = kWindow) : window_(window) {}
 
   // How many objects to tell apart; grows by doubling, never shrinks.
-  void set_limit(std::size_t objects);
+  void reserve_objects(std::size_t objects);
   void add(std::uint64_t hash, unsigned times = 1);
   // An upper estimate of how often the key was added recently; older additions count less. kMax stands for
   // all higher numbers.
@@ -36,14 +36,14 @@ class FrequencySketch {
   struct alignas(64) Block {
     std::array<std::uint64_t, 2 * kRows> words{};
   };
-  struct Place {
+  struct CounterPosition {
     std::size_t word;
     unsigned shift;
   };
   static std::uint64_t mix(std::uint64_t hash);
-  static Place place(std::uint64_t mixed, std::size_t row);
+  static CounterPosition counter_position(std::uint64_t mixed, std::size_t row);
   std::size_t block_of(std::uint64_t mixed) const { return mixed & (blocks_.size() - 1); }
-  void age();
+  void halve_next_block();
 
   std::size_t window_;
   std::vector<Block> blocks_;  // a power of two of them, or none

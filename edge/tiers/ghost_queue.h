@@ -19,15 +19,15 @@ class GhostQueue {
   void set_limit(std::size_t entries);
   void add(std::uint64_t hash);
   // Whether the object is remembered. The call also removes it.
-  bool take(std::uint64_t hash);
+  bool test_and_remove(std::uint64_t hash);
   std::size_t footprint_bytes() const { return buckets_.capacity() * sizeof(Bucket); }
 
  private:
   // Newest first; 0 is an empty place.
   struct alignas(64) Bucket {
-    std::array<std::uint16_t, kWays> prints{};
+    std::array<std::uint16_t, kWays> fingerprints{};
   };
-  static std::uint16_t print_of(std::uint64_t hash);
+  static std::uint16_t fingerprint_of(std::uint64_t hash);
   Bucket& bucket_of(std::uint64_t hash) { return buckets_[hash & (buckets_.size() - 1)]; }
 
   std::vector<Bucket> buckets_;  // a power of two of them, or none

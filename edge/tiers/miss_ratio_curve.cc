@@ -15,32 +15,33 @@ constexpr std::size_t kSpread = 2;
 
 std::size_t samples_for(std::size_t memory_bytes, std::size_t own_bytes, std::size_t bytes_each) {
   if (memory_bytes <= own_bytes) return 0;
-  const std::size_t samples = std::min((memory_bytes - own_bytes) / bytes_each, MissRatioCurve::kMostSamples);
+  const std::size_t samples = std::min((memory_bytes - own_bytes) / bytes_each, MissRatioCurve::kMaxSamples);
   // The table wants a power of two.
-  return samples < MissRatioCurve::kLeastSamples ? 0 : std::bit_floor(samples);
+  return samples < MissRatioCurve::kMinSamples ? 0 : std::bit_floor(samples);
 }
 
 }  // namespace
 
 std::size_t MissRatioCurve::bytes_per_sample() {
-  return sizeof(Held) + sizeof(ByHash) + kSpread * (sizeof(std::uint32_t) + sizeof(std::uint64_t)) + 1;
+  return sizeof(SampledKey) + sizeof(HeapEntry) + kSpread * (sizeof(std::uint32_t) + sizeof(std::uint64_t)) +
+         1;
 }
 
 MissRatioCurve::MissRatioCurve(std::size_t memory_bytes)
-    : most_samples_(samples_for(memory_bytes, sizeof(*this), bytes_per_sample())),
-      threshold_(most_samples_ == 0 ? 0 : ~std::uint64_t{0}) {
+    : max_samples_(samples_for(memory_bytes, sizeof(*this), bytes_per_sample())),
+      threshold_(max_samples_ == 0 ? 0 : ~std::uint64_t{0}) {
   MutexLock lock(mutex_);
-  held_.reserve(most_samples_);
-  by_hash_.reserve(most_samples_);
-  table_.assign(kSpread * most_samples_, kNone);
-  sums_.assign(kSpread * most_samples_ + 1, 0);
+  sampled_keys_.reserve(max_samples_);
+  by_hash_.reserve(max_samples_);
+  table_.assign(kSpread * max_samples_, kNone);
+  sums_.assign(kSpread * max_samples_ + 1, 0);
 }
 
 std::size_t MissRatioCurve::footprint_bytes() const {
-  return sizeof(*this) + most_samples_ * bytes_per_sample();
+  return sizeof(*this) + max_samples_ * bytes_per_sample();
 }
 
-std::size_t MissRatioCurve::step_of(double bytes) {
+std::size_t MissRatioCurve::histogram_bucket(double bytes) {
   const double step = (std::log2(std::max(bytes, 1.0)) - kFirstDoubling) * kStepsPerDoubling;
   return static_cast<std::size_t>(std::clamp(std::ceil(step), 0.0, static_cast<double>(kSteps - 1)));
 }
@@ -49,13 +50,13 @@ std::uint64_t MissRatioCurve::add(std::span<const Sample> samples, std::uint64_t
   MutexLock lock(mutex_);
   requests_ += static_cast<double>(requests);
   for (const Sample& sample : samples) {
-    if (sample.hash < threshold_) request(sample);
+    if (sample.hash < threshold_) record_access(sample);
   }
-  if (since_halved_ >= kHalveAfter * most_samples_) halve();
+  if (since_halved_ >= kHalveAfter * max_samples_) halve_weights();
   return threshold_;
 }
 
-void MissRatioCurve::request(const Sample& sample) {
+void MissRatioCurve::record_access(const Sample& sample) {
   const double stands_for = std::ldexp(1.0, 64) / static_cast<double>(threshold_);
   sampled_weight_ += stands_for;
   ++since_halved_;
@@ -65,76 +66,77 @@ void MissRatioCurve::request(const Sample& sample) {
     return;
   }
   const std::uint32_t slot = table_[at];
-  Held& held = held_[slot];
+  SampledKey& held = sampled_keys_[slot];
   // A hot key comes again and again, and stays the last.
   const bool is_last = held.position == last_position_ && held.bytes == sample.bytes;
-  const std::uint64_t between = is_last ? 0 : sum_to(last_position_) - sum_to(held.position);
+  const std::uint64_t between =
+      is_last ? 0 : fenwick_prefix_sum(last_position_) - fenwick_prefix_sum(held.position);
   const double distance =
       static_cast<double>(between) * stands_for + static_cast<double>(std::max(sample.bytes, held.bytes));
-  weights_[step_of(distance)] += stands_for;
+  weights_[histogram_bucket(distance)] += stands_for;
   if (is_last) return;
-  add_at(held.position, 0 - held.bytes);
+  fenwick_add(held.position, 0 - held.bytes);
   held.position = 0;
-  place(slot, sample.bytes);
+  mark_most_recent(slot, sample.bytes);
 }
 
 void MissRatioCurve::insert(const Sample& sample) {
-  auto slot = static_cast<std::uint32_t>(held_.size());
-  if (held_.size() == most_samples_) {
+  auto slot = static_cast<std::uint32_t>(sampled_keys_.size());
+  if (sampled_keys_.size() == max_samples_) {
     // The highest hash makes room, and bounds what is sampled from now on.
     if (by_hash_.front().hash <= sample.hash) {
       threshold_ = sample.hash;
       return;
     }
-    slot = drop_highest();
+    slot = evict_highest_hash();
   } else {
-    held_.emplace_back();
+    sampled_keys_.emplace_back();
   }
-  held_[slot] = {sample.hash, 0, 0};
+  sampled_keys_[slot] = {sample.hash, 0, 0};
   table_[find(sample.hash)] = slot;
   by_hash_.push_back({sample.hash, slot});
   std::push_heap(by_hash_.begin(), by_hash_.end());
-  place(slot, sample.bytes);
+  mark_most_recent(slot, sample.bytes);
 }
 
-std::uint32_t MissRatioCurve::drop_highest() {
-  const ByHash highest = by_hash_.front();
+std::uint32_t MissRatioCurve::evict_highest_hash() {
+  const HeapEntry highest = by_hash_.front();
   std::pop_heap(by_hash_.begin(), by_hash_.end());
   by_hash_.pop_back();
   threshold_ = highest.hash;
-  add_at(held_[highest.slot].position, 0 - held_[highest.slot].bytes);
+  fenwick_add(sampled_keys_[highest.slot].position, 0 - sampled_keys_[highest.slot].bytes);
   erase_from_table(find(highest.hash));
   return highest.slot;
 }
 
-void MissRatioCurve::place(std::uint32_t slot, std::uint64_t bytes) {
-  if (last_position_ + 1 == sums_.size()) renumber();
-  held_[slot].bytes = bytes;
-  held_[slot].position = ++last_position_;
-  add_at(last_position_, bytes);
+void MissRatioCurve::mark_most_recent(std::uint32_t slot, std::uint64_t bytes) {
+  if (last_position_ + 1 == sums_.size()) compact_positions();
+  sampled_keys_[slot].bytes = bytes;
+  sampled_keys_[slot].position = ++last_position_;
+  fenwick_add(last_position_, bytes);
 }
 
-void MissRatioCurve::renumber() {
+void MissRatioCurve::compact_positions() {
   // Those without a position are being placed.
   std::vector<std::pair<std::uint32_t, std::uint32_t>> order;  // position, slot
-  order.reserve(held_.size());
-  for (std::uint32_t slot = 0; slot < held_.size(); ++slot) {
-    if (held_[slot].position != 0) order.emplace_back(held_[slot].position, slot);
+  order.reserve(sampled_keys_.size());
+  for (std::uint32_t slot = 0; slot < sampled_keys_.size(); ++slot) {
+    if (sampled_keys_[slot].position != 0) order.emplace_back(sampled_keys_[slot].position, slot);
   }
   std::sort(order.begin(), order.end());
   std::fill(sums_.begin(), sums_.end(), 0);
   last_position_ = 0;
   for (const auto& [position, slot] : order) {
-    held_[slot].position = ++last_position_;
-    add_at(last_position_, held_[slot].bytes);
+    sampled_keys_[slot].position = ++last_position_;
+    fenwick_add(last_position_, sampled_keys_[slot].bytes);
   }
 }
 
-void MissRatioCurve::add_at(std::uint32_t position, std::uint64_t bytes) {
+void MissRatioCurve::fenwick_add(std::uint32_t position, std::uint64_t bytes) {
   for (std::uint64_t at = position; at < sums_.size(); at += at & (0 - at)) sums_[at] += bytes;
 }
 
-std::uint64_t MissRatioCurve::sum_to(std::uint32_t position) const {
+std::uint64_t MissRatioCurve::fenwick_prefix_sum(std::uint32_t position) const {
   std::uint64_t sum = 0;
   for (std::uint32_t at = position; at > 0; at &= at - 1) sum += sums_[at];
   return sum;
@@ -144,7 +146,7 @@ std::uint64_t MissRatioCurve::sum_to(std::uint32_t position) const {
 // alike, so the low ones say where to look.
 std::size_t MissRatioCurve::find(std::uint64_t hash) const {
   std::size_t at = hash & (table_.size() - 1);
-  while (table_[at] != kNone && held_[table_[at]].hash != hash) at = (at + 1) & (table_.size() - 1);
+  while (table_[at] != kNone && sampled_keys_[table_[at]].hash != hash) at = (at + 1) & (table_.size() - 1);
   return at;
 }
 
@@ -154,7 +156,7 @@ void MissRatioCurve::erase_from_table(std::size_t at) {
   const std::size_t mask = table_.size() - 1;
   std::size_t gap = at;
   for (std::size_t next = (at + 1) & mask; table_[next] != kNone; next = (next + 1) & mask) {
-    const std::size_t home = held_[table_[next]].hash & mask;
+    const std::size_t home = sampled_keys_[table_[next]].hash & mask;
     if (((next - home) & mask) < ((next - gap) & mask)) continue;
     table_[gap] = table_[next];
     gap = next;
@@ -162,25 +164,25 @@ void MissRatioCurve::erase_from_table(std::size_t at) {
   table_[gap] = kNone;
 }
 
-void MissRatioCurve::halve() {
+void MissRatioCurve::halve_weights() {
   for (double& weight : weights_) weight /= 2;
   sampled_weight_ /= 2;
   requests_ /= 2;
   since_halved_ = 0;
 }
 
-MissRatioCurve::Curve MissRatioCurve::at(std::span<const std::uint64_t> sizes) const {
+MissRatioCurve::Curve MissRatioCurve::evaluate_at(std::span<const std::uint64_t> sizes) const {
   MutexLock lock(mutex_);
   Curve curve;
   curve.requests = requests_;
-  curve.samples = held_.size();
+  curve.samples = sampled_keys_.size();
   curve.rate = static_cast<double>(threshold_) * 0x1p-64;
   if (requests_ < 1 || sampled_weight_ == 0) return curve;
   // A few keys make most requests; whether they were among the sampled ones shows in how many requests there
   // were. The difference has the shortest distances (SHARDS-adj).
   const double missing = requests_ - sampled_weight_;
   for (const std::uint64_t size : sizes) {
-    const std::size_t last = step_of(static_cast<double>(size));
+    const std::size_t last = histogram_bucket(static_cast<double>(size));
     double hits = missing;
     for (std::size_t step = 0; step <= last; ++step) hits += weights_[step];
     curve.points.push_back({size, std::clamp(1 - hits / requests_, 0.0, 1.0)});
@@ -188,7 +190,7 @@ MissRatioCurve::Curve MissRatioCurve::at(std::span<const std::uint64_t> sizes) c
   return curve;
 }
 
-void MissRatioSampler::take(std::uint64_t hash, std::uint64_t bytes) {
+void MissRatioSampler::add_sample(std::uint64_t hash, std::uint64_t bytes) {
   batch_[count_++] = {hash, bytes};
   if (count_ < kBatch) return;
   threshold_ = curve_.add(batch_, requests_);

@@ -43,11 +43,11 @@ class MissRatioCurve {
     double rate = 0;            // the share of keys that is sampled
     std::vector<Point> points;  // in the order asked for; none before the first requests
   };
-  Curve at(std::span<const std::uint64_t> sizes) const EXCLUDES(mutex_);
+  Curve evaluate_at(std::span<const std::uint64_t> sizes) const EXCLUDES(mutex_);
   std::size_t footprint_bytes() const;
 
-  static constexpr std::size_t kLeastSamples = 256;
-  static constexpr std::size_t kMostSamples = 16'384;
+  static constexpr std::size_t kMinSamples = 256;
+  static constexpr std::size_t kMaxSamples = 16'384;
   // After so many sampled requests for each sample, all that was counted before counts half.
   static constexpr std::size_t kHalveAfter = 64;
 
@@ -58,40 +58,40 @@ class MissRatioCurve {
   static constexpr std::size_t kSteps = std::size_t{kStepsPerDoubling} * kDoublings;
   static constexpr std::uint32_t kNone = ~std::uint32_t{0};
 
-  struct Held {
+  struct SampledKey {
     std::uint64_t hash = 0;
     std::uint64_t bytes = 0;
     std::uint32_t position = 0;  // in the order of last requests, from 1
   };
-  struct ByHash {
+  struct HeapEntry {
     std::uint64_t hash;
     std::uint32_t slot;
-    bool operator<(const ByHash& other) const { return hash < other.hash; }
+    bool operator<(const HeapEntry& other) const { return hash < other.hash; }
   };
 
-  static std::size_t step_of(double bytes);
+  static std::size_t histogram_bucket(double bytes);
   static std::size_t bytes_per_sample();
-  void request(const Sample& sample) REQUIRES(mutex_);
+  void record_access(const Sample& sample) REQUIRES(mutex_);
   void insert(const Sample& sample) REQUIRES(mutex_);
   // Returns the freed slot.
-  std::uint32_t drop_highest() REQUIRES(mutex_);
-  void halve() REQUIRES(mutex_);
-  void place(std::uint32_t slot, std::uint64_t bytes) REQUIRES(mutex_);
-  void renumber() REQUIRES(mutex_);
+  std::uint32_t evict_highest_hash() REQUIRES(mutex_);
+  void halve_weights() REQUIRES(mutex_);
+  void mark_most_recent(std::uint32_t slot, std::uint64_t bytes) REQUIRES(mutex_);
+  void compact_positions() REQUIRES(mutex_);
   // Sums of bytes over positions (Fenwick, 1994); additions wrap around and so may subtract.
-  void add_at(std::uint32_t position, std::uint64_t bytes) REQUIRES(mutex_);
-  std::uint64_t sum_to(std::uint32_t position) const REQUIRES(mutex_);
+  void fenwick_add(std::uint32_t position, std::uint64_t bytes) REQUIRES(mutex_);
+  std::uint64_t fenwick_prefix_sum(std::uint32_t position) const REQUIRES(mutex_);
   std::size_t find(std::uint64_t hash) const REQUIRES(mutex_);
   void erase_from_table(std::size_t at) REQUIRES(mutex_);
 
-  const std::size_t most_samples_;
+  const std::size_t max_samples_;
   // Guards the sample of requests that the curve is made of. Held for a batch of sixteen sampled requests,
   // and while a scrape reads.
   mutable Mutex mutex_;
   std::uint64_t threshold_ GUARDED_BY(mutex_);
-  std::vector<Held> held_ GUARDED_BY(mutex_);
+  std::vector<SampledKey> sampled_keys_ GUARDED_BY(mutex_);
   std::vector<std::uint32_t> table_ GUARDED_BY(mutex_);  // slots by hash, open addressing
-  std::vector<ByHash> by_hash_ GUARDED_BY(mutex_);       // a heap, highest first
+  std::vector<HeapEntry> by_hash_ GUARDED_BY(mutex_);    // a heap, highest first
   std::vector<std::uint64_t> sums_ GUARDED_BY(mutex_);   // by position
   std::uint32_t last_position_ GUARDED_BY(mutex_) = 0;
   std::array<double, kSteps> weights_ GUARDED_BY(mutex_){};  // of requests, by stack distance
@@ -106,11 +106,11 @@ class MissRatioSampler {
  public:
   explicit MissRatioSampler(MissRatioCurve& curve) : curve_(curve), threshold_(curve.add({}, 0)) {}
   // Counts a request; true: it is one of the sample, and take() wants to know its size.
-  bool wants(std::uint64_t hash) {
+  bool should_sample(std::uint64_t hash) {
     ++requests_;
     return hash < threshold_;
   }
-  void take(std::uint64_t hash, std::uint64_t bytes);
+  void add_sample(std::uint64_t hash, std::uint64_t bytes);
 
  private:
   static constexpr std::size_t kBatch = 16;

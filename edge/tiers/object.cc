@@ -12,7 +12,7 @@
 namespace meridian {
 
 static_assert(sizeof(Object) == 72, "every stored object pays for each byte of this");
-static_assert(alignof(Slice) <= alignof(Object));
+static_assert(alignof(SharedBytes) <= alignof(Object));
 
 namespace {
 
@@ -32,11 +32,11 @@ void* allocate(std::size_t size) {
 }
 
 // The allocations that the slices keep alive, each once.
-std::size_t block_bytes(std::span<const Slice> body) {
+std::size_t block_bytes(std::span<const SharedBytes> body) {
   if (body.size() == 1) return body[0].owner ? body[0].owner->footprint_bytes() : 0;
   std::vector<const RefCounted*> owners;
   owners.reserve(body.size());
-  for (const Slice& slice : body) {
+  for (const SharedBytes& slice : body) {
     if (slice.owner) owners.push_back(slice.owner.get());
   }
   std::sort(owners.begin(), owners.end());
@@ -52,38 +52,38 @@ std::uint64_t hash_of_key(std::string_view key) { return hash_bytes(key); }
 
 std::uint64_t Object::key_hash() const { return hash_of_key(key()); }
 
-char* Object::write_text(std::string_view key, std::string_view head) {
-  return append(append(const_cast<char*>(text()), key), head);
+char* Object::write_key_and_head(std::string_view key, std::string_view head) {
+  return append(append(const_cast<char*>(key_and_head_data()), key), head);
 }
 
 Ref<Object> Object::make(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                         std::span<const Slice> body) {
+                         std::span<const SharedBytes> body) {
   if (!storable(key, head)) return {};
   const std::uint64_t size = total_size(body);
   void* memory = allocate(sizeof(Object) + key.size() + head.size() + size);
   Ref<Object> object = Ref<Object>::adopt(new (memory) Object(key, meta, head.size(), size, false));
-  char* to = object->write_text(key, head);
-  for (const Slice& slice : body) to = append(to, slice.view());
+  char* to = object->write_key_and_head(key, head);
+  for (const SharedBytes& slice : body) to = append(to, slice.view());
   return object;
 }
 
 Ref<Object> Object::make_large(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                               std::span<const Slice> body) {
+                               std::span<const SharedBytes> body) {
   if (!storable(key, head)) return {};
-  const std::size_t list = sizeof(Large) + body.size() * sizeof(Slice);
+  const std::size_t list = sizeof(LargeBodyHeader) + body.size() * sizeof(SharedBytes);
   char* memory = static_cast<char*>(allocate(sizeof(Object) + list + key.size() + head.size()));
   Ref<Object> object =
       Ref<Object>::adopt(new (memory) Object(key, meta, head.size(), total_size(body), true));
-  new (memory + sizeof(Object)) Large{body.size(), block_bytes(body)};
-  char* to = memory + sizeof(Object) + sizeof(Large);
-  for (const Slice& slice : body) to = reinterpret_cast<char*>(new (to) Slice(slice) + 1);
-  object->write_text(key, head);
+  new (memory + sizeof(Object)) LargeBodyHeader{body.size(), block_bytes(body)};
+  char* to = memory + sizeof(Object) + sizeof(LargeBodyHeader);
+  for (const SharedBytes& slice : body) to = reinterpret_cast<char*>(new (to) SharedBytes(slice) + 1);
+  object->write_key_and_head(key, head);
   return object;
 }
 
 Ref<Object> Object::make_detached(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                   std::uint64_t body_size, Ref<const RefCounted> body) {
-  const Slice place{std::move(body), nullptr, 0};
+  const SharedBytes place{std::move(body), nullptr, 0};
   Ref<Object> object = make_large(key, meta, head, {&place, 1});
   if (!object) return object;
   object->packed_ |= body_size << kBodyShift;
@@ -92,36 +92,37 @@ Ref<Object> Object::make_detached(std::string_view key, const ObjectMeta& meta, 
 }
 
 const RefCounted* Object::detached_body() const {
-  if (!is_large() || large().count != 1 || slices()[0].data != nullptr) return nullptr;
-  return slices()[0].owner.get();
+  if (!is_large() || large_body_header().count != 1 || body_buffers()[0].data != nullptr) return nullptr;
+  return body_buffers()[0].owner.get();
 }
 
-Slice Object::piece(std::size_t index) const {
+SharedBytes Object::piece(std::size_t index) const {
   DCHECK(index < piece_count());
-  if (is_large()) return slices()[index];
+  if (is_large()) return body_buffers()[index];
   const std::string_view body = inline_body();
   return {Ref<const RefCounted>::share(this), body.data(), body.size()};
 }
 
 std::string_view Object::inline_body() const {
   if (is_large()) return {};
-  return {text() + key_size() + head_size(), body_size()};
+  return {key_and_head_data() + key_size() + head_size(), body_size()};
 }
 
-Ref<Object> Object::with(const ObjectMeta& meta, std::string_view head) const {
-  if (detached_body() != nullptr) return make_detached(key(), meta, head, body_size(), slices()[0].owner);
-  if (is_large()) return make_large(key(), meta, head, {slices(), large().count});
-  const Slice body = Slice::of_static(inline_body());
+Ref<Object> Object::with_new_head(const ObjectMeta& meta, std::string_view head) const {
+  if (detached_body() != nullptr)
+    return make_detached(key(), meta, head, body_size(), body_buffers()[0].owner);
+  if (is_large()) return make_large(key(), meta, head, {body_buffers(), large_body_header().count});
+  const SharedBytes body = SharedBytes::from_static(inline_body());
   return make(key(), meta, head, {&body, 1});
 }
 
 std::size_t Object::footprint_bytes() const noexcept {
-  return allocated_bytes(this) + (is_large() ? large().block_bytes : 0);
+  return allocated_bytes(this) + (is_large() ? large_body_header().block_bytes : 0);
 }
 
 void Object::destroy() const noexcept {
   auto* self = const_cast<Object*>(this);
-  if (is_large()) std::destroy_n(const_cast<Slice*>(slices()), large().count);
+  if (is_large()) std::destroy_n(const_cast<SharedBytes*>(body_buffers()), large_body_header().count);
   self->~Object();
   std::free(self);
 }

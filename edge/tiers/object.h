@@ -42,13 +42,13 @@ class Object final : public RefCounted {
   // allocation; above that, blocks that the body fills well are kept as they are and the rest is copied
   // together.
   static Ref<Object> from_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                               std::span<const Slice> body);
+                               std::span<const SharedBytes> body);
   // One allocation holds all bytes.
   static Ref<Object> make(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                          std::span<const Slice> body);
+                          std::span<const SharedBytes> body);
   // The body stays in the given slices, each keeping its whole block alive.
   static Ref<Object> make_large(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                std::span<const Slice> body);
+                                std::span<const SharedBytes> body);
 
   // Makes an object whose body is stored elsewhere, in a tier that returns it piece by piece; `body` refers
   // to it. Key, head and metadata are stored here, so that the object can be checked, revalidated and kept in
@@ -56,8 +56,8 @@ class Object final : public RefCounted {
   static Ref<Object> make_detached(std::string_view key, const ObjectMeta& meta, std::string_view head,
                                    std::uint64_t body_size, Ref<const RefCounted> body);
 
-  std::string_view key() const { return {text(), key_size()}; }
-  std::string_view head() const { return {text() + key_size(), head_size()}; }
+  std::string_view key() const { return {key_and_head_data(), key_size()}; }
+  std::string_view head() const { return {key_and_head_data() + key_size(), head_size()}; }
   std::uint64_t key_hash() const;
   const ObjectMeta& meta() const { return meta_; }
   std::uint64_t body_size() const { return packed_ >> kBodyShift; }
@@ -65,18 +65,20 @@ class Object final : public RefCounted {
   const RefCounted* detached_body() const;
   // The body's pieces in order (none of a detached body); exactly one for an inline body, even when it is
   // empty. A piece keeps its bytes alive.
-  std::size_t piece_count() const { return !is_large() ? 1 : detached_body() != nullptr ? 0 : large().count; }
-  Slice piece(std::size_t index) const;
+  std::size_t piece_count() const {
+    return !is_large() ? 1 : detached_body() != nullptr ? 0 : large_body_header().count;
+  }
+  SharedBytes piece(std::size_t index) const;
   // The inline body without touching the count (valid while the caller holds the object); empty for a large
   // one.
   std::string_view inline_body() const;
   // The same key and body under a new head and metadata (after a 304); a large body is shared, an inline one
   // copied.
-  Ref<Object> with(const ObjectMeta& meta, std::string_view head) const;
+  Ref<Object> with_new_head(const ObjectMeta& meta, std::string_view head) const;
   // Marks that a cold tier also has the object, so that it need not be written there again. Any thread.
   void mark_cold_copy() const { head_and_copy_.fetch_or(kColdCopyBit, std::memory_order_relaxed); }
   // The cold tier's copy is out of date.
-  void forget_cold_copy() const { head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed); }
+  void clear_cold_copy() const { head_and_copy_.fetch_and(~kColdCopyBit, std::memory_order_relaxed); }
   bool has_cold_copy() const { return (head_and_copy_.load(std::memory_order_relaxed) & kColdCopyBit) != 0; }
   // Marks a copy of an object that another edge owns: cold tiers do not store it. Call this before the object
   // is shared.
@@ -84,14 +86,16 @@ class Object final : public RefCounted {
   bool is_hot_copy() const { return (packed_ & kHotCopyBit) != 0; }
   // A number that the code which checks objects may attach to this one, from any thread. The number is kept
   // only in memory; 0 at first.
-  std::uint64_t note() const { return note_.load(std::memory_order_relaxed); }
-  void set_note(std::uint64_t note) const { note_.store(note, std::memory_order_relaxed); }
+  std::uint64_t purge_check_stamp() const { return purge_check_stamp_.load(std::memory_order_relaxed); }
+  void set_purge_check_stamp(std::uint64_t note) const {
+    purge_check_stamp_.store(note, std::memory_order_relaxed);
+  }
   // The size of the object's allocation and of those that its slices keep alive, each counted once.
   std::size_t footprint_bytes() const noexcept override;
 
  private:
   // The part of a large object between the header and the key; the slices follow.
-  struct Large {
+  struct LargeBodyHeader {
     std::size_t count;
     std::size_t block_bytes;
   };
@@ -112,19 +116,23 @@ class Object final : public RefCounted {
   std::size_t key_size() const { return packed_ & kMaxKey; }
   std::size_t head_size() const { return head_and_copy_.load(std::memory_order_relaxed) >> kHeadShift; }
   bool is_large() const { return (packed_ & kLargeBit) != 0; }
-  const Large& large() const { return *reinterpret_cast<const Large*>(this + 1); }
-  const Slice* slices() const { return reinterpret_cast<const Slice*>(&large() + 1); }
-  const char* text() const {
-    return is_large() ? reinterpret_cast<const char*>(slices() + large().count)
+  const LargeBodyHeader& large_body_header() const {
+    return *reinterpret_cast<const LargeBodyHeader*>(this + 1);
+  }
+  const SharedBytes* body_buffers() const {
+    return reinterpret_cast<const SharedBytes*>(&large_body_header() + 1);
+  }
+  const char* key_and_head_data() const {
+    return is_large() ? reinterpret_cast<const char*>(body_buffers() + large_body_header().count)
                       : reinterpret_cast<const char*>(this + 1);
   }
-  char* write_text(std::string_view key, std::string_view head);
+  char* write_key_and_head(std::string_view key, std::string_view head);
 
   // Size of the head, has_cold_copy().
   mutable std::atomic<std::uint32_t> head_and_copy_;
   // Size of the body, is_hot_copy(), whether it is large, size of the key.
   std::uint64_t packed_;
-  mutable std::atomic<std::uint64_t> note_{0};
+  mutable std::atomic<std::uint64_t> purge_check_stamp_{0};
   ObjectMeta meta_;
 };
 

@@ -29,15 +29,15 @@ bool worth_keeping(const RefCounted* owner, std::size_t used, std::size_t slices
 
 class BodyPacker {
  public:
-  explicit BodyPacker(std::span<const Slice> body) {
+  explicit BodyPacker(std::span<const SharedBytes> body) {
     while (!body.empty()) body = body.subspan(take_run(body));
     copy_pending();
   }
-  std::vector<Slice> packed;
+  std::vector<SharedBytes> packed;
 
  private:
   // One run of slices of the same owner. Returns how many slices it has.
-  std::size_t take_run(std::span<const Slice> body) {
+  std::size_t take_run(std::span<const SharedBytes> body) {
     const RefCounted* owner = body[0].owner.get();
     std::size_t count = 0;
     std::size_t used = 0;
@@ -45,14 +45,14 @@ class BodyPacker {
     if (used == 0) return count;
     if (worth_keeping(owner, used, count)) {
       copy_pending();
-      for (const Slice& slice : body.first(count)) keep(slice);
+      for (const SharedBytes& slice : body.first(count)) keep(slice);
     } else {
-      for (const Slice& slice : body.first(count)) pend(slice.view());
+      for (const SharedBytes& slice : body.first(count)) pend(slice.view());
     }
     return count;
   }
 
-  void keep(const Slice& slice) {
+  void keep(const SharedBytes& slice) {
     if (slice.size == 0) return;
     const bool adjoins = !packed.empty() && packed.back().owner.get() == slice.owner.get() &&
                          packed.back().data + packed.back().size == slice.data;
@@ -94,9 +94,9 @@ class BodyPacker {
 }  // namespace
 
 Ref<Object> Object::from_fill(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                              std::span<const Slice> body) {
+                              std::span<const SharedBytes> body) {
   std::uint64_t size = 0;
-  for (const Slice& slice : body) size += slice.size;
+  for (const SharedBytes& slice : body) size += slice.size;
   if (size <= kInlineBody) return make(key, meta, head, body);
   return make_large(key, meta, head, BodyPacker(body).packed);
 }

@@ -11,7 +11,7 @@ namespace meridian {
 
 Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   MutexLock lock(mutex_);
-  const Link link = find_link(print_of(hash), key);
+  const Link link = find_link(fingerprint_of(hash), key);
   if (link == 0) {
     ++lookups_.misses;
     return {};
@@ -19,13 +19,13 @@ Ref<const Object> ObjectShard::find(std::uint64_t hash, std::string_view key) {
   ++lookups_.hits;
   Node& node = nodes_[link - 1];
   // Popular objects stay at the top: their line is not written again.
-  if ((node.print_and_frequency & kFrequencyMask) < EvictionPolicy::kMaxFrequency) {
-    ++node.print_and_frequency;
+  if ((node.fingerprint_and_frequency & kFrequencyMask) < EvictionPolicy::kMaxFrequency) {
+    ++node.fingerprint_and_frequency;
   }
   return Ref<const Object>::share(node.object);
 }
 
-ObjectShard::Lookups ObjectShard::lookups() const {
+ObjectShard::LookupCounts ObjectShard::lookup_counts() const {
   MutexLock lock(mutex_);
   return lookups_;
 }
@@ -35,7 +35,7 @@ ObjectShard::Link ObjectShard::find_link(std::uint32_t print, std::string_view k
   Link link = buckets_[bucket_of(print)];
   while (link != 0) {
     const Node& node = nodes_[link - 1];
-    if (node.print() == print && node.object->key() == key) return link;
+    if (node.fingerprint() == print && node.object->key() == key) return link;
     link = node.next;
   }
   return 0;
@@ -43,17 +43,17 @@ ObjectShard::Link ObjectShard::find_link(std::uint32_t print, std::string_view k
 
 std::optional<ObjectShard::NodeId> ObjectShard::locate(std::uint64_t hash, std::string_view key) const {
   MutexLock lock(mutex_);
-  const Link link = find_link(print_of(hash), key);
+  const Link link = find_link(fingerprint_of(hash), key);
   if (link == 0) return std::nullopt;
   return link - 1;
 }
 
-ObjectShard::Inserted ObjectShard::insert(std::uint64_t hash, Ref<const Object> object) {
+ObjectShard::InsertResult ObjectShard::insert(std::uint64_t hash, Ref<const Object> object) {
   MutexLock lock(mutex_);
   const std::size_t before = footprint();
   if (object_count_ == bucket_count_) add_bucket();
-  const NodeId id = free_node();
-  const std::uint32_t print = print_of(hash);
+  const NodeId id = allocate_node();
+  const std::uint32_t print = fingerprint_of(hash);
   Link& head = buckets_[bucket_of(print)];
   nodes_[id] = {object.release(), head, print << kFrequencyBits};
   head = id + 1;
@@ -61,19 +61,19 @@ ObjectShard::Inserted ObjectShard::insert(std::uint64_t hash, Ref<const Object> 
   return {id, footprint() - before};
 }
 
-ObjectShard::NodeId ObjectShard::free_node() {
+ObjectShard::NodeId ObjectShard::allocate_node() {
   if (free_ != 0) {
     const NodeId id = free_ - 1;
     free_ = nodes_[id].next;
     return id;
   }
-  nodes_.reach(fresh_node_);
+  nodes_.grow_to_include(fresh_node_);
   return fresh_node_++;
 }
 
 void ObjectShard::add_bucket() {
   const std::size_t fresh = bucket_count_++;
-  buckets_.reach(fresh);
+  buckets_.grow_to_include(fresh);
   if (bucket_count_ == 2 * round_) round_ *= 2;
   if (fresh == 0) return;
   // The new bucket takes over what its twin of the last round held for it.
@@ -81,7 +81,7 @@ void ObjectShard::add_bucket() {
   Link* to = &buckets_[fresh];
   while (*from != 0) {
     Node& node = nodes_[*from - 1];
-    if (bucket_of(node.print()) != fresh) {
+    if (bucket_of(node.fingerprint()) != fresh) {
       from = &node.next;
       continue;
     }
@@ -95,10 +95,10 @@ Ref<const Object> ObjectShard::exchange(NodeId node, Ref<const Object> object) {
   return Ref<const Object>::adopt(std::exchange(nodes_[node].object, object.release()));
 }
 
-Ref<const Object> ObjectShard::take(NodeId id) {
+Ref<const Object> ObjectShard::extract(NodeId id) {
   MutexLock lock(mutex_);
   Node& node = nodes_[id];
-  Link* link = &buckets_[bucket_of(node.print())];
+  Link* link = &buckets_[bucket_of(node.fingerprint())];
   while (*link != id + 1) {
     CHECK(*link != 0);
     link = &nodes_[*link - 1].next;
@@ -116,42 +116,43 @@ const Object& ObjectShard::object(NodeId node) const {
 
 unsigned ObjectShard::frequency(NodeId node) const {
   MutexLock lock(mutex_);
-  return nodes_[node].print_and_frequency & kFrequencyMask;
+  return nodes_[node].fingerprint_and_frequency & kFrequencyMask;
 }
 
 void ObjectShard::set_frequency(NodeId node, unsigned frequency) {
   MutexLock lock(mutex_);
-  std::uint32_t& word = nodes_[node].print_and_frequency;
+  std::uint32_t& word = nodes_[node].fingerprint_and_frequency;
   word = (word & ~kFrequencyMask) | (frequency & kFrequencyMask);
 }
 
-bool ObjectShard::holds(std::uint64_t hash, const Object& object) const {
+bool ObjectShard::holds_instance(std::uint64_t hash, const Object& object) const {
   MutexLock lock(mutex_);
-  const Link link = find_link(print_of(hash), object.key());
+  const Link link = find_link(fingerprint_of(hash), object.key());
   return link != 0 && nodes_[link - 1].object == &object;
 }
 
-ObjectShard::NodeId ObjectShard::collect(NodeId from, std::size_t most, std::optional<unsigned> frequency,
+ObjectShard::NodeId ObjectShard::collect(NodeId from, std::size_t max_nodes,
+                                         std::optional<unsigned> frequency,
                                          std::vector<Ref<const Object>>& to) const {
   MutexLock lock(mutex_);
-  const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + most, fresh_node_));
+  const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + max_nodes, fresh_node_));
   for (NodeId id = from; id < end; ++id) {
     const Node& node = nodes_[id];
     if (node.object == nullptr) continue;
-    if (frequency && (node.print_and_frequency & kFrequencyMask) != *frequency) continue;
+    if (frequency && (node.fingerprint_and_frequency & kFrequencyMask) != *frequency) continue;
     to.push_back(Ref<const Object>::share(node.object));
   }
   return end < fresh_node_ ? end : 0;
 }
 
-ObjectShard::NodeId ObjectShard::lower_highest(NodeId from, std::size_t most) {
+ObjectShard::NodeId ObjectShard::decay_saturated_counts(NodeId from, std::size_t max_nodes) {
   MutexLock lock(mutex_);
-  const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + most, fresh_node_));
+  const NodeId end = static_cast<NodeId>(std::min<std::size_t>(std::size_t{from} + max_nodes, fresh_node_));
   for (NodeId id = from; id < end; ++id) {
     Node& node = nodes_[id];
     if (node.object != nullptr &&
-        (node.print_and_frequency & kFrequencyMask) == EvictionPolicy::kMaxFrequency)
-      --node.print_and_frequency;
+        (node.fingerprint_and_frequency & kFrequencyMask) == EvictionPolicy::kMaxFrequency)
+      --node.fingerprint_and_frequency;
   }
   return end < fresh_node_ ? end : 0;
 }

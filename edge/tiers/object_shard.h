@@ -19,11 +19,11 @@ namespace meridian {
 class alignas(64) ObjectShard {
  public:
   using NodeId = std::uint32_t;
-  struct Inserted {
+  struct InsertResult {
     NodeId node;
     std::size_t grown_bytes;  // memory by which the index has grown
   };
-  struct Lookups {
+  struct LookupCounts {
     std::uint64_t hits = 0;
     std::uint64_t misses = 0;
   };
@@ -35,27 +35,27 @@ class alignas(64) ObjectShard {
 
   // The hit path. `hash` spreads over all bits; the shard uses the low 30.
   Ref<const Object> find(std::uint64_t hash, std::string_view key) EXCLUDES(mutex_);
-  Lookups lookups() const EXCLUDES(mutex_);
+  LookupCounts lookup_counts() const EXCLUDES(mutex_);
 
   // --- for writers, one at a time ---
   std::optional<NodeId> locate(std::uint64_t hash, std::string_view key) const EXCLUDES(mutex_);
-  Inserted insert(std::uint64_t hash, Ref<const Object> object) EXCLUDES(mutex_);
+  InsertResult insert(std::uint64_t hash, Ref<const Object> object) EXCLUDES(mutex_);
   // Replaces the node's object by another of the same key; its hits are kept.
   Ref<const Object> exchange(NodeId node, Ref<const Object> object) EXCLUDES(mutex_);
-  Ref<const Object> take(NodeId node) EXCLUDES(mutex_);
+  Ref<const Object> extract(NodeId node) EXCLUDES(mutex_);
   // Valid until the node changes, which only a writer does.
   const Object& object(NodeId node) const EXCLUDES(mutex_);
   unsigned frequency(NodeId node) const EXCLUDES(mutex_);
   void set_frequency(NodeId node, unsigned frequency) EXCLUDES(mutex_);
   // Adds the objects of up to `most` nodes, beginning at `from`, to `to`; if a frequency is given, only those
   // that have it. Returns the node to continue with; 0 after the last one.
-  NodeId collect(NodeId from, std::size_t most, std::optional<unsigned> frequency,
+  NodeId collect(NodeId from, std::size_t max_nodes, std::optional<unsigned> frequency,
                  std::vector<Ref<const Object>>& to) const EXCLUDES(mutex_);
   // Decrements the counts that are at their maximum, of up to `most` nodes from `from` on. Returns the node
   // to continue with; 0 after the last one. Any thread.
-  NodeId lower_highest(NodeId from, std::size_t most) EXCLUDES(mutex_);
+  NodeId decay_saturated_counts(NodeId from, std::size_t max_nodes) EXCLUDES(mutex_);
   // Whether the key of `object` has exactly this object. Any thread.
-  bool holds(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
+  bool holds_instance(std::uint64_t hash, const Object& object) const EXCLUDES(mutex_);
   // Drops everything, memory of the index included.
   void clear() EXCLUDES(mutex_);
   std::size_t footprint_bytes() const EXCLUDES(mutex_);
@@ -68,11 +68,11 @@ class alignas(64) ObjectShard {
   struct Node {
     const Object* object;
     Link next;
-    std::uint32_t print_and_frequency;
-    std::uint32_t print() const { return print_and_frequency >> kFrequencyBits; }
+    std::uint32_t fingerprint_and_frequency;
+    std::uint32_t fingerprint() const { return fingerprint_and_frequency >> kFrequencyBits; }
   };
 
-  static std::uint32_t print_of(std::uint64_t hash) {
+  static std::uint32_t fingerprint_of(std::uint64_t hash) {
     return static_cast<std::uint32_t>(hash) >> kFrequencyBits;
   }
   std::size_t bucket_of(std::uint32_t print) const REQUIRES(mutex_) {
@@ -80,7 +80,7 @@ class alignas(64) ObjectShard {
     return bucket < bucket_count_ ? bucket : bucket & (round_ - 1);
   }
   Link find_link(std::uint32_t print, std::string_view key) const REQUIRES(mutex_);
-  NodeId free_node() REQUIRES(mutex_);
+  NodeId allocate_node() REQUIRES(mutex_);
   void add_bucket() REQUIRES(mutex_);
   std::size_t footprint() const REQUIRES(mutex_) {
     return nodes_.footprint_bytes() + buckets_.footprint_bytes();
@@ -96,7 +96,7 @@ class alignas(64) ObjectShard {
   std::size_t object_count_ GUARDED_BY(mutex_) = 0;
   NodeId fresh_node_ GUARDED_BY(mutex_) = 0;  // nodes from here on have never been used
   Link free_ GUARDED_BY(mutex_) = 0;          // chain of nodes to use again
-  Lookups lookups_ GUARDED_BY(mutex_);
+  LookupCounts lookups_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian

@@ -17,7 +17,7 @@ class PagedArray {
   const T& operator[](std::size_t i) const { return pages_[i / kPageItems][i % kPageItems]; }
   std::size_t size() const { return pages_.size() * kPageItems; }
   // Makes room for the item at `index`; new items are value-initialised.
-  void reach(std::size_t index) {
+  void grow_to_include(std::size_t index) {
     while (index >= size()) pages_.push_back(std::make_unique<T[]>(kPageItems));
   }
   std::size_t footprint_bytes() const {

@@ -38,7 +38,7 @@ std::uint64_t random_seed() {
 }  // namespace
 
 // Answers the policy's questions about the objects, while the writers' lock is held.
-class RamTier::Entries final : public EvictionPolicy::Entries {
+class RamTier::Entries final : public EvictionPolicy::EntryAccessor {
  public:
   explicit Entries(const RamTier& tier) : tier_(tier) {}
   std::uint64_t bytes(EntryId id) override { return object(id).footprint_bytes(); }
@@ -65,7 +65,7 @@ RamTier::RamTier(Options options)
 
 RamTier::~RamTier() = default;
 
-RamTier::Place RamTier::place_of(std::uint64_t hash) const {
+RamTier::KeyLocation RamTier::locate_key(std::uint64_t hash) const {
   // Keys come from clients, and their hash is no secret. The seed keeps chosen keys from meeting in one
   // chain.
   const auto product = static_cast<unsigned __int128>(hash ^ seed_) * 0x9E3779B97F4A7C15ULL;
@@ -75,7 +75,7 @@ RamTier::Place RamTier::place_of(std::uint64_t hash) const {
 }
 
 Ref<const Object> RamTier::find(std::uint64_t hash, std::string_view key) {
-  const Place place = place_of(hash);
+  const KeyLocation place = locate_key(hash);
   return shards_[place.shard].find(place.hash, key);
 }
 
@@ -89,7 +89,7 @@ void RamTier::put(Ref<const Object> object) {
 
 bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
   const std::uint64_t bytes = object ? object->footprint_bytes() : 0;
-  Leaving evicted;
+  EvictedList evicted;
   Ref<const Object> replaced;
   {
     MutexLock lock(writers_);
@@ -100,26 +100,26 @@ bool RamTier::put_if(const Ref<const Object>& object, const std::function<bool()
     }
     replaced = put_locked(object, bytes, evicted);
   }
-  hand_over(std::move(evicted));
+  notify_evicted(std::move(evicted));
   return true;
 }
 
 bool RamTier::put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid) {
   if (!object) return false;
-  const Place place = place_of(object->key_hash());
+  const KeyLocation place = locate_key(object->key_hash());
   return put_if(object, [&] { return !has(place, object->key()) && still_valid(); });
 }
 
-bool RamTier::has(std::uint64_t hash, std::string_view key) const { return has(place_of(hash), key); }
+bool RamTier::has(std::uint64_t hash, std::string_view key) const { return has(locate_key(hash), key); }
 
-bool RamTier::holds(const Object& object) const {
-  const Place place = place_of(object.key_hash());
-  return shards_[place.shard].holds(place.hash, object);
+bool RamTier::holds_instance(const Object& object) const {
+  const KeyLocation place = locate_key(object.key_hash());
+  return shards_[place.shard].holds_instance(place.hash, object);
 }
 
 Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint64_t bytes,
-                                      Leaving& evicted) {
-  const Place place = place_of(object->key_hash());
+                                      EvictedList& evicted) {
+  const KeyLocation place = locate_key(object->key_hash());
   ObjectShard& shard = shards_[place.shard];
   const auto held = shard.locate(place.hash, object->key());
   Ref<const Object> replaced;
@@ -132,15 +132,15 @@ Ref<const Object> RamTier::put_locked(const Ref<const Object>& object, std::uint
   if (held) {
     replaced = exchange(id_of(place.shard, *held), object, bytes);
   } else {
-    make_room(bytes, evicted);
+    evict_to_fit(bytes, evicted);
     insert(place, object, bytes);
   }
   // The index may have grown by a page, or the object by a new head.
-  make_room(0, evicted);
+  evict_to_fit(0, evicted);
   return replaced;
 }
 
-void RamTier::insert(const Place& place, const Ref<const Object>& object, std::uint64_t bytes) {
+void RamTier::insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes) {
   const auto [node, grown_bytes] = shards_[place.shard].insert(place.hash, object);
   const EntryId id = id_of(place.shard, node);
   CHECK(id < EvictionPolicy::kMaxEntries);
@@ -159,15 +159,15 @@ Ref<const Object> RamTier::exchange(EntryId id, Ref<const Object> object, std::u
   return old;
 }
 
-Ref<const Object> RamTier::take(EntryId id) {
-  Ref<const Object> object = shard_of(id).take(node_of(id));
+Ref<const Object> RamTier::extract_entry(EntryId id) {
+  Ref<const Object> object = shard_of(id).extract(node_of(id));
   object_bytes_ -= object->footprint_bytes();
   --counts_.objects;
   return object;
 }
 
 Ref<const Object> RamTier::erase(EntryId id) {
-  Ref<const Object> object = take(id);
+  Ref<const Object> object = extract_entry(id);
   policy_->erase(id, object->footprint_bytes());
   return object;
 }
@@ -176,21 +176,21 @@ std::uint64_t RamTier::overhead_bytes() const {
   return sizeof(*this) + shard_count_ * sizeof(ObjectShard) + index_bytes_ + policy_->footprint_bytes();
 }
 
-void RamTier::make_room(std::uint64_t bytes, Leaving& evicted) {
+void RamTier::evict_to_fit(std::uint64_t bytes, EvictedList& evicted) {
   Entries entries(*this);
   while (used_bytes() + bytes > capacity_bytes_) {
     const auto victim = policy_->evict(entries);
     if (!victim) return;
-    evicted.push_back({take(victim->id), victim->reused});
+    evicted.push_back({extract_entry(victim->id), victim->reused});
     ++counts_.evictions;
   }
 }
 
-void RamTier::rebuild(Leaving& evicted) {
+void RamTier::rebuild(EvictedList& evicted) {
   Entries entries(*this);
-  Leaving all;
+  EvictedList all;
   while (const auto victim = policy_->evict(entries)) {
-    all.push_back({take(victim->id), victim->reused});
+    all.push_back({extract_entry(victim->id), victim->reused});
   }
   for (unsigned i = 0; i < shard_count_; ++i) shards_[i].clear();
   index_bytes_ = 0;
@@ -202,27 +202,27 @@ void RamTier::rebuild(Leaving& evicted) {
     if (bytes > capacity_bytes_) break;
   }
   for (auto kept = first_kept; kept != all.end(); ++kept) {
-    insert(place_of(kept->object->key_hash()), kept->object, kept->object->footprint_bytes());
+    insert(locate_key(kept->object->key_hash()), kept->object, kept->object->footprint_bytes());
   }
   counts_.evictions += static_cast<std::uint64_t>(first_kept - all.begin());
   std::move(all.begin(), first_kept, std::back_inserter(evicted));
 }
 
-void RamTier::hand_over(Leaving evicted) const {
+void RamTier::notify_evicted(EvictedList evicted) const {
   if (!options_.on_evict) return;
   for (Evicted& each : evicted) options_.on_evict(std::move(each));
 }
 
 void RamTier::remove(std::string_view key) {
-  const Place place = place_of(hash_of_key(key));
+  const KeyLocation place = locate_key(hash_of_key(key));
   Ref<const Object> removed;
   MutexLock lock(writers_);
   const auto held = shards_[place.shard].locate(place.hash, key);
   if (held) removed = erase(id_of(place.shard, *held));
 }
 
-bool RamTier::remove_if(const Object& object) {
-  const Place place = place_of(object.key_hash());
+bool RamTier::remove_if_current(const Object& object) {
+  const KeyLocation place = locate_key(object.key_hash());
   ObjectShard& shard = shards_[place.shard];
   Ref<const Object> removed;
   MutexLock lock(writers_);
@@ -237,9 +237,9 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
   const std::uint64_t bytes = next ? next->footprint_bytes() : 0;
   if (!next || bytes > max_object_bytes()) return false;
   DCHECK(next->key() == expected.key());
-  const Place place = place_of(expected.key_hash());
+  const KeyLocation place = locate_key(expected.key_hash());
   ObjectShard& shard = shards_[place.shard];
-  Leaving evicted;
+  EvictedList evicted;
   Ref<const Object> replaced;
   {
     MutexLock lock(writers_);
@@ -247,14 +247,14 @@ bool RamTier::replace(const Object& expected, Ref<const Object> next) {
     if (!held || &shard.object(*held) != &expected) return false;
     ++counts_.inserts;
     replaced = exchange(id_of(place.shard, *held), std::move(next), bytes);
-    make_room(0, evicted);
+    evict_to_fit(0, evicted);
   }
-  hand_over(std::move(evicted));
+  notify_evicted(std::move(evicted));
   return true;
 }
 
 void RamTier::set_capacity(std::uint64_t capacity_bytes) {
-  Leaving evicted;
+  EvictedList evicted;
   {
     MutexLock lock(writers_);
     capacity_bytes_ = capacity_bytes;
@@ -263,23 +263,23 @@ void RamTier::set_capacity(std::uint64_t capacity_bytes) {
         std::memory_order_relaxed);
     policy_->set_capacity(capacity_bytes);
     if (overhead_bytes() > capacity_bytes / kMaxOverheadShare) rebuild(evicted);
-    make_room(0, evicted);
+    evict_to_fit(0, evicted);
   }
-  hand_over(std::move(evicted));
+  notify_evicted(std::move(evicted));
 }
 
-bool RamTier::walk(WalkPlace& place, std::vector<Ref<const Object>>& to,
-                   std::optional<unsigned> frequency) const {
+bool RamTier::scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
+                        std::optional<unsigned> frequency) const {
   place.node = shards_[place.shard].collect(place.node, kWalkStep, frequency, to);
-  return step_on(place);
+  return advance_cursor(place);
 }
 
-bool RamTier::lower_highest(WalkPlace& place) {
-  place.node = shards_[place.shard].lower_highest(place.node, kWalkStep);
-  return step_on(place);
+bool RamTier::decay_saturated_counts(ScanCursor& place) {
+  place.node = shards_[place.shard].decay_saturated_counts(place.node, kWalkStep);
+  return advance_cursor(place);
 }
 
-bool RamTier::step_on(WalkPlace& place) const {
+bool RamTier::advance_cursor(ScanCursor& place) const {
   if (place.node != 0) return true;
   if (++place.shard < shard_count_) return true;
   place = {};
@@ -295,7 +295,7 @@ TierStats RamTier::stats() const {
     stats.capacity_bytes = capacity_bytes_;
   }
   for (unsigned i = 0; i < shard_count_; ++i) {
-    const ObjectShard::Lookups lookups = shards_[i].lookups();
+    const ObjectShard::LookupCounts lookups = shards_[i].lookup_counts();
     stats.hits += lookups.hits;
     stats.misses += lookups.misses;
   }

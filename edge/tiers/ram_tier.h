@@ -46,11 +46,11 @@ class RamTier final : public Tier {
   bool put_if_absent(const Ref<const Object>& object, const std::function<bool()>& still_valid);
   // Removes the key of `object` only if it still has exactly this object. Returns false if it has another
   // one.
-  bool remove_if(const Object& object);
+  bool remove_if_current(const Object& object);
   // Whether the key has an object. This does not count as a lookup.
   bool has(std::uint64_t hash, std::string_view key) const;
   // Whether the key of `object` has exactly this object. This does not count as a lookup.
-  bool holds(const Object& object) const;
+  bool holds_instance(const Object& object) const;
   // Replaces `expected` by `next`, which has the same key. Returns false, and changes nothing, if the key has
   // another object by now, or if `next` is too large.
   bool replace(const Object& expected, Ref<const Object> next);
@@ -64,15 +64,15 @@ class RamTier final : public Tier {
   // are added or removed meanwhile may be seen or not. Returns false at the end; `place` is then the
   // beginning of the next iteration. With a frequency (EvictionPolicy), only objects that were requested so
   // often are added.
-  struct WalkPlace {
+  struct ScanCursor {
     unsigned shard = 0;
     ObjectShard::NodeId node = 0;
   };
-  bool walk(WalkPlace& place, std::vector<Ref<const Object>>& to,
-            std::optional<unsigned> frequency = {}) const;
+  bool scan_step(ScanCursor& place, std::vector<Ref<const Object>>& to,
+                 std::optional<unsigned> frequency = {}) const;
   // Iterates in the same way, and decrements each count that is at its maximum. Objects that are requested
   // again soon then stand out. The others lose one of their further rounds before eviction.
-  bool lower_highest(WalkPlace& place);
+  bool decay_saturated_counts(ScanCursor& place);
 
   std::string_view name() const override { return "ram"; }
   void get(std::string_view key, std::function<void(Ref<const Object>)> done) override;
@@ -85,36 +85,37 @@ class RamTier final : public Tier {
  private:
   class Entries;
   // The shard of a key, and the key's hash within this tier.
-  struct Place {
+  struct KeyLocation {
     std::uint64_t hash;
     unsigned shard;
   };
-  using Leaving = std::vector<Evicted>;
+  using EvictedList = std::vector<Evicted>;
 
-  Place place_of(std::uint64_t hash) const;
+  KeyLocation locate_key(std::uint64_t hash) const;
   EntryId id_of(unsigned shard, ObjectShard::NodeId node) const { return node << shard_bits_ | shard; }
   ObjectShard& shard_of(EntryId id) const { return shards_[id & (shard_count_ - 1)]; }
   ObjectShard::NodeId node_of(EntryId id) const { return id >> shard_bits_; }
 
   // Moves to the next shard at the end of one. Returns false if there is none.
-  bool step_on(WalkPlace& place) const;
+  bool advance_cursor(ScanCursor& place) const;
   std::uint64_t overhead_bytes() const REQUIRES(writers_);
   std::uint64_t used_bytes() const REQUIRES(writers_) { return overhead_bytes() + object_bytes_; }
-  bool has(const Place& place, std::string_view key) const {
+  bool has(const KeyLocation& place, std::string_view key) const {
     return shards_[place.shard].locate(place.hash, key).has_value();
   }
   // The caller must release the returned reference outside the lock.
-  Ref<const Object> put_locked(const Ref<const Object>& object, std::uint64_t bytes, Leaving& evicted)
+  Ref<const Object> put_locked(const Ref<const Object>& object, std::uint64_t bytes, EvictedList& evicted)
       REQUIRES(writers_);
-  void insert(const Place& place, const Ref<const Object>& object, std::uint64_t bytes) REQUIRES(writers_);
+  void insert(const KeyLocation& place, const Ref<const Object>& object, std::uint64_t bytes)
+      REQUIRES(writers_);
   // Rebuilds the index and the queues for the newest objects that fit, because they were sized for far more
   // objects.
-  void rebuild(Leaving& evicted) REQUIRES(writers_);
+  void rebuild(EvictedList& evicted) REQUIRES(writers_);
   Ref<const Object> exchange(EntryId id, Ref<const Object> object, std::uint64_t bytes) REQUIRES(writers_);
-  Ref<const Object> take(EntryId id) REQUIRES(writers_);
+  Ref<const Object> extract_entry(EntryId id) REQUIRES(writers_);
   Ref<const Object> erase(EntryId id) REQUIRES(writers_);
-  void make_room(std::uint64_t bytes, Leaving& evicted) REQUIRES(writers_);
-  void hand_over(Leaving evicted) const EXCLUDES(writers_);
+  void evict_to_fit(std::uint64_t bytes, EvictedList& evicted) REQUIRES(writers_);
+  void notify_evicted(EvictedList evicted) const EXCLUDES(writers_);
 
   const Options options_;
   const std::uint64_t seed_;

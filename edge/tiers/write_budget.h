@@ -15,20 +15,20 @@ class WriteBudget {
   // 0: without limit. Starts with a full bucket.
   WriteBudget(std::uint64_t bytes_per_day, std::int64_t now_ms);
   // The share of the bucket that is used up: 0 when it is full, 1 when nothing is left.
-  double scarcity(std::int64_t now_ms);
+  double used_fraction(std::int64_t now_ms);
   // Takes bytes from the bucket before a write; returns false when the bucket is empty. The last write may
   // take more than is left and create a debt, so that an object larger than the bucket can be written at all.
-  bool take(std::uint64_t bytes, std::int64_t now_ms);
+  bool try_consume(std::uint64_t bytes, std::int64_t now_ms);
   // Takes bytes for a write that happens in any case.
   void charge(std::uint64_t bytes, std::int64_t now_ms);
   // Changes the budget; the remaining bytes change in proportion.
   void set_rate(std::uint64_t bytes_per_day, std::int64_t now_ms);
 
  private:
-  void fill(std::int64_t now_ms);
+  void refill(std::int64_t now_ms);
 
   double bytes_per_ms_ = 0;
-  double most_bytes_ = 0;
+  double capacity_bytes_ = 0;
   double left_bytes_ = 0;
   std::int64_t filled_ms_ = 0;
 };

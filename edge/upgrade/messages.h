@@ -10,18 +10,18 @@ namespace meridian::edge {
 // successor a pipe, which cannot carry a reply.
 enum class UpgradeMessage : char {
   // From the successor.
-  kServes = 'R',
-  kAsksForSsd = 'S',    // answered by kSsdReleased or kSsdKept
-  kReturnsSsd = 'B',    // answered by kSsdKept
-  kAsksRemovals = 'A',  // answered by all removals so far, and kToldRemovals
+  kServing = 'R',
+  kRequestSsd = 'S',       // answered by kSsdReleased or kSsdKept
+  kReturnSsd = 'B',        // answered by kSsdKept
+  kRequestRemovals = 'A',  // answered by all removals so far, and kToldRemovals
   // To the successor.
   kSsdReleased = 'G',
   kSsdKept = 'K',
   kRemoved = 'X',  // a key follows
-  kToldRemovals = 'T',
+  kEndOfRemovals = 'T',
   kMayWrite = 'W',  // answers kServes: from now on the successor owns the tier
 };
 // The type byte and the longest key.
-inline constexpr std::size_t kMostPacketBytes = 1 + (64 << 10);
+inline constexpr std::size_t kMaxPacketBytes = 1 + (64 << 10);
 
 }  // namespace meridian::edge

@@ -32,31 +32,31 @@ bool can_answer(int fd) {
 
 }  // namespace
 
-Predecessor::Predecessor() : sockets_(take_variable(Upgrade::kSocketsVariable)) {
+PredecessorProcess::PredecessorProcess() : sockets_(take_variable(Upgrade::kSocketsVariable)) {
   const std::string text = take_variable(Upgrade::kReadyVariable);
   if (std::from_chars(text.data(), text.data() + text.size(), fd_).ec != std::errc()) fd_ = -1;
   if (fd_ < 0) return;
   ::fcntl(fd_, F_SETFD, FD_CLOEXEC);
-  answers_ = can_answer(fd_);
+  can_reply_ = can_answer(fd_);
 }
 
-Predecessor::~Predecessor() { close(); }
+PredecessorProcess::~PredecessorProcess() { close(); }
 
-void Predecessor::close() {
+void PredecessorProcess::close() {
   watch_.reset();
-  answers_ = false;
+  can_reply_ = false;
   if (fd_ >= 0) ::close(std::exchange(fd_, -1));
 }
 
 // Write errors are ignored: a predecessor that has exited needs no message.
-void Predecessor::send_message(UpgradeMessage message) {
+void PredecessorProcess::send_message(UpgradeMessage message) {
   const ssize_t ignored = ::write(fd_, &message, 1);
   static_cast<void>(ignored);
 }
 
-bool Predecessor::wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed) {
-  const auto packet = std::make_unique<std::array<char, kMostPacketBytes>>();
-  while (answers_) {
+bool PredecessorProcess::wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed) {
+  const auto packet = std::make_unique<std::array<char, kMaxPacketBytes>>();
+  while (can_reply_) {
     pollfd ready{fd_, POLLIN, 0};
     if (::poll(&ready, 1, -1) < 0 && errno == EINTR) continue;
     const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
@@ -72,41 +72,41 @@ bool Predecessor::wait_for(UpgradeMessage expected, UpgradeMessage other, const 
   return false;
 }
 
-bool Predecessor::release_ssd() {
-  if (!answers_) return false;
-  send_message(UpgradeMessage::kAsksForSsd);
+bool PredecessorProcess::request_ssd_release() {
+  if (!can_reply_) return false;
+  send_message(UpgradeMessage::kRequestSsd);
   return wait_for(UpgradeMessage::kSsdReleased, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
 // Removals are ignored here, because the predecessor applies them to the tier itself.
-void Predecessor::return_ssd() {
-  if (!answers_) return;
-  send_message(UpgradeMessage::kReturnsSsd);
+void PredecessorProcess::return_ssd() {
+  if (!can_reply_) return;
+  send_message(UpgradeMessage::kReturnSsd);
   wait_for(UpgradeMessage::kSsdKept, UpgradeMessage::kSsdKept, [](std::string_view) {});
 }
 
-void Predecessor::take_removals(const Removed& removed) {
-  if (!answers_) return;
-  send_message(UpgradeMessage::kAsksRemovals);
-  wait_for(UpgradeMessage::kToldRemovals, UpgradeMessage::kToldRemovals, removed);
+void PredecessorProcess::fetch_removed_keys(const Removed& removed) {
+  if (!can_reply_) return;
+  send_message(UpgradeMessage::kRequestRemovals);
+  wait_for(UpgradeMessage::kEndOfRemovals, UpgradeMessage::kEndOfRemovals, removed);
 }
 
-void Predecessor::announce_ready() {
+void PredecessorProcess::announce_ready() {
   if (fd_ < 0) return;
-  send_message(UpgradeMessage::kServes);
-  if (!answers_) close();
+  send_message(UpgradeMessage::kServing);
+  if (!can_reply_) close();
 }
 
-void Predecessor::follow(EventLoop& loop, std::function<void()> may_write, Removed removed) {
-  if (!answers_) return may_write();
+void PredecessorProcess::watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed) {
+  if (!can_reply_) return may_write();
   may_write_ = std::move(may_write);
   removed_ = std::move(removed);
   watch_ = std::make_unique<FdWatch>(loop, fd_, *this);
-  watch_->want(true, false);
+  watch_->set_interest(true, false);
 }
 
-void Predecessor::on_fd(bool, bool) {
-  const auto packet = std::make_unique<std::array<char, kMostPacketBytes>>();
+void PredecessorProcess::on_fd_ready(bool, bool) {
+  const auto packet = std::make_unique<std::array<char, kMaxPacketBytes>>();
   for (;;) {
     const ssize_t bytes = ::recv(fd_, packet->data(), packet->size(), MSG_DONTWAIT);
     if (bytes < 0 && errno == EINTR) continue;

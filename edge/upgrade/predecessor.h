@@ -14,38 +14,38 @@ namespace meridian::edge {
 
 // The new process's side of an upgrade (see upgrade.h). After an ordinary start there is no predecessor, and
 // every call behaves as if the predecessor had ended. On the main thread.
-class Predecessor final : public FdHandler {
+class PredecessorProcess final : public FdHandler {
  public:
   using Removed = std::function<void(std::string_view key)>;
   // Reads and unsets the environment variables of an upgrade.
-  Predecessor();
-  ~Predecessor();
-  Predecessor(const Predecessor&) = delete;
-  Predecessor& operator=(const Predecessor&) = delete;
+  PredecessorProcess();
+  ~PredecessorProcess();
+  PredecessorProcess(const PredecessorProcess&) = delete;
+  PredecessorProcess& operator=(const PredecessorProcess&) = delete;
 
   // The listening sockets that the predecessor has handed over.
   InheritedSockets sockets() const { return InheritedSockets::parse(sockets_); }
 
   // Returns false if there is no predecessor, or if its release is too old to reply.
-  bool answers() const { return answers_; }
+  bool can_reply() const { return can_reply_; }
 
   // --- Call these before the loop runs. They block until the predecessor replies or exits. ---
   // Requests the SSD tier, and returns whether the predecessor has released it. That process may take the
   // tier back until follow() says that this process may write.
-  bool release_ssd();
+  bool request_ssd_release();
   // Gives the tier back. This process must have closed it.
   void return_ssd();
   // Calls `removed` for each key that it has removed since it released the tier.
-  void take_removals(const Removed& removed);
+  void fetch_removed_keys(const Removed& removed);
 
   // Notifies the predecessor that this process serves, so that it drains.
   void announce_ready();
   // Calls `may_write` once, perhaps inside this call, when this process finally owns the SSD tier. Calls
   // `removed` on the loop for keys that the other process removes while it drains.
-  void follow(EventLoop& loop, std::function<void()> may_write, Removed removed);
+  void watch_messages(EventLoop& loop, std::function<void()> may_write, Removed removed);
 
  private:
-  void on_fd(bool readable, bool writable) override;
+  void on_fd_ready(bool readable, bool writable) override;
   void send_message(UpgradeMessage message);
   // Waits for one of the two messages. Returns false for `other`, or if the predecessor has exited.
   bool wait_for(UpgradeMessage expected, UpgradeMessage other, const Removed& removed);
@@ -53,7 +53,7 @@ class Predecessor final : public FdHandler {
 
   std::string sockets_;
   int fd_ = -1;
-  bool answers_ = false;
+  bool can_reply_ = false;
   std::unique_ptr<FdWatch> watch_;
   std::function<void()> may_write_;
   Removed removed_;

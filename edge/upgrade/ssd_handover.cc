@@ -15,12 +15,12 @@ SsdHandover::SsdHandover(EventLoop& loop, ColdTiers& cold, SsdCopier& copier)
     : loop_(loop),
       cold_(cold),
       copier_(copier),
-      timeout_(loop, [this] { answer(false); }),
-      retry_(loop, [this] { try_to_take_back(); }) {}
+      timeout_(loop, [this] { reply_to_successor(false); }),
+      retry_(loop, [this] { try_reclaim_tier(); }) {}
 
 SsdHandover::~SsdHandover() {
   *self_ = nullptr;
-  removals().end();
+  removals().stop_recording();
   if (writer_.joinable()) writer_.join();
 }
 
@@ -34,7 +34,7 @@ void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) 
   is_wanted_ = true;
   if (cold_.ssd() == nullptr) {
     loop_.post([self = self_] {
-      if (*self != nullptr) (*self)->answer(false);
+      if (*self != nullptr) (*self)->reply_to_successor(false);
     });
     return;
   }
@@ -43,7 +43,7 @@ void SsdHandover::release(std::int64_t copy_ms, std::function<void(bool)> done) 
 }
 
 // Replies to the successor's request, at most once.
-void SsdHandover::answer(bool is_released) {
+void SsdHandover::reply_to_successor(bool is_released) {
   timeout_.cancel();
   is_wanted_ = is_released;
   if (released_) std::exchange(released_, nullptr)(is_released);
@@ -55,7 +55,7 @@ void SsdHandover::flush() {
   timeout_.arm(kDiskFlushTimeoutMs);
   // The feed starts before the log is closed, so that every later removal reaches the log, the successor, or
   // both.
-  removals().begin([&loop = loop_, self = self_] {
+  removals().start_recording([&loop = loop_, self = self_] {
     loop.post([self] {
       if (*self != nullptr && (*self)->removed_) (*self)->removed_();
     });
@@ -71,31 +71,31 @@ void SsdHandover::on_written(bool is_written) {
   writer_.join();
   if (!is_written) {
     resume();
-    return answer(false);
+    return reply_to_successor(false);
   }
   state_ = State::kReleased;
-  if (!is_wanted_) return try_to_take_back();
+  if (!is_wanted_) return try_reclaim_tier();
   cold_.ssd()->release_file();
-  answer(true);
+  reply_to_successor(true);
 }
 
-void SsdHandover::take_back(std::function<void()> done) {
+void SsdHandover::reclaim_tier(std::function<void()> done) {
   timeout_.cancel();
   released_ = nullptr;
   is_wanted_ = false;
   taken_back_ = std::move(done);
-  if (state_ == State::kReleased) return try_to_take_back();
+  if (state_ == State::kReleased) return try_reclaim_tier();
   if (state_ == State::kOurs) resume();
 }
 
-void SsdHandover::try_to_take_back() {
-  if (!cold_.ssd()->take_back()) return retry_.arm(kSsdRetryMs);
+void SsdHandover::try_reclaim_tier() {
+  if (!cold_.ssd()->reclaim_after_handover()) return retry_.arm(kSsdRetryMs);
   resume();
 }
 
 void SsdHandover::resume() {
   if (std::exchange(state_, State::kOurs) != State::kOurs) copier_.resume();
-  removals().end();
+  removals().stop_recording();
   if (taken_back_) std::exchange(taken_back_, nullptr)();
 }
 

@@ -22,22 +22,22 @@ class SsdHandover {
   SsdHandover& operator=(const SsdHandover&) = delete;
 
   // Returns true if this process owns the tier and no handover is in progress.
-  bool is_ours() const { return state_ == State::kOurs; }
+  bool owns_tier() const { return state_ == State::kOurs; }
   // Copies memory to the tier, for no longer than `copy_ms`, and releases the tier. Calls `done` once, never
   // inside this call, unless take_back() comes first. The argument is false if this process keeps the tier.
   void release(std::int64_t copy_ms, std::function<void(bool)> done);
   // Calls `done`, perhaps inside this call, when the tier is this process's again.
-  void take_back(std::function<void()> done);
+  void reclaim_tier(std::function<void()> done);
   // `removed` is called on the loop when the removal feed has keys for the successor.
-  void on_removals(std::function<void()> removed) { removed_ = std::move(removed); }
+  void set_removals_callback(std::function<void()> removed) { removed_ = std::move(removed); }
   RemovalFeed& removals() { return cold_.removal_feed(); }
 
  private:
   enum class State : std::uint8_t { kOurs, kCopying, kReleasing, kReleased };
   void flush();
   void on_written(bool is_written);
-  void answer(bool is_released);
-  void try_to_take_back();
+  void reply_to_successor(bool is_released);
+  void try_reclaim_tier();
   void resume();
 
   EventLoop& loop_;

@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::int64_t kSuccessorTimeoutMs = 60'000;
 // While this many packets are unsent, removed keys stay in the removal feed, which is bounded.
-constexpr std::size_t kMostUnsent = 4096;
+constexpr std::size_t kMaxUnsent = 4096;
 
 std::vector<char*> pointers_to(std::vector<std::string>& strings) {
   std::vector<char*> pointers;
@@ -70,19 +70,19 @@ Upgrade::Upgrade(EventLoop& loop, std::string program, std::vector<std::string> 
       arguments_(std::move(arguments)),
       ssd_(ssd),
       timeout_(loop, [this] { finish(false); }) {
-  if (ssd_ != nullptr) ssd_->on_removals([this] { send_removals(); });
+  if (ssd_ != nullptr) ssd_->set_removals_callback([this] { send_removals(); });
 }
 
 Upgrade::~Upgrade() {
-  if (ssd_ != nullptr) ssd_->on_removals(nullptr);
+  if (ssd_ != nullptr) ssd_->set_removals_callback(nullptr);
   close();
 }
 
 void Upgrade::close() {
   watch_.reset();
   unsent_.clear();
-  if (ssd_ != nullptr) ssd_->removals().end();
-  for (int* const fd : {&socket_, &child_end_}) {
+  if (ssd_ != nullptr) ssd_->removals().stop_recording();
+  for (int* const fd : {&socket_, &child_pidfd_}) {
     if (*fd >= 0) ::close(std::exchange(*fd, -1));
   }
 }
@@ -109,7 +109,7 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
 
   // Between fork and exec only async-signal-safe calls: other threads hold locks that the child will never
   // see released.
-  const pid_t child = fork_sibling(child_end_);
+  const pid_t child = fork_sibling(child_pidfd_);
   if (child == 0) {
     for (const ListenSocket* socket : sockets) ::fcntl(socket->fd(), F_SETFD, 0);
     ::fcntl(ends[1], F_SETFD, 0);
@@ -130,11 +130,11 @@ Result<void> Upgrade::start(const std::vector<const ListenSocket*>& sockets, std
   timeout_.arm(kSuccessorTimeoutMs);
   ended_ = std::move(ended);
   watch_ = std::make_unique<FdWatch>(loop_, socket_, *this);
-  watch_->want(true, false);
+  watch_->set_interest(true, false);
   return {};
 }
 
-void Upgrade::on_fd(bool readable, bool writable) {
+void Upgrade::on_fd_ready(bool readable, bool writable) {
   if (writable) send();
   while (readable && socket_ >= 0) {
     auto message = UpgradeMessage{};
@@ -152,13 +152,13 @@ void Upgrade::on_fd(bool readable, bool writable) {
 }
 
 void Upgrade::handle(UpgradeMessage message) {
-  if (message == UpgradeMessage::kServes && running()) return finish(true);
-  if (message == UpgradeMessage::kAsksForSsd) return release_ssd();
-  if (message == UpgradeMessage::kReturnsSsd && ssd_ != nullptr)
-    return ssd_->take_back([this] { send_message(UpgradeMessage::kSsdKept); });
-  if (message != UpgradeMessage::kAsksRemovals) return;
+  if (message == UpgradeMessage::kServing && running()) return finish(true);
+  if (message == UpgradeMessage::kRequestSsd) return release_ssd();
+  if (message == UpgradeMessage::kReturnSsd && ssd_ != nullptr)
+    return ssd_->reclaim_tier([this] { send_message(UpgradeMessage::kSsdKept); });
+  if (message != UpgradeMessage::kRequestRemovals) return;
   send_all_removals();
-  send_message(UpgradeMessage::kToldRemovals);
+  send_message(UpgradeMessage::kEndOfRemovals);
 }
 
 // The successor blocks until the reply arrives, so its timeout is suspended meanwhile.
@@ -173,12 +173,12 @@ void Upgrade::release_ssd() {
 }
 
 void Upgrade::send_removals() {
-  if (unsent_.size() < kMostUnsent) send_all_removals();
+  if (unsent_.size() < kMaxUnsent) send_all_removals();
 }
 
 void Upgrade::send_all_removals() {
   if (socket_ < 0 || ssd_ == nullptr) return;
-  const std::optional<std::vector<std::string>> keys = ssd_->removals().take();
+  const std::optional<std::vector<std::string>> keys = ssd_->removals().take_queued_keys();
   // The feed has overflowed, so the successor would serve outdated responses.
   if (!keys) return running() ? finish(false) : close();
   for (const std::string& key : *keys) send_message(UpgradeMessage::kRemoved, key);
@@ -192,13 +192,13 @@ void Upgrade::send_message(UpgradeMessage message, std::string_view key) {
 
 // Send errors are ignored: on_fd() detects a successor that has exited.
 void Upgrade::send() {
-  const bool was_full = unsent_.size() >= kMostUnsent;
+  const bool was_full = unsent_.size() >= kMaxUnsent;
   while (!unsent_.empty()) {
     const std::string& packet = unsent_.front();
     if (::send(socket_, packet.data(), packet.size(), MSG_NOSIGNAL) < 0 && errno == EAGAIN) break;
     unsent_.pop_front();
   }
-  watch_->want(true, !unsent_.empty());
+  watch_->set_interest(true, !unsent_.empty());
   if (was_full) send_removals();
 }
 
@@ -207,7 +207,7 @@ void Upgrade::finish(bool serves) {
   if (serves) {
     // Without MAINPID, systemd treats the exit of this process as the end of the service. The empty STATUS
     // clears the message of an earlier failed upgrade.
-    tell_systemd("MAINPID=" + std::to_string(child_) + "\nSTATUS=");
+    notify_systemd("MAINPID=" + std::to_string(child_) + "\nSTATUS=");
     send_message(UpgradeMessage::kMayWrite);
   } else {
     kill_successor();
@@ -224,9 +224,9 @@ void Upgrade::abandon() {
 
 // The successor never received kMayWrite, so the SSD tier is unchanged and can be taken back.
 void Upgrade::kill_successor() {
-  kill_and_wait(child_end_);
+  kill_and_wait(child_pidfd_);
   close();
-  if (ssd_ != nullptr) ssd_->take_back({});
+  if (ssd_ != nullptr) ssd_->reclaim_tier({});
 }
 
 }  // namespace meridian::edge

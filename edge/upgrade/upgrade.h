@@ -35,14 +35,14 @@ class Upgrade final : public FdHandler {
   // Kills a successor that does not serve yet. No callback is called.
   void abandon();
   // Returns the PID of the latest successor.
-  int successor() const { return child_; }
+  int successor_pid() const { return child_; }
 
   // The environment of a successor: its listening sockets, and its end of the socket pair.
   static constexpr char kSocketsVariable[] = "MERIDIAN_LISTEN_FDS";
   static constexpr char kReadyVariable[] = "MERIDIAN_READY_FD";
 
  private:
-  void on_fd(bool readable, bool writable) override;
+  void on_fd_ready(bool readable, bool writable) override;
   void handle(UpgradeMessage message);
   void release_ssd();
   void send_message(UpgradeMessage message, std::string_view key = {});
@@ -60,7 +60,7 @@ class Upgrade final : public FdHandler {
   std::int64_t copy_ms_ = 0;
   int socket_ = -1;
   int child_ = -1;
-  int child_end_ = -1;  // readable when the successor has ended
+  int child_pidfd_ = -1;  // readable when the successor has ended
   std::deque<std::string> unsent_;
   Timer timeout_;  // a successor that is silent for this long is abandoned
   std::unique_ptr<FdWatch> watch_;

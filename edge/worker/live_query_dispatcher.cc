@@ -11,38 +11,38 @@ namespace {
 
 struct Gathered {
   std::size_t left = 0;  // workers that have not answered
-  std::vector<live::PartialAnswer> parts;
-  live::Source::Done done;
+  std::vector<live::PartialQueryResult> parts;
+  live::LiveRequestSource::Done done;
 };
 
 // Results are matched by ID, because a query may not have reached every worker yet.
-void join(std::vector<live::PartialAnswer> parts, std::vector<live::PartialAnswer>& to) {
-  for (live::PartialAnswer& part : parts) {
+void join(std::vector<live::PartialQueryResult> parts, std::vector<live::PartialQueryResult>& to) {
+  for (live::PartialQueryResult& part : parts) {
     const auto same = std::find_if(to.begin(), to.end(),
-                                   [&](const live::PartialAnswer& each) { return each.id == part.id; });
+                                   [&](const live::PartialQueryResult& each) { return each.id == part.id; });
     if (same == to.end()) {
       to.push_back(std::move(part));
       continue;
     }
     const std::vector<live::KeyCount>* const lists[] = {&same->top, &part.top};
-    same->top = live::merged(lists, live::kMostKeys);
+    same->top = live::merge_key_counts(lists, live::kMaxKeys);
     same->requests += part.requests;
-    same->lines.add(std::move(part.lines));
+    same->lines.merge(std::move(part.lines));
   }
 }
 
 }  // namespace
 
-void LiveQueryDispatcher::use(const live::OpenQuestions& questions) {
+void LiveQueryDispatcher::set_queries(const live::ActiveQueries& questions) {
   for (const Target& target : workers_)
-    target.loop->post([worker = target.worker, questions] { worker->answer(questions); });
+    target.loop->post([worker = target.worker, questions] { worker->set_live_queries(questions); });
 }
 
-void LiveQueryDispatcher::collect(EventLoop& loop, Done done) {
+void LiveQueryDispatcher::collect_results(EventLoop& loop, Done done) {
   const auto gathered = std::make_shared<Gathered>(Gathered{workers_.size(), {}, std::move(done)});
   for (const Target& target : workers_) {
     target.loop->post([worker = target.worker, &loop, gathered] {
-      loop.post([gathered, parts = worker->take_answers()]() mutable {
+      loop.post([gathered, parts = worker->take_live_results()]() mutable {
         join(std::move(parts), gathered->parts);
         if (--gathered->left == 0) gathered->done(std::move(gathered->parts));
       });

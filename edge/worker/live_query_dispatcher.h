@@ -10,13 +10,13 @@ namespace meridian::edge {
 
 // Sends operators' queries about live requests to all workers, and merges the results. Used by the control
 // thread, which stops after the workers have stopped and before they are destroyed.
-class LiveQueryDispatcher final : public live::Source {
+class LiveQueryDispatcher final : public live::LiveRequestSource {
  public:
   // Call this before the first query.
   void add(EventLoop& loop, Worker& worker) { workers_.push_back({&loop, &worker}); }
 
-  void use(const live::OpenQuestions& questions) override;
-  void collect(EventLoop& loop, Done done) override;
+  void set_queries(const live::ActiveQueries& questions) override;
+  void collect_results(EventLoop& loop, Done done) override;
 
  private:
   struct Target {

@@ -16,16 +16,16 @@ class RejectionLogger {
   explicit RejectionLogger(Say say) : say_(std::move(say)) {}
 
   // `why` names the limit that was reached.
-  void count(std::int64_t now_ms, const std::string& why) {
+  void record_rejection(std::int64_t now_ms, const std::string& why) {
     count_.fetch_add(1, std::memory_order_relaxed);
-    if (!pacer_.may_tell(now_ms)) return;
+    if (!pacer_.should_log(now_ms)) return;
     say_("clients were turned away: " + std::to_string(count_.exchange(0)) + "; " + why);
   }
 
  private:
   const Say say_;
   std::atomic<std::uint64_t> count_{0};  // since the last message
-  Pacer pacer_;
+  LogRateLimiter pacer_;
 };
 
 }  // namespace meridian::edge

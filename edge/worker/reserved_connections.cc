@@ -27,10 +27,10 @@ void ReservedConnections::drain_expired() {
 
 // A request checks the pressure before it first suspends, so the override is needed only during this call.
 void ReservedConnections::on_request(http::Exchange& exchange) {
-  exchange.close_after();
-  const limits::Pressure usual = pressure_;
+  exchange.close_after_response();
+  const limits::ShedLevel usual = pressure_;
   pressure_.hits = 1;
-  pressure_.cause = limits::Refusal::kDescriptors;
+  pressure_.cause = limits::ShedReason::kDescriptors;
   worker_.on_request(exchange);
   pressure_ = usual;
 }

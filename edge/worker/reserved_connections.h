@@ -17,7 +17,7 @@ namespace meridian::edge {
 class ReservedConnections final : public http::ConnectionHost {
  public:
   // `pressure` is the load-shedding state that the worker's requests read.
-  ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::Pressure& pressure)
+  ReservedConnections(EventLoop& loop, http::ConnectionHost& worker, limits::ShedLevel& pressure)
       : loop_(loop), worker_(worker), pressure_(pressure), timer_(loop, [this] { drain_expired(); }) {}
 
   // Returns the connection's ID, which is never 0.
@@ -48,7 +48,7 @@ class ReservedConnections final : public http::ConnectionHost {
 
   EventLoop& loop_;
   http::ConnectionHost& worker_;
-  limits::Pressure& pressure_;
+  limits::ShedLevel& pressure_;
   std::map<std::uint64_t, Entry> entries_;
   std::uint64_t last_id_ = 0;
   std::uint64_t last_drained_ = 0;

@@ -31,13 +31,14 @@ unsigned worker_count(const config::EdgeConfig& config) {
   return config.workers > 0 ? config.workers : std::max(1U, std::thread::hardware_concurrency());
 }
 
-Worker::Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomic<std::uint64_t>& connections,
-               stats::Sheet& sheet, const config::EdgeConfig& config)
+Worker::Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
+               std::atomic<std::uint64_t>& connections, stats::ThreadCounters& counters,
+               const config::EdgeConfig& config)
     : loop_(loop),
-      sheet_(sheet),
+      counters_(counters),
       open_connections_(connections),
-      context_(loop, shared, sheet, config.resolver, [this] { check_drained(); }),
-      tunnels_(loop, sheet, connections, [this] { check_drained(); }),
+      context_(loop, shared, counters, config.resolver, [this] { check_drained(); }),
+      tunnels_(loop, counters, connections, [this] { check_drained(); }),
       requests_(context_, log, tunnels_),
       reserved_(loop, *this, context_.pressure()),
       descriptor_limit_(descriptor_limit()),
@@ -60,13 +61,14 @@ void Worker::clear() {
 }
 
 void Worker::listen(const ListenSocket& socket, Protocols protocols) {
-  DescriptorKeeper* const keeper = this;
+  DescriptorReserve* const keeper = this;
   const auto on_socket = [this, spoken = std::make_shared<const Protocols>(std::move(protocols))](
                              int fd, const SocketAddress& peer) {
-    if (fd >= first_kept()) {
-      on_turned_away();
+    if (fd >= first_reserved_fd()) {
+      on_client_rejected();
       // The admin listener needs descriptors too.
-      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 || proxied_.size() >= max_reserved()) {
+      if (fd >= descriptor_limit_ - kDescriptorsForOperators / 2 ||
+          proxied_.size() >= max_reserved_connections()) {
         ::close(fd);
         return true;
       }
@@ -87,7 +89,7 @@ bool Worker::begin_stream(int fd, const SocketAddress& client, const Protocols& 
                                        : make_tcp_stream(loop_, fd, client);
   if (stream == nullptr) return false;
   accept(std::move(stream), protocols.sni || protocols.edge_tls, protocols.offers_http2, is_proxied,
-         fd >= first_kept());
+         fd >= first_reserved_fd());
   return true;
 }
 
@@ -100,10 +102,11 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
     return;
   }
   open_connections_.fetch_add(1, std::memory_order_relaxed);
-  RefusalWatcher& watcher = *this;
-  auto reader = std::make_unique<ProxyReader>(
+  RejectionListener& watcher = *this;
+  auto reader = std::make_unique<ProxyHeaderReader>(
       loop_, fd, balancer, context_.view()->limits.header_timeout_ms, watcher,
-      [this, protocols = std::move(protocols)](ProxyReader& done, int its_fd, const SocketAddress& client) {
+      [this, protocols = std::move(protocols)](ProxyHeaderReader& done, int its_fd,
+                                               const SocketAddress& client) {
         proxied_.erase(&done);
         open_connections_.fetch_sub(1, std::memory_order_relaxed);
         if (its_fd >= 0) begin_stream(its_fd, client, *protocols, true);
@@ -111,29 +114,29 @@ void Worker::read_proxy_header(int fd, const SocketAddress& balancer,
         if (drained_ && !grace_timer_.armed()) drain_connections();
         check_drained();
       });
-  ProxyReader* const key = reader.get();
+  ProxyHeaderReader* const key = reader.get();
   proxied_.emplace(key, std::move(reader));
 }
 
-void Worker::use(ClientTraffic& traffic) {
+void Worker::attach(ClientTrafficSampler& traffic) {
   traffic_ = &traffic;
-  requests_.use(traffic);
+  requests_.set_traffic_counter(traffic);
 }
 
-void Worker::use(Tracing& tracing) {
+void Worker::attach(TraceExporter& tracing) {
   tracer_ = std::make_unique<Tracer>(tracing, loop_);
-  context_.use(*tracer_);
+  context_.attach(*tracer_);
 }
 
-void Worker::use(limits::RateCounts& rates, limits::OverloadGauge& overload) {
-  context_.use(rates);
-  inbox_ = std::make_unique<limits::CountInbox>(rates);
-  overload_ = std::make_unique<limits::OverloadWatch>(loop_, overload, sheet_, context_.pressure(),
-                                                      [this] { close_largest(); });
+void Worker::attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload) {
+  context_.attach(rates);
+  inbox_ = std::make_unique<limits::RateCountReceiver>(rates);
+  overload_ = std::make_unique<limits::WorkerLagMonitor>(loop_, overload, counters_, context_.pressure(),
+                                                         [this] { close_largest_connections(); });
 }
 
-void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPrefetch::Say& say) {
-  const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainedPlace& place) {
+void Worker::prefetch_from(const std::set<DrainTarget>& places, const RegionPrefetch::Say& say) {
+  const bool has_new_edge = std::any_of(places.begin(), places.end(), [this](const DrainTarget& place) {
     return !place.edge.empty() && !prefetches_.contains(place);
   });
   // When another edge drains, part of the keys that it inherited from earlier ones moves here, so their
@@ -141,7 +144,7 @@ void Worker::prefetch_from(const std::set<DrainedPlace>& places, const RegionPre
   std::erase_if(prefetches_, [&](const auto& each) {
     return !places.contains(each.first) || (has_new_edge && !each.first.edge.empty());
   });
-  for (const DrainedPlace& place : places) {
+  for (const DrainTarget& place : places) {
     std::unique_ptr<RegionPrefetch>& prefetch = prefetches_[place];
     if (!prefetch) prefetch = std::make_unique<RegionPrefetch>(context_, place, say);
   }
@@ -157,26 +160,27 @@ void Worker::accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_htt
     return;
   }
   // The oldest one is evicted, so that idle clients cannot occupy all reserved connections.
-  if (is_reserved && reserved_.size() >= max_reserved()) forget(reserved_.oldest());
+  if (is_reserved && reserved_.size() >= max_reserved_connections()) detach_connection(reserved_.oldest());
   open_connections_.fetch_add(1, std::memory_order_relaxed);
-  sheet_.add(stats::kAccepted, transport);
-  sheet_.change(stats::kConnections, +1, transport);
+  counters_.add(stats::kAccepted, transport);
+  counters_.change(stats::kConnections, +1, transport);
   // The TCP handshake has provided a first RTT sample.
-  if (traffic_ != nullptr && !is_proxied && traffic_->takes_connection())
-    traffic_->add_round_trip(context_.places().find(stream->peer()), round_trip_us(stream->fd()));
+  if (traffic_ != nullptr && !is_proxied && traffic_->should_sample_connection())
+    traffic_->add_round_trip(context_.client_locations().find(stream->peer()), round_trip_us(stream->fd()));
   const http::ServerLimits& limits = context_.view()->limits;
   http::ConnectionHost& host = is_reserved ? static_cast<http::ConnectionHost&>(reserved_) : *this;
-  auto server = offers_http2 ? http::h2::choose_version(
-                                   loop_, std::move(stream), limits,
-                                   http2_limits(context_.view()->table->config().http2), host,
-                                   [this](auto& old, auto chosen) { replace(old, std::move(chosen)); })
-                             : http::ServerConnection::create(loop_, std::move(stream), limits, host);
+  auto server =
+      offers_http2
+          ? http::h2::negotiate_http_version(
+                loop_, std::move(stream), limits, http2_limits(context_.view()->table->config().http2), host,
+                [this](auto& old, auto chosen) { replace_connection(old, std::move(chosen)); })
+          : http::ServerConnection::create(loop_, std::move(stream), limits, host);
   http::ServerConnection* key = server.get();
   connections_.emplace(key, Connection{std::move(server), is_tls, is_reserved ? reserved_.add(*key) : 0});
 }
 
 // Called when the client's HTTP version is known.
-void Worker::replace(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
+void Worker::replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen) {
   auto entry = connections_.extract(&old);
   CHECK(!entry.empty());
   entry.key() = chosen.get();
@@ -186,13 +190,13 @@ void Worker::replace(http::ServerConnection& old, std::unique_ptr<http::ServerCo
 }
 
 // Removes the connection from the open ones, and returns its ownership.
-std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& connection) {
+std::unique_ptr<http::ServerConnection> Worker::detach_connection(http::ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
-  sheet_.change(stats::kConnections, -1,
-                found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
+  counters_.change(stats::kConnections, -1,
+                   found->second.is_tls ? stats::Transport::kTls : stats::Transport::kPlain);
   open_connections_.fetch_sub(1, std::memory_order_relaxed);
-  sheet_.add_n(stats::kBytesIn, connection.take_bytes_received());
+  counters_.add_n(stats::kBytesIn, connection.take_bytes_received());
   std::unique_ptr<http::ServerConnection> server = std::move(found->second.server);
   if (found->second.reserved_id != 0) reserved_.remove(found->second.reserved_id);
   connections_.erase(found);
@@ -201,29 +205,30 @@ std::unique_ptr<http::ServerConnection> Worker::forget(http::ServerConnection& c
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
   // The connection is still on the call stack, so it is destroyed at the end of the loop iteration.
-  loop_.at_end_of_turn(
-      [this, dead = std::shared_ptr<http::ServerConnection>(forget(connection))] { check_drained(); });
+  loop_.at_end_of_iteration([this, dead = std::shared_ptr<http::ServerConnection>(
+                                       detach_connection(connection))] { check_drained(); });
 }
 
 // --- connection and descriptor limits
 
 void Worker::reject(stats::Limit limit, const std::string& why) {
-  sheet_.add(stats::kConnectionsRefused);
-  sheet_.add(stats::kLimits, limit);
-  if (rejections_ != nullptr) rejections_->count(loop_.now_ms(), why);
+  counters_.add(stats::kConnectionsRefused);
+  counters_.add(stats::kLimits, limit);
+  if (rejections_ != nullptr) rejections_->record_rejection(loop_.now_ms(), why);
 }
 
-int Worker::first_kept() const {
+int Worker::first_reserved_fd() const {
   const double share = context_.view()->table->config().reserve_share;
   return descriptor_limit_ - static_cast<int>(share * descriptor_limit_);
 }
 
 // The reserved connections of all workers together use an eighth of the descriptor reserve.
-std::size_t Worker::max_reserved() const {
-  return std::max<std::size_t>(static_cast<std::size_t>(descriptor_limit_ - first_kept()) / 8 / workers_, 1);
+std::size_t Worker::max_reserved_connections() const {
+  return std::max<std::size_t>(
+      static_cast<std::size_t>(descriptor_limit_ - first_reserved_fd()) / 8 / workers_, 1);
 }
 
-void Worker::on_turned_away() {
+void Worker::on_client_rejected() {
   reject(stats::Limit::kReserve, "too few file descriptors are left of the limit of " +
                                      std::to_string(descriptor_limit_) +
                                      ": raise the limit on open files (ulimit -n, LimitNOFILE)");
@@ -231,11 +236,11 @@ void Worker::on_turned_away() {
 
 // Closes the connections that have been idle longest, several at once because more clients are likely to
 // arrive. If none is idle, the new client gets a reserved connection.
-void Worker::make_room() {
+void Worker::free_descriptors() {
   constexpr std::size_t kAtOnce = 32;
   constexpr std::int64_t kPauseMs = 100;
   const std::int64_t now_ms = loop_.now_ms();
-  if (now_ms < look_for_idle_ms_) return;
+  if (now_ms < next_idle_scan_ms_) return;
   // A recent connection is spared, because its first request may be in flight.
   const std::int64_t before_ms = now_ms - context_.view()->limits.header_timeout_ms;
   std::vector<std::pair<std::int64_t, http::ServerConnection*>> idle;
@@ -243,32 +248,33 @@ void Worker::make_room() {
     const std::optional<std::int64_t> since_ms = connection->idle_since_ms();
     if (since_ms && *since_ms <= before_ms) idle.emplace_back(*since_ms, connection);
   }
-  if (idle.empty()) look_for_idle_ms_ = now_ms + kPauseMs;
+  if (idle.empty()) next_idle_scan_ms_ = now_ms + kPauseMs;
   const std::size_t count = std::min(kAtOnce, (idle.size() + 7) / 8);
   const auto end = idle.begin() + static_cast<std::ptrdiff_t>(count);
   std::partial_sort(idle.begin(), end, idle.end());
-  for (auto each = idle.begin(); each != end; ++each) forget(*each->second);
-  sheet_.add_n(stats::kLimits, count, stats::Limit::kReserve);
+  for (auto each = idle.begin(); each != end; ++each) detach_connection(*each->second);
+  counters_.add_n(stats::kLimits, count, stats::Limit::kReserve);
 }
 
 // Load shedding rejects new requests, but the buffers of running streams can still grow.
-void Worker::close_largest() {
+void Worker::close_largest_connections() {
   constexpr std::size_t kLargeBytes = std::size_t{1} << 20U;
   std::vector<std::pair<std::size_t, http::ServerConnection*>> large;
   for (const auto& [connection, owned] : connections_) {
-    const std::size_t bytes = connection->held_bytes();
+    const std::size_t bytes = connection->buffered_body_bytes();
     if (bytes >= kLargeBytes) large.emplace_back(bytes, connection);
   }
   std::sort(large.begin(), large.end(), std::greater<>());
   large.resize((large.size() + 7) / 8);
-  for (const auto& [bytes, connection] : large) forget(*connection);
-  sheet_.add_n(stats::kShed, large.size(), stats::Shed::kConnection, stats::OverloadCause::kMemory);
+  for (const auto& [bytes, connection] : large) detach_connection(*connection);
+  counters_.add_n(stats::kShed, large.size(), stats::Shed::kConnection, stats::OverloadCause::kMemory);
   check_drained();
 }
 
-bool Worker::takes_counts(http::Exchange& exchange) {
+bool Worker::try_handle_peer_rate_counts(http::Exchange& exchange) {
   return exchange.request().method == http::Method::kPost && inbox_ &&
-         context_.view()->peers->table().proves(exchange, loop_.wall_ms()) && inbox_->take(exchange);
+         context_.view()->peers->table().is_authenticated_peer(exchange, loop_.wall_ms()) &&
+         inbox_->try_handle(exchange);
 }
 
 void Worker::answer_health_check(http::Exchange& exchange) {
@@ -277,18 +283,18 @@ void Worker::answer_health_check(http::Exchange& exchange) {
     const std::size_t index = table->find(host);
     return index < SiteTable::kRegionHost ? &table->at(index).config : nullptr;
   };
-  sheet_.add(stats::kHealthUrlAnswers);
+  counters_.add(stats::kHealthUrlAnswers);
   answer_health_url(exchange, {table->config(), find_site, fleet_health_, context_.control(), is_stopping_});
 }
 
 void Worker::on_request(http::Exchange& exchange) {
-  if (drained_) exchange.close_after();
-  if (context_.view()->peers && takes_counts(exchange)) return;
+  if (drained_) exchange.close_after_response();
+  if (context_.view()->peers && try_handle_peer_rate_counts(exchange)) return;
   if (is_health_url(exchange.request())) return answer_health_check(exchange);
   if (!is_probe(exchange.request())) return requests_.begin(exchange);
   answer_probe(exchange,
                probe_status_ != nullptr ? probe_status_->condition(loop_.now_ms()) : wire::EdgeCondition());
-  sheet_.add(stats::kObserverAnswers);
+  counters_.add(stats::kObserverAnswers);
 }
 
 namespace {
@@ -303,24 +309,24 @@ http::BadMessage reason_of(std::string_view token) {
 
 std::string_view Worker::on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) {
   requests_.log_refused(bad, peer);
-  count_limit(bad.reason);
-  sheet_.add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason_of(bad.reason)));
+  count_limit_violation(bad.reason);
+  counters_.add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason_of(bad.reason)));
   bad_request_page_.assign("The request was refused: ").append(bad.reason).append("\n");
   return bad_request_page_;
 }
 
-void Worker::on_refused(std::string_view reason, const SocketAddress& peer) {
+void Worker::on_rejected(std::string_view reason, const SocketAddress& peer) {
   on_bad_request({http::status_of(reason_of(reason)), reason}, peer);
 }
 
 void Worker::on_silent_timeout(SilentTimeout timeout) {
-  sheet_.add(stats::kLimits, timeout == SilentTimeout::kIdle    ? stats::Limit::kIdleTimeout
-                             : timeout == SilentTimeout::kWrite ? stats::Limit::kWriteTimeout
-                                                                : stats::Limit::kWriteRate);
+  counters_.add(stats::kLimits, timeout == SilentTimeout::kIdle    ? stats::Limit::kIdleTimeout
+                                : timeout == SilentTimeout::kWrite ? stats::Limit::kWriteTimeout
+                                                                   : stats::Limit::kWriteRate);
 }
 
 // Refusals that are limits of the configuration are counted as such too.
-void Worker::count_limit(std::string_view refusal) {
+void Worker::count_limit_violation(std::string_view refusal) {
   static constexpr std::pair<std::string_view, stats::Limit> kLimits[] = {
       {"line-too-long", stats::Limit::kRequestLine},    {"header-too-large", stats::Limit::kHeader},
       {"too-many-fields", stats::Limit::kHeaderCount},  {"body-too-large", stats::Limit::kBody},
@@ -329,7 +335,7 @@ void Worker::count_limit(std::string_view refusal) {
       {"h2-too-many-resets", stats::Limit::kResets},    {"h2-too-many-frames", stats::Limit::kControlFrames},
   };
   for (const auto& [token, limit] : kLimits) {
-    if (token == refusal) sheet_.add(stats::kLimits, limit);
+    if (token == refusal) counters_.add(stats::kLimits, limit);
   }
 }
 
@@ -338,7 +344,7 @@ void Worker::drain(std::int64_t grace_ms, std::function<void()> empty) {
   prefetches_.clear();
   drained_ = std::move(empty);
   const std::int64_t left_ms = context_.view()->table->config().drain_timeout_ms;
-  for (const auto& [connection, owned] : connections_) connection->announce_end(left_ms);
+  for (const auto& [connection, owned] : connections_) connection->announce_shutdown(left_ms);
   if (grace_ms == 0) return drain_connections();
   grace_timer_.arm(grace_ms);
   check_drained();
@@ -354,9 +360,9 @@ void Worker::drain_connections() {
   check_drained();
 }
 
-void Worker::cut() {
-  if (!connections_.empty() || !tunnels_.empty()) sheet_.add(stats::kLimits, stats::Limit::kDrainTimeout);
-  tunnels_.cut();
+void Worker::abort_drain() {
+  if (!connections_.empty() || !tunnels_.empty()) counters_.add(stats::kLimits, stats::Limit::kDrainTimeout);
+  tunnels_.abort_all();
   requests_.flush_log();
 }
 

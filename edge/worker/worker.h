@@ -33,18 +33,25 @@ unsigned worker_count(const config::EdgeConfig& config);
 
 // The client connections of one event loop, and the requests on them. Use it only on that loop's thread, or
 // before the loop runs.
-class Worker final : public http::ConnectionHost, private DescriptorKeeper, private RefusalWatcher {
+class Worker final : public http::ConnectionHost, private DescriptorReserve, private RejectionListener {
  public:
   // `connections` counts the open connections of all workers, including tunnels.
-  Worker(EventLoop& loop, const Shared& shared, AccessLog& log, std::atomic<std::uint64_t>& connections,
-         stats::Sheet& sheet, const config::EdgeConfig& config);
+  Worker(EventLoop& loop, const SharedWorkerState& shared, AccessLog& log,
+         std::atomic<std::uint64_t>& connections, stats::ThreadCounters& counters,
+         const config::EdgeConfig& config);
   ~Worker();
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  void use_sites(std::shared_ptr<const SiteTable> table) { context_.sites().use(std::move(table)); }
-  void use_places(std::shared_ptr<const geo::Locator> locator) { context_.places().use(std::move(locator)); }
-  void use_regions(std::shared_ptr<const SteeredRegions> regions) { context_.use(std::move(regions)); }
+  void set_site_table(std::shared_ptr<const SiteTable> table) {
+    context_.sites().set_site_table(std::move(table));
+  }
+  void set_geo_locator(std::shared_ptr<const geo::Locator> locator) {
+    context_.client_locations().set_locator(std::move(locator));
+  }
+  void set_steered_regions(std::shared_ptr<const SteeredRegions> regions) {
+    context_.attach(std::move(regions));
+  }
   // The protocols of a listener. At most one of the two kinds of TLS is set.
   struct Protocols {
     std::shared_ptr<SniContext> sni;
@@ -54,20 +61,20 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   };
   void listen(const ListenSocket& socket, Protocols protocols);
   // Call this before the worker runs: sets the logger of rejected connections.
-  void use(RejectionLogger& rejections) { rejections_ = &rejections; }
+  void attach(RejectionLogger& rejections) { rejections_ = &rejections; }
   // Call this before the worker runs: sets the counter of client locations.
-  void use(ClientTraffic& traffic);
+  void attach(ClientTrafficSampler& traffic);
   // Call this before the worker runs: sets the source of the answers to observers.
-  void use(ProbeStatus& status) { probe_status_ = &status; }
+  void attach(ProbeStatus& status) { probe_status_ = &status; }
   // Call this before the worker runs: enables tracing.
-  void use(Tracing& tracing);
+  void attach(TraceExporter& tracing);
   // Call this before the worker runs: sets the table of rate limits and the overload gauge.
-  void use(limits::RateCounts& rates, limits::OverloadGauge& overload);
+  void attach(limits::RateLimitCounters& rates, limits::ResourceMonitor& overload);
   // Prefetches the responses that clients of these draining places will request here.
-  void prefetch_from(const std::set<DrainedPlace>& places, const RegionPrefetch::Say& say);
+  void prefetch_from(const std::set<DrainTarget>& places, const RegionPrefetch::Say& say);
   // Answers these queries of operators about the worker's requests from now on.
-  void answer(const live::OpenQuestions& questions) { requests_.answer(questions); }
-  std::vector<live::PartialAnswer> take_answers() { return requests_.take_answers(); }
+  void set_live_queries(const live::ActiveQueries& questions) { requests_.set_live_queries(questions); }
+  std::vector<live::PartialQueryResult> take_live_results() { return requests_.take_live_results(); }
   // Serves a new client connection. `is_proxied` is true if its TCP peer is a load balancer, and
   // `is_reserved` if its descriptor belongs to the reserve.
   void accept(std::unique_ptr<Stream> stream, bool is_tls, bool offers_http2 = false, bool is_proxied = false,
@@ -79,31 +86,31 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   // clients are notified at once.
   void drain(std::int64_t grace_ms, std::function<void()> empty);
   // Aborts the tunnels and flushes the access log when a drain has timed out.
-  void cut();
+  void abort_drain();
   // Destroys all connections, requests and fetches. The loop must be stopped.
   void clear();
 
   Store& store() { return context_.store(); }
   // The least began_seq() of the running fetches; see RunningFetches.
-  std::uint64_t least_running_seq() { return context_.fetches().least_began_seq(); }
+  std::uint64_t min_running_fetch_seq() { return context_.fetches().min_start_purge_seq(); }
 
  private:
   bool begin_stream(int fd, const SocketAddress& client, const Protocols& protocols, bool is_proxied);
   void read_proxy_header(int fd, const SocketAddress& balancer, std::shared_ptr<const Protocols> protocols);
-  void count_limit(std::string_view refusal);
+  void count_limit_violation(std::string_view refusal);
   void reject(stats::Limit limit, const std::string& why);
-  void replace(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
-  std::unique_ptr<http::ServerConnection> forget(http::ServerConnection& connection);
-  bool takes_counts(http::Exchange& exchange);
+  void replace_connection(http::ServerConnection& old, std::unique_ptr<http::ServerConnection> chosen);
+  std::unique_ptr<http::ServerConnection> detach_connection(http::ServerConnection& connection);
+  bool try_handle_peer_rate_counts(http::Exchange& exchange);
   void answer_health_check(http::Exchange& exchange);
-  void close_largest();
-  std::size_t max_reserved() const;
+  void close_largest_connections();
+  std::size_t max_reserved_connections() const;
   // RefusalWatcher
-  void on_refused(std::string_view reason, const SocketAddress& peer) override;
+  void on_rejected(std::string_view reason, const SocketAddress& peer) override;
   // DescriptorKeeper
-  int first_kept() const override;
-  void make_room() override;
-  void on_turned_away() override;
+  int first_reserved_fd() const override;
+  void free_descriptors() override;
+  void on_client_rejected() override;
   void drain_connections();
   void check_drained();
   // http::ConnectionHost
@@ -120,26 +127,26 @@ class Worker final : public http::ConnectionHost, private DescriptorKeeper, priv
   };
 
   EventLoop& loop_;
-  stats::Sheet& sheet_;
+  stats::ThreadCounters& counters_;
   std::atomic<std::uint64_t>& open_connections_;
   std::unique_ptr<Tracer> tracer_;  // nullptr: no request is traced
   LoopContext context_;
   OpenTunnels tunnels_;
   RequestPool requests_;
-  std::unique_ptr<limits::CountInbox> inbox_;
-  std::unique_ptr<limits::OverloadWatch> overload_;
+  std::unique_ptr<limits::RateCountReceiver> inbox_;
+  std::unique_ptr<limits::WorkerLagMonitor> overload_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   ReservedConnections reserved_;
   std::unordered_map<http::ServerConnection*, Connection> connections_;
   // Connections that wait for their PROXY header. They count as open.
-  std::unordered_map<ProxyReader*, std::unique_ptr<ProxyReader>> proxied_;
+  std::unordered_map<ProxyHeaderReader*, std::unique_ptr<ProxyHeaderReader>> proxied_;
   const int descriptor_limit_;
   const unsigned workers_;
-  std::int64_t look_for_idle_ms_ = 0;  // the earliest time of the next search
-  std::map<DrainedPlace, std::unique_ptr<RegionPrefetch>> prefetches_;
+  std::int64_t next_idle_scan_ms_ = 0;  // the earliest time of the next search
+  std::map<DrainTarget, std::unique_ptr<RegionPrefetch>> prefetches_;
   ProbeStatus* probe_status_ = nullptr;
   RejectionLogger* rejections_ = nullptr;
-  ClientTraffic* traffic_ = nullptr;
+  ClientTrafficSampler* traffic_ = nullptr;
   std::string bad_request_page_;
   const FleetHealth* const fleet_health_;
   bool is_stopping_ = false;  // the process drains and has no successor

@@ -19,20 +19,22 @@ class WorkerCounters {
   // object.
   WorkerCounters(std::size_t workers, stats::Registry& registry, const std::atomic<bool>& samples_traffic) {
     for (std::size_t i = 0; i < workers; ++i) {
-      sheets_.push_back(&registry.add_sheet());
+      counters_.push_back(&registry.add_thread_counters());
       traffic_.emplace_back(samples_traffic);
     }
   }
 
-  std::size_t workers() const { return sheets_.size(); }
-  stats::Sheet& sheet_of(std::size_t worker) { return *sheets_[worker]; }
-  ClientTraffic& traffic_of(std::size_t worker) { return traffic_[worker]; }
-  std::span<const stats::Sheet* const> sheets() const { return {sheets_.data(), sheets_.size()}; }
-  const std::deque<ClientTraffic>& traffic() const { return traffic_; }
+  std::size_t worker_count() const { return counters_.size(); }
+  stats::ThreadCounters& counters_of(std::size_t worker) { return *counters_[worker]; }
+  ClientTrafficSampler& traffic_of(std::size_t worker) { return traffic_[worker]; }
+  std::span<const stats::ThreadCounters* const> all_counters() const {
+    return {counters_.data(), counters_.size()};
+  }
+  const std::deque<ClientTrafficSampler>& traffic() const { return traffic_; }
 
  private:
-  std::vector<stats::Sheet*> sheets_;
-  std::deque<ClientTraffic> traffic_;
+  std::vector<stats::ThreadCounters*> counters_;
+  std::deque<ClientTrafficSampler> traffic_;
 };
 
 }  // namespace meridian::edge

@@ -28,15 +28,15 @@ void WorkerLoad::sample() {
   if (samples_.size() > kSteps + 1) samples_.pop_front();
 }
 
-std::optional<double> WorkerLoad::busiest() const {
+std::optional<double> WorkerLoad::max_utilization() const {
   if (samples_.size() < 2) return std::nullopt;
   const Sample& first = samples_.front();
   const Sample& last = samples_.back();
-  std::int64_t most_ns = 0;
+  std::int64_t max_ns = 0;
   for (std::size_t i = 0; i < last.used_ns.size(); ++i)
-    most_ns = std::max(most_ns, last.used_ns[i] - first.used_ns[i]);
+    max_ns = std::max(max_ns, last.used_ns[i] - first.used_ns[i]);
   return std::min(
-      static_cast<double>(most_ns) / static_cast<double>(std::max<std::int64_t>(last.at_ns - first.at_ns, 1)),
+      static_cast<double>(max_ns) / static_cast<double>(std::max<std::int64_t>(last.at_ns - first.at_ns, 1)),
       1.0);
 }
 

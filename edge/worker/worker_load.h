@@ -22,7 +22,7 @@ class WorkerLoad {
   void add(std::thread& worker);
   // Returns the utilization of the busiest worker over the last ten seconds, from 0 to 1, or nullopt before
   // the second sample.
-  std::optional<double> busiest() const;
+  std::optional<double> max_utilization() const;
 
  private:
   struct Sample {

@@ -10,26 +10,26 @@ namespace meridian::edge {
 WorkerPool::WorkerPool(EventLoop& main_loop, Say say)
     : main_loop_(main_loop), say_(std::move(say)), rejections_(say_), load_(main_loop) {}
 
-Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, const Parts& parts,
+Result<std::unique_ptr<WorkerPool>> WorkerPool::create(EventLoop& main_loop, const Dependencies& parts,
                                                        const std::shared_ptr<const SiteTable>& sites,
                                                        Say say) {
   auto pool = std::unique_ptr<WorkerPool>(new WorkerPool(main_loop, std::move(say)));
-  const std::size_t least_file_bytes = measure_least_file_bytes();
-  for (std::size_t i = 0; i < parts.counters.workers(); ++i) {
+  const std::size_t min_file_bytes = measure_sendfile_threshold();
+  for (std::size_t i = 0; i < parts.counters.worker_count(); ++i) {
     auto loop = EventLoop::create();
     if (!loop) return Failure(loop.error());
     Thread& thread = pool->threads_.emplace_back();
     thread.loop = *std::move(loop);
-    thread.loop->batch_sends();
-    thread.loop->send_files_from(least_file_bytes);
+    thread.loop->enable_send_batching();
+    thread.loop->set_min_sendfile_bytes(min_file_bytes);
     thread.worker = std::make_unique<Worker>(*thread.loop, parts.shared, parts.log, pool->connections_,
-                                             parts.counters.sheet_of(i), sites->config());
-    thread.worker->use(pool->rejections_);
-    thread.worker->use(parts.probe_status);
-    thread.worker->use(parts.rates, parts.overload);
-    if (parts.tracing != nullptr) thread.worker->use(*parts.tracing);
-    thread.worker->use(parts.counters.traffic_of(i));
-    thread.worker->use_sites(sites);
+                                             parts.counters.counters_of(i), sites->config());
+    thread.worker->attach(pool->rejections_);
+    thread.worker->attach(parts.probe_status);
+    thread.worker->attach(parts.rates, parts.overload);
+    if (parts.tracing != nullptr) thread.worker->attach(*parts.tracing);
+    thread.worker->attach(parts.counters.traffic_of(i));
+    thread.worker->set_site_table(sites);
     parts.live_queries.add(*thread.loop, *thread.worker);
   }
   return pool;
@@ -40,12 +40,12 @@ WorkerPool::~WorkerPool() {
   clear();
 }
 
-void WorkerPool::start(const std::vector<Listening>& listeners) {
+void WorkerPool::start(const std::vector<BoundListener>& listeners) {
   is_started_ = true;
   for (std::size_t i = 0; i < threads_.size(); ++i) listen(i, listeners);
   for (Thread& thread : threads_) {
     thread.thread = std::thread([loop = thread.loop.get(), worker = thread.worker.get()] {
-      worker->store().use_ssd();
+      worker->store().attach_ssd_tier();
       loop->run();
     });
     load_.add(thread.thread);
@@ -67,8 +67,8 @@ void WorkerPool::clear() {
 
 // An address has one socket for each worker. Surplus sockets, inherited from a process with more workers, are
 // distributed round-robin.
-void WorkerPool::listen(std::size_t index, const std::vector<Listening>& listeners) {
-  for (const Listening& entry : listeners) {
+void WorkerPool::listen(std::size_t index, const std::vector<BoundListener>& listeners) {
+  for (const BoundListener& entry : listeners) {
     for (std::size_t i = index; i < entry.sockets->size(); i += threads_.size()) {
       threads_[index].worker->listen((*entry.sockets)[i], {entry.sni, entry.edge_tls, entry.offers_http2(),
                                                            entry.config.proxy_protocol});
@@ -80,7 +80,7 @@ void WorkerPool::post_to_all(const std::function<void(Worker&)>& work) {
   for (Thread& thread : threads_) thread.loop->post([work, worker = thread.worker.get()] { work(*worker); });
 }
 
-std::function<void()> WorkerPool::countdown(std::function<void()> done) {
+std::function<void()> WorkerPool::make_completion_barrier(std::function<void()> done) {
   struct Countdown {
     std::size_t pending;
     std::function<void()> done;
@@ -92,35 +92,35 @@ std::function<void()> WorkerPool::countdown(std::function<void()> done) {
   };
 }
 
-void WorkerPool::use_sites(const std::shared_ptr<const SiteTable>& sites) {
-  post_to_all([sites](Worker& worker) { worker.use_sites(sites); });
+void WorkerPool::set_site_table(const std::shared_ptr<const SiteTable>& sites) {
+  post_to_all([sites](Worker& worker) { worker.set_site_table(sites); });
 }
 
 void WorkerPool::reload(const std::shared_ptr<const SiteTable>& sites, const Listeners::Set& listeners,
                         const Listeners::Set& retired) {
   for (std::size_t i = 0; i < threads_.size(); ++i) {
     threads_[i].loop->post([this, i, sites, listeners, retired] {
-      threads_[i].worker->use_sites(sites);
+      threads_[i].worker->set_site_table(sites);
       threads_[i].worker->stop_listening();
       listen(i, *listeners);
     });
   }
 }
 
-void WorkerPool::use_locator(const std::shared_ptr<const geo::Locator>& locator) {
-  if (is_started_) return post_to_all([locator](Worker& worker) { worker.use_places(locator); });
-  for (Thread& thread : threads_) thread.worker->use_places(locator);
+void WorkerPool::set_geo_locator(const std::shared_ptr<const geo::Locator>& locator) {
+  if (is_started_) return post_to_all([locator](Worker& worker) { worker.set_geo_locator(locator); });
+  for (Thread& thread : threads_) thread.worker->set_geo_locator(locator);
 }
 
-void WorkerPool::use_regions(const std::shared_ptr<const SteeredRegions>& regions) {
-  post_to_all([regions](Worker& worker) { worker.use_regions(regions); });
+void WorkerPool::set_steered_regions(const std::shared_ptr<const SteeredRegions>& regions) {
+  post_to_all([regions](Worker& worker) { worker.set_steered_regions(regions); });
 }
 
-void WorkerPool::use_ssd() {
-  post_to_all([](Worker& worker) { worker.store().use_ssd(); });
+void WorkerPool::attach_ssd_tier() {
+  post_to_all([](Worker& worker) { worker.store().attach_ssd_tier(); });
 }
 
-void WorkerPool::prefetch_from(std::set<DrainedPlace> places) {
+void WorkerPool::prefetch_from(std::set<DrainTarget> places) {
   threads_.front().loop->post(
       [this, places = std::move(places)] { threads_.front().worker->prefetch_from(places, say_); });
 }
@@ -128,28 +128,28 @@ void WorkerPool::prefetch_from(std::set<DrainedPlace> places) {
 void WorkerPool::find_oldest_fetch(std::function<void(std::uint64_t)> done) {
   // Only the main loop reads and writes the minimum.
   const auto oldest = std::make_shared<std::uint64_t>(UINT64_MAX);
-  const auto answered = countdown([oldest, done = std::move(done)] { done(*oldest); });
+  const auto answered = make_completion_barrier([oldest, done = std::move(done)] { done(*oldest); });
   post_to_all([this, oldest, answered](Worker& worker) {
-    main_loop_.post([oldest, seq = worker.least_running_seq()] { *oldest = std::min(*oldest, seq); });
+    main_loop_.post([oldest, seq = worker.min_running_fetch_seq()] { *oldest = std::min(*oldest, seq); });
     answered();
   });
 }
 
 void WorkerPool::stop_listening(std::function<void()> done) {
-  post_to_all([stopped = countdown(std::move(done))](Worker& worker) {
+  post_to_all([stopped = make_completion_barrier(std::move(done))](Worker& worker) {
     worker.stop_listening();
     stopped();
   });
 }
 
 void WorkerPool::drain(const Listeners::Set& retired, std::int64_t grace_ms, std::function<void()> done) {
-  post_to_all([retired, grace_ms, drained = countdown(std::move(done))](Worker& worker) {
+  post_to_all([retired, grace_ms, drained = make_completion_barrier(std::move(done))](Worker& worker) {
     worker.drain(grace_ms, drained);
   });
 }
 
 void WorkerPool::abort_drain() {
-  post_to_all([](Worker& worker) { worker.cut(); });
+  post_to_all([](Worker& worker) { worker.abort_drain(); });
 }
 
 std::vector<EventLoop*> WorkerPool::loops() const {
@@ -159,9 +159,10 @@ std::vector<EventLoop*> WorkerPool::loops() const {
   return loops;
 }
 
-void WorkerPool::report(stats::Scrape& to) const {
-  if (const std::optional<double> busiest = load_.busiest()) to.set(stats::Sourced::kWorkerBusy, *busiest);
-  to.set(stats::Sourced::kWorkers, static_cast<double>(threads_.size()));
+void WorkerPool::report(stats::MetricSink& to) const {
+  if (const std::optional<double> busiest = load_.max_utilization())
+    to.set(stats::SourcedMetric::kWorkerBusy, *busiest);
+  to.set(stats::SourcedMetric::kWorkers, static_cast<double>(threads_.size()));
 }
 
 }  // namespace meridian::edge

@@ -27,42 +27,43 @@ class WorkerPool {
  public:
   using Say = std::function<void(const std::string&)>;  // any thread
   // Everything referenced here outlives the pool.
-  struct Parts {
-    Shared shared;
+  struct Dependencies {
+    SharedWorkerState shared;
     AccessLog& log;
-    Tracing* tracing;  // nullptr if tracing is off
-    limits::RateCounts& rates;
-    limits::OverloadGauge& overload;
+    TraceExporter* tracing;  // nullptr if tracing is off
+    limits::RateLimitCounters& rates;
+    limits::ResourceMonitor& overload;
     WorkerCounters& counters;  // determines the number of workers
     LiveQueryDispatcher& live_queries;
     ProbeStatus& probe_status;
   };
   // Creates the workers. They run after start().
   [[nodiscard]] static Result<std::unique_ptr<WorkerPool>> create(
-      EventLoop& main_loop, const Parts& parts, const std::shared_ptr<const SiteTable>& sites, Say say);
+      EventLoop& main_loop, const Dependencies& parts, const std::shared_ptr<const SiteTable>& sites,
+      Say say);
   ~WorkerPool();
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   // Starts the threads, which accept clients on `listeners`.
-  void start(const std::vector<Listening>& listeners);
+  void start(const std::vector<BoundListener>& listeners);
   // Stops and joins the threads. Their loops still accept posted work, but never run it.
   void stop();
   // Destroys all connections, requests and fetches. Call it after stop().
   void clear();
 
-  void use_sites(const std::shared_ptr<const SiteTable>& sites);
+  void set_site_table(const std::shared_ptr<const SiteTable>& sites);
   // Each worker switches to the new sites and listeners in one step. The sockets of `retired` stay open until
   // every worker has switched.
   void reload(const std::shared_ptr<const SiteTable>& sites, const Listeners::Set& listeners,
               const Listeners::Set& retired);
   // Before start() this takes effect at once, so that the first request can be located.
-  void use_locator(const std::shared_ptr<const geo::Locator>& locator);
-  void use_regions(const std::shared_ptr<const SteeredRegions>& regions);
+  void set_geo_locator(const std::shared_ptr<const geo::Locator>& locator);
+  void set_steered_regions(const std::shared_ptr<const SteeredRegions>& regions);
   // Notifies the workers that the SSD tier has been opened.
-  void use_ssd();
+  void attach_ssd_tier();
   // One worker prefetches for the whole edge.
-  void prefetch_from(std::set<DrainedPlace> places);
+  void prefetch_from(std::set<DrainTarget> places);
   // Calls `done` with the lowest purge number at which a running fetch began, or UINT64_MAX if none runs.
   void find_oldest_fetch(std::function<void(std::uint64_t)> done);
 
@@ -81,7 +82,7 @@ class WorkerPool {
   std::vector<EventLoop*> loops() const;
   // Open client connections of all workers, including tunnels.
   std::uint64_t connections() const { return connections_.load(std::memory_order_relaxed); }
-  void report(stats::Scrape& to) const;
+  void report(stats::MetricSink& to) const;
 
  private:
   struct Thread {
@@ -93,8 +94,8 @@ class WorkerPool {
   WorkerPool(EventLoop& main_loop, Say say);
   void post_to_all(const std::function<void(Worker&)>& work);
   // Returns a function that each worker calls once. After the last call, `done` runs on the main loop.
-  std::function<void()> countdown(std::function<void()> done);
-  void listen(std::size_t index, const std::vector<Listening>& listeners);
+  std::function<void()> make_completion_barrier(std::function<void()> done);
+  void listen(std::size_t index, const std::vector<BoundListener>& listeners);
 
   EventLoop& main_loop_;
   const Say say_;

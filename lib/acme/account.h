@@ -17,22 +17,24 @@ namespace meridian::acme {
 // else is stored. On one loop.
 class Account {
  public:
-  Account(EventLoop& loop, Resolver& resolver, const Settings& settings, Authority authority, AccountKey key);
+  Account(EventLoop& loop, Resolver& resolver, const Settings& settings, CaSettings authority,
+          AccountKey key);
 
   // Is called once, never inside the request, and must not destroy the account.
-  using Done = std::function<void(const Answer&)>;
+  using Done = std::function<void(const HttpResult&)>;
   // Dropping it cancels the call.
-  using Ticket = std::shared_ptr<Done>;
+  using RequestHandle = std::shared_ptr<Done>;
 
   // `replaces`: the renewal_id() of the certificate so far; may be empty. Fails without an order if
   // `due_ms` has come only because the clock of this machine is far ahead of the authority's.
-  [[nodiscard]] Ticket new_order(std::string name, std::string replaces, std::int64_t due_ms, Done done);
+  [[nodiscard]] RequestHandle new_order(std::string name, std::string replaces, std::int64_t due_ms,
+                                        Done done);
   // An empty payload only reads.
-  [[nodiscard]] Ticket post(std::string url, std::string payload, Done done);
+  [[nodiscard]] RequestHandle post(std::string url, std::string payload, Done done);
   // RFC 9773. Status 404: the authority suggests nothing.
-  [[nodiscard]] Ticket renewal_info(std::string id, Done done);
+  [[nodiscard]] RequestHandle renewal_info(std::string id, Done done);
 
-  const Authority& authority() const { return authority_; }
+  const CaSettings& authority() const { return authority_; }
   const AccountKey& key() const { return key_; }
   // Empty before the first signed request.
   const std::string& url() const { return url_; }
@@ -47,35 +49,35 @@ class Account {
     unsigned repeats = 0;
     bool was_cut = false;
   };
-  using Step = void (Account::*)(const Answer&);
-  Ticket enqueue(Call call, Done done);
-  void go_on();
+  using Step = void (Account::*)(const HttpResult&);
+  RequestHandle enqueue(Call call, Done done);
+  void run_next_step();
   void send(std::string method, const std::string& url, std::string body, Step next);
   void send_signed(const std::string& url, std::string_view payload, Step next);
-  bool repeats(const Answer& answer);
+  bool should_retry(const HttpResult& answer);
   void send_order(const Call& call);
-  void on_directory(const Answer& answer);
-  void on_nonce(const Answer& answer);
+  void on_directory(const HttpResult& answer);
+  void on_nonce(const HttpResult& answer);
   void find_account();
-  void on_account(const Answer& answer);
-  void on_answer(const Answer& answer);
-  void finish(const Answer& answer);
+  void on_account(const HttpResult& answer);
+  void on_signed_response(const HttpResult& answer);
+  void finish_call(const HttpResult& answer);
   std::string order_payload(const Call& call) const;
-  [[nodiscard]] Result<std::string> registration() const;
+  [[nodiscard]] Result<std::string> registration_payload() const;
 
   EventLoop& loop_;
-  const Authority authority_;
+  const CaSettings authority_;
   const std::string contact_;
   const AccountKey key_;
-  Web web_;
+  UrlClient http_client_;
   wire::Json directory_;  // null: it has to be read
   std::string nonce_;
   std::string url_;
   std::optional<std::int64_t> clock_offset_ms_;  // the authority's last Date, less our steady clock
-  bool is_unknown_ = false;                      // the authority has said that it does not know the key
+  bool needs_registration_ = false;              // the authority has said that it does not know the key
   std::deque<Call> calls_;                       // the first one runs
   std::unique_ptr<Operation> running_;
-  Soon soon_;
+  DeferredCall soon_;
 };
 
 }  // namespace meridian::acme

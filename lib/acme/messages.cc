@@ -10,8 +10,8 @@
 namespace meridian::acme {
 namespace {
 
-constexpr std::size_t kMostShownBytes = 1500;
-constexpr std::int64_t kMostRetryAfterS = 7 * 86'400;
+constexpr std::size_t kMaxShownBytes = 1500;
+constexpr std::int64_t kMaxRetryAfterS = 7 * 86'400;
 constexpr std::string_view kDigits = "0123456789";
 
 // The members stand in the order that a thumbprint needs.
@@ -54,7 +54,7 @@ std::string to_base64url(std::string_view bytes) {
   return text;
 }
 
-std::optional<std::string> read_base64url(std::string_view text) {
+std::optional<std::string> decode_base64url(std::string_view text) {
   std::string usual(text);
   std::replace(usual.begin(), usual.end(), '-', '+');
   std::replace(usual.begin(), usual.end(), '_', '/');
@@ -62,14 +62,14 @@ std::optional<std::string> read_base64url(std::string_view text) {
   return from_base64(usual);
 }
 
-bool is_token(std::string_view text) {
+bool is_challenge_token(std::string_view text) {
   return text.size() >= 22 && text.size() <= 256 && std::all_of(text.begin(), text.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
                   c == '_';
          });
 }
 
-std::string thumbprint_of(const AccountKey& key) { return to_base64url(sha256(public_key_of(key))); }
+std::string jwk_thumbprint(const AccountKey& key) { return to_base64url(sha256(public_key_of(key))); }
 
 std::string signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
                            std::string_view url, std::string_view payload) {
@@ -91,36 +91,37 @@ std::string account_binding(const AccountKey& key, std::string_view id, std::str
   wire::JsonWriter writer(header);
   writer.begin_object().key("alg").string("HS256").key("kid").string(id).key("url").string(url).end_object();
   return signed_object(header, public_key_of(key),
-                       [secret](const std::string& bytes) { return sign_with_secret(secret, bytes); });
+                       [secret](const std::string& bytes) { return sign_hs256(secret, bytes); });
 }
 
 std::string renewal_id(std::string_view chain) {
-  const CertificateId id = id_of(chain);
+  const CertificateId id = certificate_id_of(chain);
   return id.authority_key.empty() ? "" : to_base64url(id.authority_key) + "." + to_base64url(id.serial);
 }
 
-std::string text_in(const wire::Json& object, std::string_view name) {
+std::string string_member(const wire::Json& object, std::string_view name) {
   const wire::Json* const member = object.find(name);
   return member != nullptr && member->is(wire::Json::Kind::kString) ? member->text() : "";
 }
 
 std::string problem_text(const wire::Json& problem) {
-  const std::string type = text_in(problem, "type");
+  const std::string type = string_member(problem, "type");
   if (type.empty()) return "";
-  std::string text = type.substr(type.rfind(':') + 1) + ": " + text_in(problem, "detail");
+  std::string text = type.substr(type.rfind(':') + 1) + ": " + string_member(problem, "detail");
   const wire::Json* const parts = problem.find("subproblems");
-  if (parts != nullptr && !parts->items().empty()) text += ": " + text_in(parts->items().front(), "detail");
-  return printable(text);
+  if (parts != nullptr && !parts->items().empty())
+    text += ": " + string_member(parts->items().front(), "detail");
+  return sanitize_text(text);
 }
 
-std::string printable(std::string_view text) {
-  std::string shown(text.substr(0, kMostShownBytes));
+std::string sanitize_text(std::string_view text) {
+  std::string shown(text.substr(0, kMaxShownBytes));
   std::replace_if(
       shown.begin(), shown.end(), [](char c) { return c < ' ' || c > '~'; }, ' ');
   return shown;
 }
 
-std::optional<std::int64_t> parse_time(std::string_view text) {
+std::optional<std::int64_t> parse_rfc3339_time(std::string_view text) {
   constexpr std::string_view kShape = "0000-00-00T00:00:00";
   if (!has_shape(text.substr(0, kShape.size()), kShape)) return std::nullopt;
   const std::chrono::year_month_day date(std::chrono::year(number_at(text, 0, 4)),
@@ -144,20 +145,20 @@ std::int64_t parse_retry_after(std::string_view text, std::int64_t now_ms) {
   std::int64_t seconds = 0;
   if (!text.empty() && text.find_first_not_of(kDigits) == std::string_view::npos) {
     if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec != std::errc())
-      seconds = kMostRetryAfterS;
+      seconds = kMaxRetryAfterS;
   } else if (const auto date_s = http::parse_http_date(text, now_ms / 1000)) {
     seconds = *date_s - now_ms / 1000;
   }
-  return std::clamp<std::int64_t>(seconds, 0, kMostRetryAfterS) * 1000;
+  return std::clamp<std::int64_t>(seconds, 0, kMaxRetryAfterS) * 1000;
 }
 
-std::optional<Window> parse_window(const wire::Json& renewal_info) {
+std::optional<RenewalWindow> parse_renewal_window(const wire::Json& renewal_info) {
   const wire::Json* const window = renewal_info.find("suggestedWindow");
   if (window == nullptr) return std::nullopt;
-  const std::optional<std::int64_t> start_ms = parse_time(text_in(*window, "start"));
-  const std::optional<std::int64_t> end_ms = parse_time(text_in(*window, "end"));
+  const std::optional<std::int64_t> start_ms = parse_rfc3339_time(string_member(*window, "start"));
+  const std::optional<std::int64_t> end_ms = parse_rfc3339_time(string_member(*window, "end"));
   if (!start_ms || !end_ms || *end_ms <= *start_ms) return std::nullopt;
-  return Window{*start_ms, *end_ms};
+  return RenewalWindow{*start_ms, *end_ms};
 }
 
 }  // namespace meridian::acme

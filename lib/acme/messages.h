@@ -14,12 +14,12 @@ namespace meridian::acme {
 // RFC 4648 section 5, without padding.
 std::string to_base64url(std::string_view bytes);
 // Accepts padding too, and the other alphabet.
-std::optional<std::string> read_base64url(std::string_view text);
+std::optional<std::string> decode_base64url(std::string_view text);
 // Whether the text can be the token of a challenge: base64url of 128 bits or more (RFC 8555 section 8.3).
-bool is_token(std::string_view text);
+bool is_challenge_token(std::string_view text);
 
 // RFC 7638.
-std::string thumbprint_of(const AccountKey& key);
+std::string jwk_thumbprint(const AccountKey& key);
 // The body of a POST (RFC 8555 section 6.2). `account`: its url; empty: the request carries the public key.
 std::string signed_request(const AccountKey& key, std::string_view account, std::string_view nonce,
                            std::string_view url, std::string_view payload);
@@ -30,22 +30,22 @@ std::string account_binding(const AccountKey& key, std::string_view id, std::str
 std::string renewal_id(std::string_view chain);
 
 // A member that is a string; "" otherwise.
-std::string text_in(const wire::Json& object, std::string_view name);
+std::string string_member(const wire::Json& object, std::string_view name);
 // A problem document (RFC 8555 section 6.7) as one line, such as "rateLimited: too many certificates".
 std::string problem_text(const wire::Json& problem);
 // A foreign text as it may be stored and shown: printable ASCII, and not too long.
-std::string printable(std::string_view text);
+std::string sanitize_text(std::string_view text);
 
 // RFC 3339.
-std::optional<std::int64_t> parse_time(std::string_view text);
+std::optional<std::int64_t> parse_rfc3339_time(std::string_view text);
 // The pause that a Retry-After asks for, a week at most; 0: none, or a malformed one.
 std::int64_t parse_retry_after(std::string_view text, std::int64_t now_ms);
 
 // When the authority would like a certificate to be renewed (RFC 9773 section 4.2).
-struct Window {
+struct RenewalWindow {
   std::int64_t start_ms = 0;
   std::int64_t end_ms = 0;
 };
-std::optional<Window> parse_window(const wire::Json& renewal_info);
+std::optional<RenewalWindow> parse_renewal_window(const wire::Json& renewal_info);
 
 }  // namespace meridian::acme

@@ -8,10 +8,10 @@
 namespace meridian::acme {
 namespace {
 
-constexpr std::int64_t kSpreadLookMs = 50;
-constexpr std::int64_t kMostPollPauseMs = 5000;
+constexpr std::int64_t kPropagationPollMs = 50;
+constexpr std::int64_t kMaxPollPauseMs = 5000;
 // Some authorities ask for a day, and are ready within a minute.
-constexpr std::int64_t kMostAskedPauseMs = 30'000;
+constexpr std::int64_t kMaxPollRetryAfterMs = 30'000;
 // After a certificate that we cannot use. Each further order would issue one, and authorities limit these.
 constexpr std::int64_t kRefusedPauseMs = 24 * kHourMs;
 
@@ -28,141 +28,149 @@ std::string error_in(const wire::Json& object) {
 
 }  // namespace
 
-Order::Order(Parts parts, Record record)
+Order::Order(Dependencies parts, Record record)
     : parts_(std::move(parts)),
       record_(std::move(record)),
-      poll_(parts_.loop, [this] { read_order(); }),
-      spread_(parts_.loop, [this] { send_proof(); }),
-      deadline_(parts_.loop, [this] { give_up("the order did not complete within five minutes", true); }) {
-  deadline_.arm(kMostMs);
+      poll_(parts_.loop, [this] { poll_order(); }),
+      propagation_timer_(parts_.loop, [this] { request_validation(); }),
+      deadline_(parts_.loop,
+                [this] { fail_attempt("the order did not complete within five minutes", true); }) {
+  deadline_.arm(kTimeoutMs);
   const std::string& directory = parts_.account.authority().directory;
   if (record_.order.authority == directory) {
-    read_order();
+    poll_order();
     return;
   }
   const std::string replaces = record_.authority == directory ? renewal_id(record_.chain) : "";
-  call_ = parts_.account.new_order(record_.name, replaces, record_.renew_ms, then(&Order::on_placed));
+  call_ = parts_.account.new_order(record_.name, replaces, record_.renew_ms,
+                                   on_success_call(&Order::on_order_created));
 }
 
-Account::Done Order::then(Step next) {
-  return [this, next](const Answer& answer) {
+Account::Done Order::on_success_call(Step next) {
+  return [this, next](const HttpResult& answer) {
     if (answer.error.empty()) return (this->*next)(answer);
-    give_up(answer.error, answer.is_passing(), answer.retry_after_ms);
+    fail_attempt(answer.error, answer.is_transient(), answer.retry_after_ms);
   };
 }
 
-void Order::give_up(std::string why, bool is_passing, std::int64_t retry_after_ms) {
+void Order::fail_attempt(std::string why, bool is_passing, std::int64_t retry_after_ms) {
   call_.reset();
   const auto failed = parts_.failed;
   failed({parts_.account.authority().directory + ": " + std::move(why), is_passing, retry_after_ms});
 }
 
-void Order::read_order() { call_ = parts_.account.post(record_.order.url, "", then(&Order::on_order)); }
-
-void Order::read_later(const Answer& last) {
-  poll_.arm(std::max(pause_ms_, std::min(last.retry_after_ms, kMostAskedPauseMs)));
-  pause_ms_ = std::min(pause_ms_ * 2, kMostPollPauseMs);
+void Order::poll_order() {
+  call_ = parts_.account.post(record_.order.url, "", on_success_call(&Order::on_order));
 }
 
-void Order::on_placed(const Answer& answer) {
-  if (answer.location.empty() || printable(answer.location) != answer.location)
-    return give_up("the authority's response has no valid order URL (Location header)");
+void Order::schedule_poll(const HttpResult& last) {
+  poll_.arm(std::max(pause_ms_, std::min(last.retry_after_ms, kMaxPollRetryAfterMs)));
+  pause_ms_ = std::min(pause_ms_ * 2, kMaxPollPauseMs);
+}
+
+void Order::on_order_created(const HttpResult& answer) {
+  if (answer.location.empty() || sanitize_text(answer.location) != answer.location)
+    return fail_attempt("the authority's response has no valid order URL (Location header)");
   Result<std::string> key = make_private_key();
-  if (!key) return give_up(key.error().context);
+  if (!key) return fail_attempt(key.error().context);
   record_.order = {answer.location, parts_.account.authority().directory, *std::move(key), "", 0};
   parts_.save(record_, [this, answer] { on_order(answer); });
 }
 
-void Order::on_order(const Answer& answer) {
-  const std::string status = text_in(answer.json, "status");
+void Order::on_order(const HttpResult& answer) {
+  const std::string status = string_member(answer.json, "status");
   if (status == "valid") {
-    call_ = parts_.account.post(text_in(answer.json, "certificate"), "", then(&Order::on_certificate));
+    call_ = parts_.account.post(string_member(answer.json, "certificate"), "",
+                                on_success_call(&Order::on_certificate));
     return;
   }
-  if (status == "ready" && !has_finalized_) return finalize(text_in(answer.json, "finalize"));
-  if (status == "ready" && !refusal_.empty()) return give_up(refusal_);
-  if (status == "ready" || status == "processing") return read_later(answer);
+  if (status == "ready" && !has_finalized_) return finalize(string_member(answer.json, "finalize"));
+  if (status == "ready" && !refusal_.empty()) return fail_attempt(refusal_);
+  if (status == "ready" || status == "processing") return schedule_poll(answer);
   is_invalid_ = status != "pending";
   if (is_invalid_ && refusal_.empty()) refusal_ = error_in(answer.json);
   if (is_invalid_ && refusal_.empty()) refusal_ = "the order is '" + status + "'";
   const std::vector<wire::Json>& authorizations = items_in(answer.json, "authorizations");
-  if (authorizations.empty()) return give_up(is_invalid_ ? refusal_ : "the order has no authorization");
+  if (authorizations.empty()) return fail_attempt(is_invalid_ ? refusal_ : "the order has no authorization");
   // Of an invalid order too, because the reason stands there.
-  call_ = parts_.account.post(authorizations.front().text(), "", then(&Order::on_authorization));
+  call_ = parts_.account.post(authorizations.front().text(), "", on_success_call(&Order::on_authorization));
 }
 
-void Order::on_authorization(const Answer& answer) {
-  const std::string status = text_in(answer.json, "status");
-  if (is_invalid_ || (status != "pending" && status != "valid")) return give_up(why_invalid(answer.json));
+void Order::on_authorization(const HttpResult& answer) {
+  const std::string status = string_member(answer.json, "status");
+  if (is_invalid_ || (status != "pending" && status != "valid"))
+    return fail_attempt(failure_reason(answer.json));
   const std::vector<wire::Json>& offered = items_in(answer.json, "challenges");
   const bool is_running = std::any_of(offered.begin(), offered.end(), [](const wire::Json& challenge) {
-    return text_in(challenge, "status") == "processing";
+    return string_member(challenge, "status") == "processing";
   });
-  if (status == "valid" || has_proven_ || is_running) return read_later(answer);
+  if (status == "valid" || has_proven_ || is_running) return schedule_poll(answer);
   for (const std::string_view type : parts_.challenges) {
     for (const wire::Json& challenge : offered) {
-      if (text_in(challenge, "type") == type) return prove(challenge);
+      if (string_member(challenge, "type") == type) return prepare_challenge(challenge);
     }
   }
-  give_up("the authority does not offer the challenge " + std::string(parts_.challenges.front()));
+  fail_attempt("the authority does not offer the challenge " + std::string(parts_.challenges.front()));
 }
 
-void Order::prove(const wire::Json& challenge) {
+void Order::prepare_challenge(const wire::Json& challenge) {
   has_proven_ = true;
-  challenge_url_ = text_in(challenge, "url");
+  challenge_url_ = string_member(challenge, "url");
   // Edges answer HTTP-01 by the thumbprint, and the record in DNS stands.
-  if (text_in(challenge, "type") != kTlsChallenge) return spread_.arm(0);
-  const std::string token = text_in(challenge, "token");
-  if (!is_token(token)) return give_up("the token of the challenge is malformed");
-  record_.order.challenge = token + "." + thumbprint_of(parts_.account.key());
-  parts_.save(record_, [this] { spread_.arm(0); });
+  if (string_member(challenge, "type") != kTlsChallenge) return propagation_timer_.arm(0);
+  const std::string token = string_member(challenge, "token");
+  if (!is_challenge_token(token)) return fail_attempt("the token of the challenge is malformed");
+  record_.order.challenge = token + "." + jwk_thumbprint(parts_.account.key());
+  parts_.save(record_, [this] { propagation_timer_.arm(0); });
 }
 
-void Order::send_proof() {
-  if (waited_ms_ < kMostSpreadMs && !parts_.has_spread(record_)) {
-    waited_ms_ += kSpreadLookMs;
-    return spread_.arm(kSpreadLookMs);
+void Order::request_validation() {
+  if (waited_ms_ < kMaxPropagationWaitMs && !parts_.has_propagated(record_)) {
+    waited_ms_ += kPropagationPollMs;
+    return propagation_timer_.arm(kPropagationPollMs);
   }
-  call_ = parts_.account.post(challenge_url_, "{}", [this](const Answer& sent) { on_sent(sent); });
+  call_ =
+      parts_.account.post(challenge_url_, "{}", [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
 void Order::finalize(const std::string& url) {
   has_finalized_ = true;
   refusal_.clear();
-  const Result<std::string> request = make_host_request(record_.order.key, record_.name);
-  if (!request) return give_up(request.error().context);
+  const Result<std::string> request = make_host_csr(record_.order.key, record_.name);
+  if (!request) return fail_attempt(request.error().context);
   call_ = parts_.account.post(url, R"({"csr":")" + to_base64url(*request) + R"("})",
-                              [this](const Answer& sent) { on_sent(sent); });
+                              [this](const HttpResult& sent) { on_step_response(sent); });
 }
 
 // The authority refuses a step that an earlier process has taken. The order says whether that is so.
-void Order::on_sent(const Answer& answer) {
-  if (answer.is_passing()) return give_up(answer.error, true, answer.retry_after_ms);
+void Order::on_step_response(const HttpResult& answer) {
+  if (answer.is_transient()) return fail_attempt(answer.error, true, answer.retry_after_ms);
   refusal_ = answer.error;
   pause_ms_ = 50;
-  read_later(answer);
+  schedule_poll(answer);
 }
 
-void Order::on_certificate(const Answer& answer) {
+void Order::on_certificate(const HttpResult& answer) {
   const std::string& chain = answer.body;
   const Result<CertificateInfo> info = read_certificate(chain);
-  if (!info || chain.size() > wire::kMostChainBytes || !wire::is_utf8(chain) || !split_certificates(chain))
-    return give_up("the certificate cannot be read", false, kRefusedPauseMs);
+  if (!info || chain.size() > wire::kMaxChainBytes || !wire::is_utf8(chain) || !split_certificates(chain))
+    return fail_attempt("the certificate cannot be read", false, kRefusedPauseMs);
   if (std::find(info->names.begin(), info->names.end(), record_.name) == info->names.end() ||
-      !is_for_key(chain, record_.order.key))
-    return give_up("the certificate is for another name or another key", false, kRefusedPauseMs);
+      !certificate_matches_key(chain, record_.order.key))
+    return fail_attempt("the certificate is for another name or another key", false, kRefusedPauseMs);
   const std::int64_t now_ms = parts_.loop.wall_ms();
   if (info->not_after_ms <= std::max(now_ms, info->not_before_ms) || info->not_before_ms < 0)
-    return give_up("the certificate has expired; check the clock of this machine", false, kRefusedPauseMs);
+    return fail_attempt("the certificate has expired; check the clock of this machine", false,
+                        kRefusedPauseMs);
   const auto issued = parts_.issued;
-  issued(after_issue(record_, chain, info->not_before_ms, info->not_after_ms, now_ms));
+  issued(record_after_issuance(record_, chain, info->not_before_ms, info->not_after_ms, now_ms));
 }
 
-std::string Order::why_invalid(const wire::Json& authorization) const {
+std::string Order::failure_reason(const wire::Json& authorization) const {
   for (const wire::Json& challenge : items_in(authorization, "challenges")) {
     const std::string error = error_in(challenge);
     if (error.empty()) continue;
-    const std::string type = text_in(challenge, "type");
+    const std::string type = string_member(challenge, "type");
     std::string why = type;
     why.append(": ").append(error);
     const std::vector<wire::Json>& issuers = items_in(challenge, "issuer-domain-names");
@@ -171,7 +179,8 @@ std::string Order::why_invalid(const wire::Json& authorization) const {
     why.append(issuers.front().text()).append("; accounturi=").append(parts_.account.url());
     return why.append("; policy=wildcard\"");
   }
-  return refusal_.empty() ? "the authorization is '" + text_in(authorization, "status") + "'" : refusal_;
+  return refusal_.empty() ? "the authorization is '" + string_member(authorization, "status") + "'"
+                          : refusal_;
 }
 
 }  // namespace meridian::acme

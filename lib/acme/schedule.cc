@@ -6,11 +6,11 @@
 namespace meridian::acme {
 namespace {
 
-constexpr std::uint64_t kMostDoublings = 6;
+constexpr std::uint64_t kMaxDoublings = 6;
 // After so many passing troubles an order is given up, so that another authority gets its turn.
-constexpr std::uint64_t kMostInterruptions = 3;
+constexpr std::uint64_t kMaxInterruptions = 3;
 // In units of `retry`. Whatever an authority suggests or issues, it cannot make us order without a pause.
-constexpr std::int64_t kLeastRenewalPause = 30;
+constexpr std::int64_t kMinRenewalPause = 30;
 
 // No pause is longer, and neither is a Retry-After.
 constexpr std::int64_t kLongestPauseMs = 8 * 24 * kHourMs;
@@ -24,14 +24,14 @@ bool is_recent(const Record& record, std::int64_t now_ms) {
   return record.since_ms > now_ms - kHourMs && record.since_ms <= now_ms + kHourMs;
 }
 
-std::int64_t paused_until(const Record& record, const Authority& authority, std::int64_t now_ms) {
+std::int64_t paused_until(const Record& record, const CaSettings& authority, std::int64_t now_ms) {
   const auto found = record.paused.find(authority.directory);
   return found == record.paused.end() ? 0 : unless_beyond(found->second, now_ms + kLongestPauseMs);
 }
 
 std::vector<std::string_view> challenges_for(const Record& record, const Settings& settings) {
   if (record.name.starts_with("*.")) return {kDnsChallenge};
-  if (settings.passes(record.name)) return {kTlsChallenge};
+  if (settings.forwards_challenge(record.name)) return {kTlsChallenge};
   const bool is_second_round = record.failures / settings.authorities.size() % 2 == 1;
   if (record.prefers_tls != is_second_round) return {kTlsChallenge, kHttpChallenge};
   return {kHttpChallenge, kTlsChallenge};
@@ -48,7 +48,7 @@ Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::in
   return record;
 }
 
-bool is_wanted(const Record& record, const Settings& settings) {
+bool needs_certificate(const Record& record, const Settings& settings) {
   if (settings.names.contains(record.name)) return true;
   return settings.on_demand && !settings.excepted.contains(record.name) &&
          (record.is_on_demand || (!record.chain.empty() && !record.name.starts_with('*')));
@@ -60,8 +60,8 @@ bool is_obsolete(const Record& record, const Settings& settings, std::int64_t no
   return record.chain.empty() ? !is_recent(record, now_ms) : now_ms > record.not_after_ms;
 }
 
-bool ExpiryGrace::may_drop(const Record& record, const Settings& settings, std::int64_t now_ms,
-                           std::int64_t steady_ms) {
+bool ExpiryGracePeriod::may_drop(const Record& record, const Settings& settings, std::int64_t now_ms,
+                                 std::int64_t steady_ms) {
   const bool may = is_obsolete(record, settings, now_ms);
   if (may && !record.chain.empty() &&
       steady_ms - since_ms_.try_emplace(record.name, steady_ms).first->second < kGraceMs)
@@ -70,21 +70,23 @@ bool ExpiryGrace::may_drop(const Record& record, const Settings& settings, std::
   return may;
 }
 
-void DemandCount::add(const Record& record) {
+void OnDemandQuota::add(const Record& record) {
   if (!record.is_on_demand) return;
   ++all_;
   if (is_recent(record, now_ms_)) ++recent_;
 }
 
-const Authority* find_authority(const Settings& settings, std::string_view directory) {
-  const auto found = std::find_if(settings.authorities.begin(), settings.authorities.end(),
-                                  [directory](const Authority& each) { return each.directory == directory; });
+const CaSettings* find_authority(const Settings& settings, std::string_view directory) {
+  const auto found =
+      std::find_if(settings.authorities.begin(), settings.authorities.end(),
+                   [directory](const CaSettings& each) { return each.directory == directory; });
   return found == settings.authorities.end() ? nullptr : &*found;
 }
 
-Attempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms) {
-  Attempt attempt{unless_beyond(record.retry_ms, now_ms + kHourMs + (settings.retry_ms << kMostDoublings)),
-                  find_authority(settings, record.order.authority), challenges_for(record, settings)};
+OrderAttempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms) {
+  OrderAttempt attempt{
+      unless_beyond(record.retry_ms, now_ms + kHourMs + (settings.retry_ms << kMaxDoublings)),
+      find_authority(settings, record.order.authority), challenges_for(record, settings)};
   if (attempt.authority != nullptr) {
     attempt.at_ms = std::max(attempt.at_ms, paused_until(record, *attempt.authority, now_ms));
     return attempt;
@@ -93,31 +95,31 @@ Attempt next_attempt(const Record& record, const Settings& settings, std::int64_
   if (!record.chain.empty() && find_authority(settings, record.authority) != nullptr) {
     attempt.at_ms = std::max(
         {attempt.at_ms, record.renew_ms,
-         unless_beyond(record.obtained_ms, now_ms + kHourMs) + kLeastRenewalPause * settings.retry_ms});
+         unless_beyond(record.obtained_ms, now_ms + kHourMs) + kMinRenewalPause * settings.retry_ms});
   }
   const std::int64_t due_ms = std::max(attempt.at_ms, now_ms);
-  const auto free_ms = [&](const Authority& each) {
+  const auto free_ms = [&](const CaSettings& each) {
     return std::max(due_ms, paused_until(record, each, now_ms));
   };
   const std::size_t count = settings.authorities.size();
   attempt.authority = &settings.authorities[record.failures % count];
   for (std::size_t i = 1; i < count; ++i) {
-    const Authority& other = settings.authorities[(record.failures + i) % count];
+    const CaSettings& other = settings.authorities[(record.failures + i) % count];
     if (free_ms(other) < free_ms(*attempt.authority)) attempt.authority = &other;
   }
   attempt.at_ms = std::max(attempt.at_ms, paused_until(record, *attempt.authority, now_ms));
   return attempt;
 }
 
-Record after_failure(Record record, const Settings& settings, const std::string& authority,
-                     const Trouble& trouble, std::int64_t now_ms, std::uint64_t chance) {
-  record.error = printable(trouble.text);
+Record record_after_failure(Record record, const Settings& settings, const std::string& authority,
+                            const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value) {
+  record.error = sanitize_text(failure.text);
   std::erase_if(record.paused, [&](const auto& each) {
     return each.second <= now_ms || find_authority(settings, each.first) == nullptr;
   });
-  if (trouble.retry_after_ms > 0) record.paused[authority] = now_ms + trouble.retry_after_ms;
-  if (trouble.is_passing && trouble.retry_after_ms <= kHourMs && record.order.authority == authority &&
-      ++record.order.interruptions <= kMostInterruptions) {
+  if (failure.retry_after_ms > 0) record.paused[authority] = now_ms + failure.retry_after_ms;
+  if (failure.is_transient && failure.retry_after_ms <= kHourMs && record.order.authority == authority &&
+      ++record.order.interruptions <= kMaxInterruptions) {
     record.retry_ms = now_ms + settings.retry_ms;
     return record;
   }
@@ -125,15 +127,15 @@ Record after_failure(Record record, const Settings& settings, const std::string&
   record.retry_ms = 0;
   const std::size_t count = settings.authorities.size();
   if (++record.failures % count != 0) return record;
-  const std::int64_t pause_ms = settings.retry_ms << std::min(record.failures / count - 1, kMostDoublings);
+  const std::int64_t pause_ms = settings.retry_ms << std::min(record.failures / count - 1, kMaxDoublings);
   // Hosts that have failed together do not come back together.
-  record.retry_ms =
-      now_ms + pause_ms - static_cast<std::int64_t>(chance % static_cast<std::uint64_t>(pause_ms / 4 + 1));
+  record.retry_ms = now_ms + pause_ms -
+                    static_cast<std::int64_t>(random_value % static_cast<std::uint64_t>(pause_ms / 4 + 1));
   return record;
 }
 
-Record after_issue(Record record, std::string chain, std::int64_t not_before_ms, std::int64_t not_after_ms,
-                   std::int64_t now_ms) {
+Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
+                             std::int64_t not_after_ms, std::int64_t now_ms) {
   Record next = new_record(std::move(record.name), record.is_on_demand, record.prefers_tls, record.since_ms);
   next.chain = std::move(chain);
   next.key = std::move(record.order.key);
@@ -145,13 +147,15 @@ Record after_issue(Record record, std::string chain, std::int64_t not_before_ms,
   return next;
 }
 
-std::int64_t renewal_in(const Record& record, const Window& window, std::uint64_t chance) {
+std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window,
+                               std::uint64_t random_value) {
   // A later renewal would leave no time to notice that it fails.
   const std::int64_t latest_ms = record.not_after_ms - (record.not_after_ms - record.not_before_ms) / 5;
   const std::int64_t end_ms = std::clamp(window.end_ms, record.not_before_ms, latest_ms);
   const std::int64_t start_ms = std::clamp(window.start_ms, record.not_before_ms, end_ms);
   if (record.renew_ms >= start_ms && record.renew_ms <= end_ms) return record.renew_ms;
-  return start_ms + static_cast<std::int64_t>(chance % static_cast<std::uint64_t>(end_ms - start_ms + 1));
+  return start_ms +
+         static_cast<std::int64_t>(random_value % static_cast<std::uint64_t>(end_ms - start_ms + 1));
 }
 
 }  // namespace meridian::acme

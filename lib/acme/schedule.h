@@ -26,14 +26,14 @@ Record new_record(std::string name, bool is_on_demand, bool prefers_tls, std::in
 
 // Whether the host is to have a certificate. With `on_demand` the app decides about a host that has one, and
 // that the configuration no longer names.
-bool is_wanted(const Record& record, const Settings& settings);
+bool needs_certificate(const Record& record, const Settings& settings);
 // Whether the record can be dropped. The certificate of a host that is gone stays until it expires, because
 // the host may come back.
 bool is_obsolete(const Record& record, const Settings& settings, std::int64_t now_ms);
 
 // Says when to drop an obsolete record. A clock that is ahead makes all certificates look expired, so these
 // stay until they have looked so for kGraceMs of the steady clock.
-class ExpiryGrace {
+class ExpiryGracePeriod {
  public:
   static constexpr std::int64_t kGraceMs = 12 * kHourMs;
   bool may_drop(const Record& record, const Settings& settings, std::int64_t now_ms, std::int64_t steady_ms);
@@ -43,11 +43,13 @@ class ExpiryGrace {
 };
 
 // Counts hosts against the limits of `on_demand`.
-class DemandCount {
+class OnDemandQuota {
  public:
-  explicit DemandCount(std::int64_t now_ms) : now_ms_(now_ms) {}
+  explicit OnDemandQuota(std::int64_t now_ms) : now_ms_(now_ms) {}
   void add(const Record& record);
-  bool has_room(const OnDemand& limits) const { return recent_ < limits.budget && all_ < limits.hosts; }
+  bool is_within_limits(const OnDemandSettings& limits) const {
+    return recent_ < limits.budget && all_ < limits.hosts;
+  }
 
  private:
   std::int64_t now_ms_;
@@ -56,28 +58,28 @@ class DemandCount {
 };
 
 // Returns nullptr if the settings do not name the authority.
-const Authority* find_authority(const Settings& settings, std::string_view directory);
+const CaSettings* find_authority(const Settings& settings, std::string_view directory);
 
-struct Attempt {
+struct OrderAttempt {
   std::int64_t at_ms = 0;
-  const Authority* authority = nullptr;      // of the settings
+  const CaSettings* authority = nullptr;     // of the settings
   std::vector<std::string_view> challenges;  // the first one that the authority offers is used
 };
 // Failed attempts rotate through the authorities, and each round begins with another challenge.
-Attempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
+OrderAttempt next_attempt(const Record& record, const Settings& settings, std::int64_t now_ms);
 
 // Why an attempt has failed.
-struct Trouble {
+struct OrderFailure {
   std::string text;
-  bool is_passing = false;  // the order itself may still succeed
+  bool is_transient = false;  // the order itself may still succeed
   std::int64_t retry_after_ms = 0;
 };
-Record after_failure(Record record, const Settings& settings, const std::string& authority,
-                     const Trouble& trouble, std::int64_t now_ms, std::uint64_t chance);
+Record record_after_failure(Record record, const Settings& settings, const std::string& authority,
+                            const OrderFailure& failure, std::int64_t now_ms, std::uint64_t random_value);
 // The record with the certificate that its order has brought.
-Record after_issue(Record record, std::string chain, std::int64_t not_before_ms, std::int64_t not_after_ms,
-                   std::int64_t now_ms);
+Record record_after_issuance(Record record, std::string chain, std::int64_t not_before_ms,
+                             std::int64_t not_after_ms, std::int64_t now_ms);
 // When to renew, given the authority's suggestion. A time that lies in the window already stays.
-std::int64_t renewal_in(const Record& record, const Window& window, std::uint64_t chance);
+std::int64_t pick_renewal_time(const Record& record, const RenewalWindow& window, std::uint64_t random_value);
 
 }  // namespace meridian::acme

@@ -13,18 +13,18 @@ namespace meridian::acme {
 namespace {
 
 // Tells of a request that could not be sent.
-class Unsent final : public Operation {
+class FailedRequest final : public Operation {
  public:
-  Unsent(EventLoop& loop, std::string why, Web::Done done)
+  FailedRequest(EventLoop& loop, std::string why, UrlClient::Done done)
       : soon_(loop, [why = std::move(why), done = std::move(done)] {
-          const Web::Done call = done;  // it may destroy this object
-          call(no_answer(why));
+          const UrlClient::Done call = done;  // it may destroy this object
+          call(failed_http_result(why));
         }) {
     soon_.schedule();
   }
 
  private:
-  Soon soon_;
+  DeferredCall soon_;
 };
 
 std::string field_of(const http::ResponseHead& head, std::string_view name) {
@@ -32,7 +32,7 @@ std::string field_of(const http::ResponseHead& head, std::string_view name) {
   return field == nullptr ? "" : std::string(field->value);
 }
 
-void judge(Answer& answer) {
+void parse_result_body(HttpResult& answer) {
   if (Result<wire::Json> json = wire::Json::parse(answer.body)) answer.json = *std::move(json);
   if (answer.status / 100 == 2) return;
   answer.error = problem_text(answer.json);
@@ -41,19 +41,20 @@ void judge(Answer& answer) {
 
 }  // namespace
 
-bool Answer::is_problem(std::string_view type) const {
-  return !error.empty() && text_in(json, "type") == std::string("urn:ietf:params:acme:error:").append(type);
+bool HttpResult::is_acme_error(std::string_view type) const {
+  return !error.empty() &&
+         string_member(json, "type") == std::string("urn:ietf:params:acme:error:").append(type);
 }
 
-Answer no_answer(std::string why) {
-  Answer answer;
+HttpResult failed_http_result(std::string why) {
+  HttpResult answer;
   answer.error = std::move(why);
   return answer;
 }
 
-Result<http::Client*> Web::client_for(const std::string& server) {
+Result<http::Client*> UrlClient::client_for(const std::string& server) {
   if (const auto found = clients_.find(server); found != clients_.end()) return found->second.get();
-  if (clients_.size() == kMostServers)
+  if (clients_.size() == kMaxServers)
     return fail(ErrorCode::kTooLarge, ErrorSource::kOrigin, "the authority names too many servers");
   if (tls_ == nullptr && server.starts_with("https://")) {
     if (std::error_code error; !ca_file_.empty() && !std::filesystem::is_regular_file(ca_file_, error))
@@ -64,25 +65,26 @@ Result<http::Client*> Web::client_for(const std::string& server) {
     if (!made) return Failure(made.error());
     tls_ = *std::move(made);
   }
-  Result<http::ClientServer> parsed = http::parse_server(server, tls_);
+  Result<http::ServerEndpoint> parsed = http::parse_server_url(server, tls_);
   if (!parsed) return Failure(parsed.error());
   return (clients_[server] = std::make_unique<http::Client>(loop_, resolver_, *std::move(parsed))).get();
 }
 
-std::unique_ptr<Operation> Web::send(std::string method, const std::string& url, std::string body,
-                                     Done done) {
+std::unique_ptr<Operation> UrlClient::send(std::string method, const std::string& url, std::string body,
+                                           Done done) {
   const std::size_t scheme = url.find("://");
-  if (scheme == std::string::npos || url.size() > wire::kMostAcmeTextBytes ||
+  if (scheme == std::string::npos || url.size() > wire::kMaxAcmeTextBytes ||
       std::any_of(url.begin(), url.end(), [](char c) { return c <= ' ' || c > '~'; }))
-    return std::make_unique<Unsent>(loop_, "'" + printable(url) + "' is not a url", std::move(done));
+    return std::make_unique<FailedRequest>(loop_, "'" + sanitize_text(url) + "' is not a url",
+                                           std::move(done));
   const std::size_t path = std::min(url.find_first_of("/?", scheme + 3), url.size());
   const Result<http::Client*> client = client_for(url.substr(0, path));
-  if (!client) return std::make_unique<Unsent>(loop_, client.error().context, std::move(done));
+  if (!client) return std::make_unique<FailedRequest>(loop_, client.error().context, std::move(done));
   http::ClientRequest request;
   request.method = std::move(method);
   request.target = url.substr(path);
   if (!request.target.starts_with('/')) request.target.insert(0, "/");
-  request.timeout_ms = request.silence_ms = timeout_ms_;
+  request.timeout_ms = request.idle_timeout_ms = timeout_ms_;
   http::append_field(request.fields, "User-Agent", user_agent("meridian"));
   if (!body.empty()) http::append_field(request.fields, "Content-Type", "application/jose+json");
   request.body = std::move(body);
@@ -90,15 +92,16 @@ std::unique_ptr<Operation> Web::send(std::string method, const std::string& url,
   // A stream has no deadline for its body, and no limit.
   struct Exchange final : Operation {
     Exchange(EventLoop& loop, Done call)
-        : done(std::move(call)), deadline(loop, [this] { end(no_answer("no whole answer in time")); }) {}
-    void end(Answer whole) {
+        : done(std::move(call)),
+          deadline(loop, [this] { end(failed_http_result("no whole answer in time")); }) {}
+    void end(HttpResult whole) {
       deadline.cancel();
       running.reset();
       std::exchange(done, nullptr)(std::move(whole));
     }
     Done done;
     Timer deadline;
-    Answer answer;
+    HttpResult answer;
     std::unique_ptr<Operation> running;
   };
   auto exchange = std::make_unique<Exchange>(loop_, std::move(done));
@@ -115,18 +118,18 @@ std::unique_ptr<Operation> Web::send(std::string method, const std::string& url,
   };
   handlers.on_bytes = [self](std::string_view bytes) {
     self->answer.body.append(bytes);
-    if (self->answer.body.size() > kMostAnswerBytes) self->end(no_answer("the answer is too large"));
+    if (self->answer.body.size() > kMaxAnswerBytes) self->end(failed_http_result("the answer is too large"));
   };
   handlers.on_end = [self](const Result<void>& ended) {
     if (ended) {
-      judge(self->answer);
+      parse_result_body(self->answer);
     } else {
-      self->answer = no_answer(ended.error().context);
-      self->answer.was_cut = ended.error().code == ErrorCode::kClosed;
+      self->answer = failed_http_result(ended.error().context);
+      self->answer.was_closed = ended.error().code == ErrorCode::kClosed;
     }
     self->end(std::move(self->answer));
   };
-  self->running = (*client)->stream(std::move(request), std::move(handlers));
+  self->running = (*client)->send_streaming(std::move(request), std::move(handlers));
   return exchange;
 }
 

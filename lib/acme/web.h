@@ -12,7 +12,7 @@
 namespace meridian::acme {
 
 // The answer of a server, or why there is none.
-struct Answer {
+struct HttpResult {
   int status = 0;     // 0: there is no answer
   std::string error;  // empty: the status is 2xx
   std::string body;
@@ -21,28 +21,28 @@ struct Answer {
   std::string nonce;
   std::int64_t date_ms = 0;  // 0: the answer has no Date
   std::int64_t retry_after_ms = 0;
-  bool was_cut = false;  // the server has closed the connection, perhaps because that was idle
+  bool was_closed = false;  // the server has closed the connection, perhaps because that was idle
 
   // Whether the same request may succeed later.
-  bool is_passing() const { return status == 0 || status == 408 || status == 429 || status >= 500; }
+  bool is_transient() const { return status == 0 || status == 408 || status == 429 || status >= 500; }
   // Whether the authority names this problem, such as "badNonce".
-  bool is_problem(std::string_view type) const;
+  bool is_acme_error(std::string_view type) const;
 };
-Answer no_answer(std::string why);
+HttpResult failed_http_result(std::string why);
 
 // Requests by url, for authorities and for the app that allows certificates. Follows no redirect. On one
 // loop.
-class Web {
+class UrlClient {
  public:
   // Servers that one directory may lead to.
-  static constexpr std::size_t kMostServers = 8;
-  static constexpr std::size_t kMostAnswerBytes = 256 * 1024;
+  static constexpr std::size_t kMaxServers = 8;
+  static constexpr std::size_t kMaxAnswerBytes = 256 * 1024;
 
   // `ca_file`: whom to trust; empty: the authorities of the system.
-  Web(EventLoop& loop, Resolver& resolver, std::string ca_file, std::int64_t timeout_ms)
+  UrlClient(EventLoop& loop, Resolver& resolver, std::string ca_file, std::int64_t timeout_ms)
       : loop_(loop), resolver_(resolver), ca_file_(std::move(ca_file)), timeout_ms_(timeout_ms) {}
 
-  using Done = std::function<void(Answer)>;
+  using Done = std::function<void(HttpResult)>;
   // A body is sent as JOSE. Calls `done` once, never inside; `done` may drop the operation.
   [[nodiscard]] std::unique_ptr<Operation> send(std::string method, const std::string& url, std::string body,
                                                 Done done);

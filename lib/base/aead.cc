@@ -24,28 +24,28 @@ unsigned char* bytes_of(char* text) { return reinterpret_cast<unsigned char*>(te
 
 }  // namespace
 
-bool Aes256Gcm::seal(const Nonce& nonce, std::string_view bound, char* bytes, std::size_t size,
-                     char* tag) const {
+bool Aes256Gcm::encrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
+                        char* tag) const {
   const Context context(EVP_CIPHER_CTX_new());
   int written = 0;
   return context != nullptr &&
          EVP_EncryptInit_ex(context.get(), EVP_aes_256_gcm(), nullptr, key_.data(), nonce.data()) == 1 &&
-         EVP_EncryptUpdate(context.get(), nullptr, &written, bytes_of(bound),
-                           static_cast<int>(bound.size())) == 1 &&
+         EVP_EncryptUpdate(context.get(), nullptr, &written, bytes_of(aad), static_cast<int>(aad.size())) ==
+             1 &&
          EVP_EncryptUpdate(context.get(), bytes_of(bytes), &written, bytes_of(bytes),
                            static_cast<int>(size)) == 1 &&
          EVP_EncryptFinal_ex(context.get(), bytes_of(bytes) + written, &written) == 1 &&
          EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, tag) == 1;
 }
 
-bool Aes256Gcm::open(const Nonce& nonce, std::string_view bound, char* bytes, std::size_t size,
-                     const char* tag) const {
+bool Aes256Gcm::decrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
+                        const char* tag) const {
   const Context context(EVP_CIPHER_CTX_new());
   int written = 0;
   return context != nullptr &&
          EVP_DecryptInit_ex(context.get(), EVP_aes_256_gcm(), nullptr, key_.data(), nonce.data()) == 1 &&
-         EVP_DecryptUpdate(context.get(), nullptr, &written, bytes_of(bound),
-                           static_cast<int>(bound.size())) == 1 &&
+         EVP_DecryptUpdate(context.get(), nullptr, &written, bytes_of(aad), static_cast<int>(aad.size())) ==
+             1 &&
          EVP_DecryptUpdate(context.get(), bytes_of(bytes), &written, bytes_of(bytes),
                            static_cast<int>(size)) == 1 &&
          EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, const_cast<char*>(tag)) == 1 &&

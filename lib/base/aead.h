@@ -19,12 +19,12 @@ class Aes256Gcm {
   explicit Aes256Gcm(const Key& key) : key_(key) {}
   // `bound` is authenticated and not encrypted. Writes kTagBytes to `tag`. Returns false when the crypto
   // library fails.
-  [[nodiscard]] bool seal(const Nonce& nonce, std::string_view bound, char* bytes, std::size_t size,
-                          char* tag) const;
+  [[nodiscard]] bool encrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
+                             char* tag) const;
   // Returns false when key, nonce, bytes, tag or `bound` differ from those of seal(); `bytes` are then
   // undefined.
-  [[nodiscard]] bool open(const Nonce& nonce, std::string_view bound, char* bytes, std::size_t size,
-                          const char* tag) const;
+  [[nodiscard]] bool decrypt(const Nonce& nonce, std::string_view aad, char* bytes, std::size_t size,
+                             const char* tag) const;
 
  private:
   Key key_;

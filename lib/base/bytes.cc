@@ -29,7 +29,7 @@ void Block::destroy() const noexcept {
   std::free(self);
 }
 
-Slice Slice::copy_of(std::string_view bytes) {
+SharedBytes SharedBytes::copy_of(std::string_view bytes) {
   Ref<Block> block = Block::allocate(bytes.size());
   if (!bytes.empty()) std::memcpy(block->data(), bytes.data(), bytes.size());
   const char* data = block->data();

@@ -15,7 +15,7 @@ namespace meridian {
 std::size_t allocated_bytes(const void* memory) noexcept;
 
 // The position of bytes in a file. fd -1: the bytes are not in a file.
-struct FilePlace {
+struct FileLocation {
   int fd = -1;
   std::uint64_t offset = 0;
 };
@@ -36,7 +36,7 @@ class RefCounted {
   virtual std::size_t footprint_bytes() const noexcept = 0;
   // The position in a file of the bytes at `data`, so that the kernel can send them without copying; see
   // page_file.h.
-  virtual FilePlace file_place(const char* data) const noexcept {
+  virtual FileLocation file_location(const char* data) const noexcept {
     static_cast<void>(data);
     return {};
   }
@@ -105,20 +105,22 @@ class Block final : public RefCounted {
 };
 
 // A range of bytes and the reference that keeps them alive (none: static bytes).
-struct Slice {
+struct SharedBytes {
   Ref<const RefCounted> owner;
   const char* data = nullptr;
   std::size_t size = 0;
 
   std::string_view view() const { return {data, size}; }
-  Slice sub(std::size_t offset, std::size_t length) const { return {owner, data + offset, length}; }
-  static Slice copy_of(std::string_view bytes);
-  static Slice of_static(std::string_view bytes) { return {{}, bytes.data(), bytes.size()}; }
+  SharedBytes subrange(std::size_t offset, std::size_t length) const {
+    return {owner, data + offset, length};
+  }
+  static SharedBytes copy_of(std::string_view bytes);
+  static SharedBytes from_static(std::string_view bytes) { return {{}, bytes.data(), bytes.size()}; }
 };
 
-inline std::uint64_t total_size(std::span<const Slice> slices) {
+inline std::uint64_t total_size(std::span<const SharedBytes> slices) {
   std::uint64_t total = 0;
-  for (const Slice& slice : slices) total += slice.size;
+  for (const SharedBytes& slice : slices) total += slice.size;
   return total;
 }
 

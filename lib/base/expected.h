@@ -88,11 +88,11 @@ class Expected {
 
   // After a failure these end the process, and print the failure's context if it has one.
   T& value() & {
-    expect_value();
+    check_has_value();
     return value_;
   }
   const T& value() const& {
-    expect_value();
+    check_has_value();
     return value_;
   }
   T&& value() && { return std::move(value()); }
@@ -104,7 +104,7 @@ class Expected {
   E&& error() && { return std::move(error_); }
 
  private:
-  void expect_value() const {
+  void check_has_value() const {
     if constexpr (requires { error_.context; }) {
       if (!has_value_) check_failed(error_.context.c_str(), __FILE__, __LINE__);
     }

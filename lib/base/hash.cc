@@ -21,15 +21,15 @@ std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 
-struct RunningHash::State {
+struct IncrementalHash::State {
   XXH3_state_t xxh3;
 };
 
-RunningHash::RunningHash() : state_(std::make_unique<State>()) { XXH3_64bits_reset(&state_->xxh3); }
-RunningHash::~RunningHash() = default;
-void RunningHash::add(std::string_view bytes) {
+IncrementalHash::IncrementalHash() : state_(std::make_unique<State>()) { XXH3_64bits_reset(&state_->xxh3); }
+IncrementalHash::~IncrementalHash() = default;
+void IncrementalHash::add(std::string_view bytes) {
   XXH3_64bits_update(&state_->xxh3, bytes.data(), bytes.size());
 }
-std::uint64_t RunningHash::value() const { return XXH3_64bits_digest(&state_->xxh3); }
+std::uint64_t IncrementalHash::value() const { return XXH3_64bits_digest(&state_->xxh3); }
 
 }  // namespace meridian

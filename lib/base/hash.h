@@ -10,12 +10,12 @@ namespace meridian {
 std::uint64_t hash_bytes(std::string_view bytes, std::uint64_t seed = 0);
 
 // The same hash of bytes that come in pieces, wherever they are cut.
-class RunningHash {
+class IncrementalHash {
  public:
-  RunningHash();
-  ~RunningHash();
-  RunningHash(const RunningHash&) = delete;
-  RunningHash& operator=(const RunningHash&) = delete;
+  IncrementalHash();
+  ~IncrementalHash();
+  IncrementalHash(const IncrementalHash&) = delete;
+  IncrementalHash& operator=(const IncrementalHash&) = delete;
   void add(std::string_view bytes);
   // The hash of all bytes added so far.
   std::uint64_t value() const;

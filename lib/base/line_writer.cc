@@ -77,25 +77,25 @@ void LineWriter::run() {
       std::swap(reopen_at, reopen_at_);
     }
     const std::string_view all = lines;
-    write_out(all.substr(0, reopen_at.value_or(all.size())));
+    write_to_file(all.substr(0, reopen_at.value_or(all.size())));
     if (!reopen_at) continue;
-    open_again();
-    write_out(all.substr(*reopen_at));
+    reopen_file();
+    write_to_file(all.substr(*reopen_at));
   }
 }
 
-void LineWriter::open_again() {
+void LineWriter::reopen_file() {
   if (path_ == "-") return;
   const int file = open_for_lines(path_);
   if (file < 0) return;
   ::close(std::exchange(file_, file));
-  is_torn_ = false;
+  has_partial_line_ = false;
 }
 
 // Lines that the disk refuses are lost: there is nowhere else to put them, and requests go on. One of which
 // it has taken a part is ended before the next one.
-void LineWriter::write_out(std::string_view lines) {
-  if (is_torn_ && !lines.empty()) is_torn_ = ::write(file_, "\n", 1) != 1;
+void LineWriter::write_to_file(std::string_view lines) {
+  if (has_partial_line_ && !lines.empty()) has_partial_line_ = ::write(file_, "\n", 1) != 1;
   while (!lines.empty()) {
     const ssize_t written = ::write(file_, lines.data(), lines.size());
     if (written < 0 && errno == EINTR) continue;
@@ -105,7 +105,7 @@ void LineWriter::write_out(std::string_view lines) {
                             std::memory_order_relaxed);
       return;
     }
-    is_torn_ = lines[static_cast<std::size_t>(written) - 1] != '\n';
+    has_partial_line_ = lines[static_cast<std::size_t>(written) - 1] != '\n';
     lines.remove_prefix(static_cast<std::size_t>(written));
   }
 }

@@ -32,20 +32,20 @@ class LineWriter {
   void reopen() EXCLUDES(mutex_);
   // How many calls of write() were lost, because the buffer was full; and how many writes the disk has
   // refused.
-  std::uint64_t dropped() const { return dropped_.load(std::memory_order_relaxed); }
+  std::uint64_t dropped_writes() const { return dropped_.load(std::memory_order_relaxed); }
   // How many lines the disk has refused, a full one for example, since this was last asked.
   std::uint64_t take_lost_lines() { return lost_lines_.exchange(0, std::memory_order_relaxed); }
 
  private:
   LineWriter(std::string path, int file, std::size_t buffer_bytes);
   void run() EXCLUDES(mutex_);
-  void write_out(std::string_view lines);
-  void open_again();
+  void write_to_file(std::string_view lines);
+  void reopen_file();
 
   const std::string path_;
   const std::size_t buffer_bytes_;
-  int file_;              // the thread's
-  bool is_torn_ = false;  // the file's last line is incomplete; the thread's
+  int file_;                       // the thread's
+  bool has_partial_line_ = false;  // the file's last line is incomplete; the thread's
   // Guards the lines that wait for the disk. Held while a line is appended or the buffer is swapped; the
   // disk is written outside.
   Mutex mutex_;

@@ -6,9 +6,9 @@
 namespace meridian {
 
 // Allows a message at once, and then at most once a minute. Any thread.
-class Pacer {
+class LogRateLimiter {
  public:
-  bool may_tell(std::int64_t now_ms) {
+  bool should_log(std::int64_t now_ms) {
     std::int64_t next_ms = next_ms_.load(std::memory_order_relaxed);
     return now_ms >= next_ms && next_ms_.compare_exchange_strong(next_ms, now_ms + kPauseMs);
   }

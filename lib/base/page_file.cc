@@ -60,7 +60,7 @@ PageFile::~PageFile() {
   ::close(fd_);
 }
 
-bool PageFile::open_window() {
+bool PageFile::map_new_window() {
   const auto end = static_cast<off_t>(end_ + kWindowBytes);
   if (::ftruncate(fd_, end) != 0) return false;
   void* memory = ::mmap(nullptr, kWindowBytes, PROT_READ, MAP_SHARED, fd_, static_cast<off_t>(end_));
@@ -68,17 +68,17 @@ bool PageFile::open_window() {
   // Keeps khugepaged from merging the pages of several runs. Fails only where there are no huge pages.
   static_cast<void>(::madvise(memory, kWindowBytes, MADV_NOHUGEPAGE));
   windows_.emplace(end_, static_cast<char*>(memory));
-  add_free(end_, kWindowBytes);
+  add_free_range(end_, kWindowBytes);
   end_ += kWindowBytes;
   return true;
 }
 
-void PageFile::add_free(std::uint64_t offset, std::size_t bytes) {
+void PageFile::add_free_range(std::uint64_t offset, std::size_t bytes) {
   free_.emplace(offset, bytes);
   free_by_size_.emplace(bytes, offset);
 }
 
-std::size_t PageFile::take_free(std::uint64_t offset) {
+std::size_t PageFile::remove_free_range(std::uint64_t offset) {
   const auto found = free_.find(offset);
   const std::size_t bytes = found->second;
   free_by_size_.erase({bytes, offset});
@@ -88,24 +88,24 @@ std::size_t PageFile::take_free(std::uint64_t offset) {
 
 // The smallest free room that is enough: large room stays whole for large bodies, and an empty window is the
 // last choice.
-Ref<PageRun> PageFile::reserve(std::size_t bytes) {
+Ref<PageExtent> PageFile::reserve(std::size_t bytes) {
   if (block_bytes_of(fd_) > page_bytes_) return {};
-  bytes = whole_pages(std::clamp(bytes, std::size_t{1}, kRunMaxBytes));
+  bytes = round_up_to_pages(std::clamp(bytes, std::size_t{1}, kRunMaxBytes));
   MutexLock lock(mutex_);
   auto found = free_by_size_.lower_bound({bytes, 0});
   if (found == free_by_size_.end()) {
-    if (!open_window()) return {};
+    if (!map_new_window()) return {};
     found = free_by_size_.lower_bound({bytes, 0});
   }
   const std::uint64_t offset = found->second;
-  const std::size_t room = take_free(offset);
-  if (room > bytes) add_free(offset + bytes, room - bytes);
+  const std::size_t range_bytes = remove_free_range(offset);
+  if (range_bytes > bytes) add_free_range(offset + bytes, range_bytes - bytes);
   const std::uint64_t in_window = offset % kWindowBytes;
   char* const memory = windows_.at(offset - in_window) + in_window;
-  return Ref<PageRun>::adopt(new PageRun(shared_from_this(), offset, memory, bytes));
+  return Ref<PageExtent>::adopt(new PageExtent(shared_from_this(), offset, memory, bytes));
 }
 
-void PageFile::give_back(std::uint64_t offset, std::size_t bytes) {
+void PageFile::release_range(std::uint64_t offset, std::size_t bytes) {
   if (bytes == 0) return;
   MutexLock lock(mutex_);
   // Room is joined with its neighbours, within its window: two windows lie apart in memory.
@@ -114,19 +114,19 @@ void PageFile::give_back(std::uint64_t offset, std::size_t bytes) {
                             std::prev(next)->first + std::prev(next)->second == offset;
   const std::uint64_t begin = joins_before ? std::prev(next)->first : offset;
   const std::uint64_t end = offset + bytes;
-  if (next != free_.end() && next->first == end && end % kWindowBytes != 0) bytes += take_free(end);
-  if (joins_before) bytes += take_free(begin);
+  if (next != free_.end() && next->first == end && end % kWindowBytes != 0) bytes += remove_free_range(end);
+  if (joins_before) bytes += remove_free_range(begin);
   const bool has_empty_window =
       !free_by_size_.empty() && std::prev(free_by_size_.end())->first == kWindowBytes;
   // One empty window is kept, so that a single body that comes and goes does not map it each time.
-  if (bytes < kWindowBytes || !has_empty_window) return add_free(begin, bytes);
+  if (bytes < kWindowBytes || !has_empty_window) return add_free_range(begin, bytes);
   const auto window = windows_.find(begin);
   ::munmap(window->second, kWindowBytes);
   windows_.erase(window);
 }
 
-Slice PageRun::append(std::string_view bytes) {
-  bytes = bytes.substr(0, left());
+SharedBytes PageExtent::append(std::string_view bytes) {
+  bytes = bytes.substr(0, remaining_bytes());
   std::size_t done = 0;
   while (done < bytes.size()) {
     const ssize_t wrote = ::pwrite(file_->fd_, bytes.data() + done, bytes.size() - done,
@@ -140,35 +140,35 @@ Slice PageRun::append(std::string_view bytes) {
   return {Ref<const RefCounted>::share(this), at, done};
 }
 
-std::size_t PageRun::footprint_bytes() const noexcept {
-  return file_->whole_pages(size_) + allocated_bytes(this);
+std::size_t PageExtent::footprint_bytes() const noexcept {
+  return file_->round_up_to_pages(size_) + allocated_bytes(this);
 }
 
-FilePlace PageRun::file_place(const char* data) const noexcept {
+FileLocation PageExtent::file_location(const char* data) const noexcept {
   return {file_->fd_, offset_ + static_cast<std::uint64_t>(data - memory_)};
 }
 
-void PageRun::close() {
-  const std::size_t used = file_->whole_pages(size_);
-  const std::size_t room = file_->whole_pages(std::exchange(capacity_, size_));
-  file_->give_back(offset_ + used, room - used);
+void PageExtent::close() {
+  const std::size_t used = file_->round_up_to_pages(size_);
+  const std::size_t range_bytes = file_->round_up_to_pages(std::exchange(capacity_, size_));
+  file_->release_range(offset_ + used, range_bytes - used);
 }
 
-void PageRun::destroy() const noexcept {
+void PageExtent::destroy() const noexcept {
   // Room whose pages cannot be given up is not written again: a socket may still hold them.
-  const std::size_t written = file_->whole_pages(size_);
+  const std::size_t written = file_->round_up_to_pages(size_);
   const bool is_free =
       written == 0 || ::fallocate(file_->fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                                   static_cast<off_t>(offset_), static_cast<off_t>(written)) == 0;
   if (is_free)
-    file_->give_back(offset_, file_->whole_pages(capacity_));
+    file_->release_range(offset_, file_->round_up_to_pages(capacity_));
   else
     BUG_COUNT();
   delete this;
 }
 
-Slice PageWriter::take(Slice& bytes) {
-  if (!run_ || run_->left() == 0) {
+SharedBytes PageWriter::consume_prefix(SharedBytes& bytes) {
+  if (!run_ || run_->remaining_bytes() == 0) {
     const std::uint64_t missing = std::max(expected_bytes_, reserved_bytes_) - reserved_bytes_;
     const std::size_t wanted =
         missing > 0 ? static_cast<std::size_t>(std::min<std::uint64_t>(missing, PageFile::kRunMaxBytes))
@@ -176,9 +176,9 @@ Slice PageWriter::take(Slice& bytes) {
     run_ = file_->reserve(wanted);
     if (run_) reserved_bytes_ += wanted;
   }
-  Slice copy = run_ ? run_->append(bytes.view()) : Slice();
-  if (copy.size == 0) return std::exchange(bytes, Slice());
-  bytes = copy.size == bytes.size ? Slice() : bytes.sub(copy.size, bytes.size - copy.size);
+  SharedBytes copy = run_ ? run_->append(bytes.view()) : SharedBytes();
+  if (copy.size == 0) return std::exchange(bytes, SharedBytes());
+  bytes = copy.size == bytes.size ? SharedBytes() : bytes.subrange(copy.size, bytes.size - copy.size);
   return copy;
 }
 

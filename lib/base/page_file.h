@@ -13,7 +13,7 @@
 
 namespace meridian {
 
-class PageRun;
+class PageExtent;
 
 // Memory that the kernel can send from without copying: pages of an unnamed file in memory. Pages are written
 // once and read through a mapping. Sockets take them by sendfile(), everything else reads them by address. A
@@ -43,21 +43,21 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
   // Reserves room for this many bytes (at most kRunMaxBytes). The room takes no memory until it is written.
   // Returns an empty reference when the address space or the limits of the process are used up, or when
   // huge pages have been enabled since the file was created.
-  Ref<PageRun> reserve(std::size_t bytes);
+  Ref<PageExtent> reserve(std::size_t bytes);
 
  private:
-  friend class PageRun;
+  friend class PageExtent;
   static constexpr std::size_t kWindowBytes = std::size_t{256} << 20U;
 
   PageFile(int fd, std::size_t page_bytes) : fd_(fd), page_bytes_(page_bytes) {}
-  std::size_t whole_pages(std::size_t bytes) const {
+  std::size_t round_up_to_pages(std::size_t bytes) const {
     return (bytes + page_bytes_ - 1) / page_bytes_ * page_bytes_;
   }
-  bool open_window() REQUIRES(mutex_);
-  void add_free(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
-  std::size_t take_free(std::uint64_t offset) REQUIRES(mutex_);
+  bool map_new_window() REQUIRES(mutex_);
+  void add_free_range(std::uint64_t offset, std::size_t bytes) REQUIRES(mutex_);
+  std::size_t remove_free_range(std::uint64_t offset) REQUIRES(mutex_);
   // Frees the room, and punches its pages out of the file.
-  void give_back(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
+  void release_range(std::uint64_t offset, std::size_t bytes) EXCLUDES(mutex_);
 
   const int fd_;
   const std::size_t page_bytes_;
@@ -73,23 +73,23 @@ class PageFile : public std::enable_shared_from_this<PageFile> {
 
 // A contiguous range of a PageFile. One owner writes it from front to back. Written bytes are shared
 // read-only at once, even while more are being written.
-class PageRun final : public RefCounted {
+class PageExtent final : public RefCounted {
  public:
   // Copies as many of the bytes as fit, and returns a slice of the copy. The slice is empty when nothing
   // fits.
-  Slice append(std::string_view bytes);
-  std::size_t left() const { return capacity_ - size_; }
+  SharedBytes append(std::string_view bytes);
+  std::size_t remaining_bytes() const { return capacity_ - size_; }
   // Call this when no more bytes will come: the unused room is for others.
   void close();
 
   std::size_t footprint_bytes() const noexcept override;
-  FilePlace file_place(const char* data) const noexcept override;
+  FileLocation file_location(const char* data) const noexcept override;
 
  private:
   friend class PageFile;
-  PageRun(std::shared_ptr<PageFile> file, std::uint64_t offset, char* memory, std::size_t capacity)
+  PageExtent(std::shared_ptr<PageFile> file, std::uint64_t offset, char* memory, std::size_t capacity)
       : file_(std::move(file)), offset_(offset), memory_(memory), capacity_(capacity) {}
-  ~PageRun() override = default;
+  ~PageExtent() override = default;
   void destroy() const noexcept override;
 
   const std::shared_ptr<PageFile> file_;
@@ -113,13 +113,13 @@ class PageWriter {
 
   // Takes the first part of `bytes` and returns it: copied into pages if there is room, otherwise as it is.
   // The rest stays in `bytes`.
-  Slice take(Slice& bytes);
+  SharedBytes consume_prefix(SharedBytes& bytes);
 
  private:
   const std::shared_ptr<PageFile> file_;
   const std::uint64_t expected_bytes_;
   std::uint64_t reserved_bytes_ = 0;
-  Ref<PageRun> run_;
+  Ref<PageExtent> run_;
 };
 
 }  // namespace meridian

@@ -51,7 +51,7 @@ bool write_fresh(const std::string& path, std::string_view text) {
 
 }  // namespace
 
-bool sync_folder(const std::string& folder) {
+bool sync_directory(const std::string& folder) {
   const Fd file(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return file.number >= 0 && ::fsync(file.number) == 0;
 }
@@ -59,14 +59,15 @@ bool sync_folder(const std::string& folder) {
 Result<void> write_private_file(const std::string& path, std::string_view text) {
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());
-  if (write_fresh(fresh, text) && ::rename(fresh.c_str(), path.c_str()) == 0 && sync_folder(folder_of(path)))
+  if (write_fresh(fresh, text) && ::rename(fresh.c_str(), path.c_str()) == 0 &&
+      sync_directory(folder_of(path)))
     return {};
   const int error = errno;
   ::unlink(fresh.c_str());
   return io_failure(path, "cannot be written", error);
 }
 
-Result<std::optional<std::string>> read_private_file(const std::string& path, std::size_t most_bytes) {
+Result<std::optional<std::string>> read_private_file(const std::string& path, std::size_t max_bytes) {
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.number < 0 && errno == ENOENT) return std::nullopt;
   struct stat info {};
@@ -74,7 +75,7 @@ Result<std::optional<std::string>> read_private_file(const std::string& path, st
   if ((info.st_mode & 077U) != 0)
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 path + ": other users can read this file; run chmod 600 on it");
-  Result<std::string> text = read_bounded_fd(file.number, path, most_bytes);
+  Result<std::string> text = read_bounded_fd(file.number, path, max_bytes);
   if (!text) return Failure(text.error());
   return std::optional(*std::move(text));
 }

@@ -27,16 +27,16 @@ class QuickRandom {
     return state_[1] + b;
   }
   // Writes kDigits small hex digits.
-  void write_digits(char* to) {
+  void write_hex_digits(char* to) {
     const std::uint64_t bits = u64();
-    write_eight(bits, to);
-    write_eight(bits >> 4U, to + 8);
+    write_eight_hex_digits(bits, to);
+    write_eight_hex_digits(bits >> 4U, to + 8);
   }
 
  private:
   QuickRandom(std::uint64_t a, std::uint64_t b) : state_{a, b} {}
   // Writes the low halves of eight bytes as hex digits: all at once, by arithmetic within each byte.
-  static void write_eight(std::uint64_t bits, char* to) {
+  static void write_eight_hex_digits(std::uint64_t bits, char* to) {
     constexpr std::uint64_t kEach = 0x0101010101010101U;
     bits &= 0x0f * kEach;
     const std::uint64_t is_letter = ((bits + 6 * kEach) >> 4U) & kEach;

@@ -10,33 +10,33 @@ namespace meridian {
 // size at hand. Memory of a destroyed T waits for the next one on the same thread. Under a sanitizer every
 // object gets memory of its own, so that a use after the end is found.
 template <class T>
-class Recycled {
+class FreeListAllocated {
  public:
   static void* operator new(std::size_t size) {
-    Blocks& blocks = waiting_;
+    FreeList& blocks = free_list_;
     if (size != sizeof(T) || blocks.count == 0) return ::operator new(size);
     return blocks.all[--blocks.count];
   }
   static void operator delete(void* block, std::size_t size) {
-    Blocks& blocks = waiting_;
-    if (size != sizeof(T) || blocks.count == kMostWaiting) return ::operator delete(block);
+    FreeList& blocks = free_list_;
+    if (size != sizeof(T) || blocks.count == kMaxWaiting) return ::operator delete(block);
     blocks.all[blocks.count++] = block;
   }
 
  private:
 #ifdef MERIDIAN_SANITIZED
-  static constexpr std::size_t kMostWaiting = 0;
+  static constexpr std::size_t kMaxWaiting = 0;
 #else
-  static constexpr std::size_t kMostWaiting = 32;
+  static constexpr std::size_t kMaxWaiting = 32;
 #endif
-  struct Blocks {
-    ~Blocks() {
+  struct FreeList {
+    ~FreeList() {
       while (count > 0) ::operator delete(all[--count]);
     }
-    std::array<void*, kMostWaiting> all = {};
+    std::array<void*, kMaxWaiting> all = {};
     std::size_t count = 0;
   };
-  static inline thread_local Blocks waiting_;
+  static inline thread_local FreeList free_list_;
 };
 
 }  // namespace meridian

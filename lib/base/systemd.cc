@@ -25,7 +25,7 @@ std::int64_t number(std::string_view text) {
 
 }  // namespace
 
-void tell_systemd(std::string_view lines) {
+void notify_systemd(std::string_view lines) {
   const std::string_view path = variable("NOTIFY_SOCKET");
   sockaddr_un address{};
   if (path.size() < 2 || path.size() >= sizeof(address.sun_path)) return;

@@ -9,17 +9,17 @@ namespace meridian::coding {
 namespace {
 
 // The allocator has smaller blocks at hand.
-constexpr std::size_t kLeastKeptBytes = std::size_t{32} << 10U;
+constexpr std::size_t kMinKeptBytes = std::size_t{32} << 10U;
 
 }  // namespace
 
-BrotliMemory::~BrotliMemory() {
-  for (const Kept& kept : kept_) std::free(kept.memory);
+BrotliAllocator::~BrotliAllocator() {
+  for (const CachedBlock& kept : kept_) std::free(kept.memory);
 }
 
-void* BrotliMemory::take(void* self, std::size_t bytes) {
-  BrotliMemory& own = *static_cast<BrotliMemory*>(self);
-  const auto found = std::find_if(own.kept_.begin(), own.kept_.end(), [bytes](const Kept& kept) {
+void* BrotliAllocator::allocate(void* self, std::size_t bytes) {
+  BrotliAllocator& own = *static_cast<BrotliAllocator*>(self);
+  const auto found = std::find_if(own.kept_.begin(), own.kept_.end(), [bytes](const CachedBlock& kept) {
     return kept.bytes >= bytes && kept.bytes / 2 <= bytes;
   });
   if (found == own.kept_.end()) return std::malloc(bytes);
@@ -29,13 +29,13 @@ void* BrotliMemory::take(void* self, std::size_t bytes) {
   return memory;
 }
 
-void BrotliMemory::give(void* self, void* memory) {
-  BrotliMemory& own = *static_cast<BrotliMemory*>(self);
+void BrotliAllocator::deallocate(void* self, void* memory) {
+  BrotliAllocator& own = *static_cast<BrotliAllocator*>(self);
   const std::size_t bytes = memory == nullptr ? 0 : malloc_usable_size(memory);
-  if (bytes < kLeastKeptBytes || bytes > own.most_bytes_) return std::free(memory);
+  if (bytes < kMinKeptBytes || bytes > own.max_bytes_) return std::free(memory);
   own.kept_.push_back({memory, bytes});
   own.kept_bytes_ += bytes;
-  while (own.kept_bytes_ > own.most_bytes_) {
+  while (own.kept_bytes_ > own.max_bytes_) {
     own.kept_bytes_ -= own.kept_.front().bytes;
     std::free(own.kept_.front().memory);
     own.kept_.erase(own.kept_.begin());

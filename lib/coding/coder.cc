@@ -16,16 +16,16 @@ namespace meridian::coding {
 namespace {
 
 // The highest levels would take many seconds for a larger body.
-constexpr std::size_t kMostForHighestLevel = std::size_t{1} << 20U;
+constexpr std::size_t kMaxForHighestLevel = std::size_t{1} << 20U;
 // Browsers refuse a zstd window above 8 MiB (RFC 9659; RFC 9842 section 5).
-constexpr int kMostZstdWindowLog = 23;
+constexpr int kMaxZstdWindowLog = 23;
 // A skippable frame of 32 bytes (RFC 9842 section 5).
 constexpr std::string_view kDeltaMagic("\x5e\x2a\x4d\x18\x20\x00\x00\x00", 8);
 
 struct Levels {
   int fast, best, best_of_large;
-  int of(Effort effort, std::size_t bytes) const {
-    return effort == Effort::kFast ? fast : bytes <= kMostForHighestLevel ? best : best_of_large;
+  int of(CompressionEffort effort, std::size_t bytes) const {
+    return effort == CompressionEffort::kFast ? fast : bytes <= kMaxForHighestLevel ? best : best_of_large;
   }
 };
 constexpr Levels kGzipLevels = {6, 12, 9};
@@ -45,7 +45,7 @@ struct FreedBy {
   void operator()(auto* state) const { kFree(state); }
 };
 
-struct Coder::States {
+struct BodyCodec::LibraryContexts {
   std::optional<std::string> gzip(int level, std::string_view plain);
   std::optional<std::string> brotli(int level, std::string_view plain);
   // Appends a frame to `coded`.
@@ -57,10 +57,10 @@ struct Coder::States {
   std::unique_ptr<libdeflate_decompressor, FreedBy<libdeflate_free_decompressor>> inflater;
   std::unique_ptr<ZSTD_CCtx, FreedBy<ZSTD_freeCCtx>> zstd_encoder;
   std::unique_ptr<ZSTD_DCtx, FreedBy<ZSTD_freeDCtx>> zstd_decoder;
-  BrotliMemory brotli_memory{std::size_t{16} << 20U};
+  BrotliAllocator brotli_memory{std::size_t{16} << 20U};
 };
 
-std::optional<std::string> Coder::States::gzip(int level, std::string_view plain) {
+std::optional<std::string> BodyCodec::LibraryContexts::gzip(int level, std::string_view plain) {
   Deflater& deflater = deflaters[static_cast<std::size_t>(level)];
   if (!deflater) deflater.reset(libdeflate_alloc_compressor(level));
   if (!deflater) return std::nullopt;
@@ -71,9 +71,9 @@ std::optional<std::string> Coder::States::gzip(int level, std::string_view plain
   return coded;
 }
 
-std::optional<std::string> Coder::States::brotli(int level, std::string_view plain) {
+std::optional<std::string> BodyCodec::LibraryContexts::brotli(int level, std::string_view plain) {
   const std::unique_ptr<BrotliEncoderState, FreedBy<BrotliEncoderDestroyInstance>> encoder(
-      BrotliEncoderCreateInstance(BrotliMemory::take, BrotliMemory::give, &brotli_memory));
+      BrotliEncoderCreateInstance(BrotliAllocator::allocate, BrotliAllocator::deallocate, &brotli_memory));
   if (!encoder) return std::nullopt;
   const auto set = [&](BrotliEncoderParameter what, auto value) {
     BrotliEncoderSetParameter(encoder.get(), what, static_cast<std::uint32_t>(value));
@@ -96,8 +96,8 @@ std::optional<std::string> Coder::States::brotli(int level, std::string_view pla
   return coded;
 }
 
-std::optional<std::string> Coder::States::zstd(int level, std::string_view plain, std::string_view dictionary,
-                                               std::string coded) {
+std::optional<std::string> BodyCodec::LibraryContexts::zstd(int level, std::string_view plain,
+                                                            std::string_view dictionary, std::string coded) {
   if (!zstd_encoder) zstd_encoder.reset(ZSTD_createCCtx());
   ZSTD_CCtx* const encoder = zstd_encoder.get();
   if (encoder == nullptr) return std::nullopt;
@@ -105,10 +105,10 @@ std::optional<std::string> Coder::States::zstd(int level, std::string_view plain
   ZSTD_CCtx_setParameter(encoder, ZSTD_c_compressionLevel, level);
   ZSTD_CCtx_setParameter(encoder, ZSTD_c_checksumFlag, 1);
   ZSTD_CCtx_setParameter(encoder, ZSTD_c_windowLog,
-                         window_log(dictionary.size() + plain.size(), 10, kMostZstdWindowLog));
+                         window_log(dictionary.size() + plain.size(), 10, kMaxZstdWindowLog));
   if (!dictionary.empty()) {
     // The usual tables would forget the beginning of a large dictionary.
-    if (dictionary.size() > kMostForHighestLevel)
+    if (dictionary.size() > kMaxForHighestLevel)
       ZSTD_CCtx_setParameter(encoder, ZSTD_c_enableLongDistanceMatching, 1);
     ZSTD_CCtx_refPrefix(encoder, dictionary.data(), dictionary.size());
   }
@@ -121,23 +121,24 @@ std::optional<std::string> Coder::States::zstd(int level, std::string_view plain
   return coded;
 }
 
-Coder::Coder() : states_(std::make_unique<States>()) {}
-Coder::~Coder() = default;
+BodyCodec::BodyCodec() : states_(std::make_unique<LibraryContexts>()) {}
+BodyCodec::~BodyCodec() = default;
 
-std::optional<std::string> Coder::encode(Coding coding, Effort effort, std::string_view plain) {
+std::optional<std::string> BodyCodec::encode(Coding coding, CompressionEffort effort,
+                                             std::string_view plain) {
   if (coding == Coding::kGzip) return states_->gzip(kGzipLevels.of(effort, plain.size()), plain);
   if (coding == Coding::kBrotli) return states_->brotli(kBrotliLevels.of(effort, plain.size()), plain);
   if (coding == Coding::kZstd) return states_->zstd(kZstdLevels.of(effort, plain.size()), plain, {}, {});
   return std::nullopt;
 }
 
-std::optional<std::string> Coder::encode_delta(Effort effort, std::string_view plain,
-                                               std::string_view dictionary) {
+std::optional<std::string> BodyCodec::encode_delta(CompressionEffort effort, std::string_view plain,
+                                                   std::string_view dictionary) {
   return states_->zstd(kDeltaLevels.of(effort, plain.size()), plain, dictionary,
                        std::string(kDeltaMagic).append(sha256(dictionary)));
 }
 
-std::optional<std::string> Coder::decode(Coding coding, std::string_view coded, std::size_t plain_bytes) {
+std::optional<std::string> BodyCodec::decode(Coding coding, std::string_view coded, std::size_t plain_bytes) {
   std::string plain(plain_bytes, '\0');
   std::size_t bytes = plain_bytes;
   bool is_decoded = false;

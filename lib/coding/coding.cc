@@ -54,14 +54,14 @@ bool ends_like(std::string_view text, std::string_view end) {
 
 std::string_view name_of(Coding coding) { return kCodingNames[static_cast<std::size_t>(coding)]; }
 
-std::optional<Coding> coding_named(std::string_view name) {
+std::optional<Coding> parse_coding(std::string_view name) {
   for (std::size_t i = 0; i < kCodings; ++i) {
     if (http::equals_ignoring_case(kCodingNames[i], name)) return static_cast<Coding>(i);
   }
   return http::equals_ignoring_case(name, "x-gzip") ? std::optional(Coding::kGzip) : std::nullopt;
 }
 
-Accepted::Accepted(const http::FieldList& request) {
+AcceptedCodings::AcceptedCodings(const http::FieldList& request) {
   if (!request.has(http::FieldId::kAcceptEncoding)) return;
   std::array<bool, kCodings> is_named = {};
   std::int16_t of_others = 0;
@@ -72,7 +72,7 @@ Accepted::Accepted(const http::FieldList& request) {
       const std::string_view name = http::trim(member.substr(0, end));
       const std::int16_t weight = weight_in(member.substr(std::min(end + 1, member.size())));
       if (name == "*") of_others = weight;
-      if (const std::optional<Coding> coding = coding_named(name)) {
+      if (const std::optional<Coding> coding = parse_coding(name)) {
         is_named[static_cast<std::size_t>(*coding)] = true;
         weights_[static_cast<std::size_t>(*coding)] = weight;
       }
@@ -84,7 +84,7 @@ Accepted::Accepted(const http::FieldList& request) {
   if (!is_named[kGzipAt]) weights_[kGzipAt] = of_others;
 }
 
-Coding Accepted::first_of(const std::array<Coding, 3>& order) const {
+Coding AcceptedCodings::highest_weighted(const std::array<Coding, 3>& order) const {
   const Coding best = *std::max_element(order.begin(), order.end(),
                                         [this](Coding a, Coding b) { return weight(a) < weight(b); });
   return weight(best) > 0 && weight(best) >= weight(Coding::kPlain) ? best : Coding::kPlain;

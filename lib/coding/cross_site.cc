@@ -22,7 +22,7 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
   return !http::equals_ignoring_case(page.substr(0, page.find('/')), authority);
 }
 
-bool may_get_delta(const http::FieldList& request, std::string_view allowed_origin) {
+bool may_serve_delta(const http::FieldList& request, std::string_view allowed_origin) {
   const std::string_view site = value_named(request, "Sec-Fetch-Site");
   if (site.empty() || site == "same-origin") return true;
   const std::string_view mode = value_named(request, "Sec-Fetch-Mode");

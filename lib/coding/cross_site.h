@@ -15,6 +15,6 @@ bool is_cross_site_subrequest(const http::FieldList& request, std::string_view a
 
 // Whether the page that asks may read the response, so that a delta tells it nothing new (RFC 9842 section
 // 9.3.3). `allowed_origin` is the response's Access-Control-Allow-Origin.
-bool may_get_delta(const http::FieldList& request, std::string_view allowed_origin);
+bool may_serve_delta(const http::FieldList& request, std::string_view allowed_origin);
 
 }  // namespace meridian::coding

@@ -8,10 +8,10 @@ namespace meridian::coding {
 namespace {
 
 // RFC 9842 section 2.1.3.
-constexpr std::size_t kMostIdBytes = 1024;
+constexpr std::size_t kMaxIdBytes = 1024;
 
 bool is_dictionary_id(std::string_view target) {
-  return target.starts_with('/') && target.size() <= kMostIdBytes &&
+  return target.starts_with('/') && target.size() <= kMaxIdBytes &&
          std::all_of(target.begin(), target.end(),
                      [](char c) { return c > ' ' && c < 0x7f && c != '"' && c != '\\'; });
 }

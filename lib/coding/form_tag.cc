@@ -14,7 +14,7 @@ constexpr std::string_view kStreamMark = "s";
 constexpr std::string_view kWeakMark = "w";
 
 // Takes the first member off a list of tags. A tag may hold commas, and a backslash in it escapes nothing.
-std::string_view take_tag(std::string_view& list) {
+std::string_view pop_etag(std::string_view& list) {
   bool is_quoted = false;
   std::size_t end = 0;
   for (; end < list.size() && (is_quoted || list[end] != ','); ++end) {
@@ -27,61 +27,62 @@ std::string_view take_tag(std::string_view& list) {
 
 }  // namespace
 
-void append_form_tag(std::string_view origin_tag, Coding coding, std::optional<std::uint64_t> mark,
-                     std::string& to) {
+void append_variant_etag(std::string_view origin_tag, Coding coding,
+                         std::optional<std::uint64_t> content_hash, std::string& to) {
   const std::optional<http::EntityTag> tag = http::parse_etag(origin_tag);
   if (!tag) {
     to.append(origin_tag);
     return;
   }
-  to.append(tag->weak || !mark ? "W/\"" : "\"").append(tag->opaque);
+  to.append(tag->weak || !content_hash ? "W/\"" : "\"").append(tag->opaque);
   to.append(1, kSeparator).append(name_of(coding)).append(1, kSeparator);
-  if (tag->weak || !mark) {
+  if (tag->weak || !content_hash) {
     to.append(tag->weak ? kWeakMark : kStreamMark);
   } else {
-    for (std::size_t i = 0; i < kMarkDigits; ++i) to.push_back("0123456789abcdef"[(*mark >> (4 * i)) & 15U]);
+    for (std::size_t i = 0; i < kMarkDigits; ++i)
+      to.push_back("0123456789abcdef"[(*content_hash >> (4 * i)) & 15U]);
   }
   to.push_back('"');
 }
 
-std::optional<FormTag> parse_form_tag(std::string_view text) {
+std::optional<VariantEtag> parse_variant_etag(std::string_view text) {
   const std::optional<http::EntityTag> tag = http::parse_etag(text);
   if (!tag) return std::nullopt;
-  const FormTag plain{tag->opaque, tag->weak};
+  const VariantEtag plain{tag->opaque, tag->weak};
   const std::size_t last = tag->opaque.rfind(kSeparator);
   if (last == std::string_view::npos || last == 0) return plain;
   const std::size_t first = tag->opaque.rfind(kSeparator, last - 1);
   if (first == std::string_view::npos) return plain;
-  const std::optional<Coding> coding = coding_named(tag->opaque.substr(first + 1, last - first - 1));
-  const std::string_view mark = tag->opaque.substr(last + 1);
-  const bool is_mark =
-      mark == kStreamMark || mark == kWeakMark || (mark.size() == kMarkDigits && is_hex(mark));
+  const std::optional<Coding> coding = parse_coding(tag->opaque.substr(first + 1, last - first - 1));
+  const std::string_view content_hash = tag->opaque.substr(last + 1);
+  const bool is_mark = content_hash == kStreamMark || content_hash == kWeakMark ||
+                       (content_hash.size() == kMarkDigits && is_hex(content_hash));
   if (!coding || *coding == Coding::kPlain || !is_mark) return plain;
-  return FormTag{tag->opaque.substr(0, first), mark == kWeakMark || (tag->weak && mark != kStreamMark),
-                 *coding};
+  return VariantEtag{tag->opaque.substr(0, first),
+                     content_hash == kWeakMark || (tag->weak && content_hash != kStreamMark), *coding};
 }
 
-void append_origin_tags(std::string_view list, std::string& to) {
+void append_origin_etags(std::string_view list, std::string& to) {
   const std::size_t begin = to.size();
   while (!list.empty()) {
-    const std::string_view member = take_tag(list);
+    const std::string_view member = pop_etag(list);
     if (member.empty()) continue;
     if (to.size() > begin) to.append(", ");
-    if (const std::optional<FormTag> tag = parse_form_tag(member))
+    if (const std::optional<VariantEtag> tag = parse_variant_etag(member))
       to.append(tag->is_weak ? "W/\"" : "\"").append(tag->opaque).push_back('"');
     else
       to.append(member);
   }
 }
 
-std::string_view find_known_form(std::string_view list, std::string_view etag, const Accepted& accepted,
-                                 Coding wanted) {
-  const std::optional<FormTag> own = parse_form_tag(etag);
+std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
+                                            const AcceptedCodings& accepted, Coding wanted) {
+  const std::optional<VariantEtag> own = parse_variant_etag(etag);
   std::string_view found;
   while (own && !list.empty()) {
-    const std::string_view member = take_tag(list);
-    const std::optional<FormTag> tag = parse_form_tag(member);
-    if (!tag || tag->opaque != own->opaque || !accepted.has(tag->coding)) continue;
+    const std::string_view member = pop_etag(list);
+    const std::optional<VariantEtag> tag = parse_variant_etag(member);
+    if (!tag || tag->opaque != own->opaque || !accepted.accepts(tag->coding)) continue;
     if (tag->coding == wanted) return member;
     if (found.empty()) found = member;
   }

@@ -16,24 +16,24 @@
 namespace meridian::coding {
 
 // `mark`: a hash of a stored form's bytes; nothing for a stream. Appends a malformed `origin_tag` unchanged.
-void append_form_tag(std::string_view origin_tag, Coding coding, std::optional<std::uint64_t> mark,
-                     std::string& to);
+void append_variant_etag(std::string_view origin_tag, Coding coding,
+                         std::optional<std::uint64_t> content_hash, std::string& to);
 
 // An entity tag, taken apart. One without a suffix is the tag of the plain form.
-struct FormTag {
+struct VariantEtag {
   std::string_view opaque;  // of the origin's tag, without quotes
   bool is_weak = false;     // the origin's tag
   Coding coding = Coding::kPlain;
 };
 // Returns nothing if the text is no entity tag.
-std::optional<FormTag> parse_form_tag(std::string_view text);
+std::optional<VariantEtag> parse_variant_etag(std::string_view text);
 
 // Appends the value of an If-Match or If-None-Match with the origin's tags in place of those of forms.
-void append_origin_tags(std::string_view list, std::string& to);
+void append_origin_etags(std::string_view list, std::string& to);
 
 // Returns the member of an If-None-Match that names a form of the response with the tag `etag`, in a coding
 // that the client accepts; a member in the coding `wanted` goes first. Empty: there is none.
-std::string_view find_known_form(std::string_view list, std::string_view etag, const Accepted& accepted,
-                                 Coding wanted);
+std::string_view find_matching_variant_etag(std::string_view list, std::string_view etag,
+                                            const AcceptedCodings& accepted, Coding wanted);
 
 }  // namespace meridian::coding

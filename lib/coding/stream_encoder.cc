@@ -21,7 +21,7 @@ class GzipStream final : public StreamEncoder {
   ~GzipStream() override {
     if (is_open_) ::deflateEnd(&stream_);
   }
-  bool begin() override {
+  bool begin_body() override {
     constexpr int kLevel = 4;
     constexpr int kWithGzipHeader = 15 + 16;
     constexpr int kMemoryLevel = 8;
@@ -53,10 +53,10 @@ class GzipStream final : public StreamEncoder {
 class BrotliStream final : public StreamEncoder {
  public:
   ~BrotliStream() override { BrotliEncoderDestroyInstance(state_); }
-  bool begin() override {
+  bool begin_body() override {
     constexpr std::uint32_t kLevel = 4;
     BrotliEncoderDestroyInstance(state_);
-    state_ = BrotliEncoderCreateInstance(BrotliMemory::take, BrotliMemory::give, &memory_);
+    state_ = BrotliEncoderCreateInstance(BrotliAllocator::allocate, BrotliAllocator::deallocate, &memory_);
     if (state_ == nullptr) return false;
     BrotliEncoderSetParameter(state_, BROTLI_PARAM_QUALITY, kLevel);
     BrotliEncoderSetParameter(state_, BROTLI_PARAM_LGWIN, kStreamWindowLog);
@@ -79,14 +79,14 @@ class BrotliStream final : public StreamEncoder {
   }
 
  private:
-  BrotliMemory memory_{std::size_t{3} << 19U};
+  BrotliAllocator memory_{std::size_t{3} << 19U};
   BrotliEncoderState* state_ = nullptr;
 };
 
 class ZstdStream final : public StreamEncoder {
  public:
   ~ZstdStream() override { ZSTD_freeCCtx(state_); }
-  bool begin() override {
+  bool begin_body() override {
     if (state_ != nullptr) return ZSTD_isError(ZSTD_CCtx_reset(state_, ZSTD_reset_session_only)) == 0;
     state_ = ZSTD_createCCtx();
     if (state_ == nullptr) return false;

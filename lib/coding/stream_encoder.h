@@ -19,7 +19,7 @@ class StreamEncoder {
   StreamEncoder& operator=(const StreamEncoder&) = delete;
 
   // Begins a body; nothing of an earlier one remains. Returns false if memory is short.
-  [[nodiscard]] virtual bool begin() = 0;
+  [[nodiscard]] virtual bool begin_body() = 0;
   // Appends output to `to`, and flushes: the output so far decodes to all input so far. Returns false if
   // memory is short; the body is broken then.
   [[nodiscard]] virtual bool write(std::string_view plain, bool is_last, std::string& to) = 0;

@@ -13,7 +13,7 @@ constexpr std::uint16_t kAuthoritative = 0x0400;
 constexpr std::uint16_t kTruncated = 0x0200;
 constexpr std::uint16_t kCopiedFlags = 0x7910;  // opcode, "recursion desired", "checking disabled"
 constexpr std::uint16_t kPointer = 0xC000;
-constexpr std::size_t kMostPointed = 0x3FFF;
+constexpr std::size_t kMaxPointed = 0x3FFF;
 constexpr std::size_t kOptBytes = 11;
 constexpr std::size_t kOptionHeadBytes = 4;
 
@@ -48,7 +48,7 @@ class Output {
 void write_edns(const Query& query, const Reply& reply, std::size_t options, Output& to) {
   to.bytes({"\0", 1});  // the name: the root
   to.u16(static_cast<std::size_t>(Type::kOpt));
-  to.u16(kMostUdpBytes);
+  to.u16(kMaxUdpBytes);
   to.u16((static_cast<std::size_t>(reply.rcode) >> 4U) << 8U);  // the upper half of the code; version 0
   to.u16(query.wants_signatures ? 0x8000 : 0);
   to.u16(options);
@@ -68,18 +68,19 @@ void write_edns(const Query& query, const Reply& reply, std::size_t options, Out
 }
 
 // `turn`: a number that is another one in each message.
-void write_turn(const Answer& answer, std::size_t turn, Output& to) {
+void write_rotated(const Answer& answer, std::size_t rotation, Output& to) {
   const std::string_view records = answer.records;
   const std::size_t size = records.size() / answer.answers;
-  const std::size_t first = turn % answer.taking_turns * size, end = answer.taking_turns * size;
+  const std::size_t first = rotation % answer.rotated_records * size, end = answer.rotated_records * size;
   to.bytes(records.substr(first, end - first));
   to.bytes(records.substr(0, first));
   to.bytes(records.substr(end));
 }
 
 // Writes the first `size` bytes of the records.
-void write_records(const Answer& answer, std::size_t size, std::size_t moved, std::size_t turn, Output& to) {
-  if (answer.taking_turns > 1) return write_turn(answer, turn, to);
+void write_records(const Answer& answer, std::size_t size, std::size_t moved, std::size_t rotation,
+                   Output& to) {
+  if (answer.rotated_records > 1) return write_rotated(answer, rotation, to);
   char* records = to.at();
   to.bytes({answer.records.data(), size});
   if (moved == 0) return;
@@ -94,7 +95,7 @@ AnswerBuilder::AnswerBuilder(const Name& question)
     : begin_(kHeaderBytes + question.wire().size() + 4), is_wildcard_(question.is_wildcard()) {
   std::size_t at = kHeaderBytes;
   for (Name name = question; !name.is_root(); name = name.parent()) {
-    places_.emplace(name.wire(), at);
+    name_offsets_.emplace(name.wire(), at);
     at += static_cast<std::size_t>(name.wire()[0]) + 1;
   }
 }
@@ -103,7 +104,7 @@ AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
   std::string& to = answer_.records;
   append_name(record.owner.wire());
   append_u16(to, static_cast<std::size_t>(record.type));
-  append_u16(to, kInternet);
+  append_u16(to, kClassInternet);
   append_u32(to, record.ttl_s);
   const std::size_t size_at = to.size();
   append_u16(to, 0);
@@ -124,9 +125,9 @@ AnswerBuilder& AnswerBuilder::add(const Record& record, std::uint16_t& count) {
   return *this;
 }
 
-AnswerBuilder& AnswerBuilder::optional_additional(const Record& record) {
+AnswerBuilder& AnswerBuilder::add_optional_additional(const Record& record) {
   const std::size_t before = answer_.records.size();
-  additional(record);
+  add_additional(record);
   answer_.optional_bytes += answer_.records.size() - before;
   return *this;
 }
@@ -134,14 +135,14 @@ AnswerBuilder& AnswerBuilder::optional_additional(const Record& record) {
 void AnswerBuilder::append_name(std::string_view wire) {
   std::string& to = answer_.records;
   while (wire[0] != 0) {
-    if (const auto known = places_.find(wire); known != places_.end()) {
+    if (const auto known = name_offsets_.find(wire); known != name_offsets_.end()) {
       if (!is_wildcard_ || known->second != kHeaderBytes)
         answer_.pointers.push_back(static_cast<std::uint16_t>(to.size()));
       return append_u16(to, kPointer | known->second);
     }
     // A longer question may move it by as much as a name can have.
     const std::size_t at = begin_ + to.size();
-    if (at + kMostNameBytes <= kMostPointed) places_.emplace(wire, at);
+    if (at + kMaxNameBytes <= kMaxPointed) name_offsets_.emplace(wire, at);
     const std::size_t label = static_cast<std::size_t>(wire[0]) + 1;
     to += wire.substr(0, label);
     wire.remove_prefix(label);
@@ -149,15 +150,15 @@ void AnswerBuilder::append_name(std::string_view wire) {
   to += '\0';
 }
 
-std::size_t write_reply(const Query& query, const Reply& reply, std::size_t room, char* to) {
+std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to) {
   const std::size_t options = option_bytes(query, reply);
   const std::size_t edns = query.has_edns ? kOptBytes + options : 0;
   const Answer* answer = reply.is_truncated ? nullptr : reply.answer;
   const std::size_t fixed = kHeaderBytes + query.question.size() + edns;
   std::size_t size = answer != nullptr ? answer->records.size() : 0;
-  const bool is_whole = answer == nullptr || fixed + size <= room;
+  const bool is_whole = answer == nullptr || fixed + size <= capacity;
   if (!is_whole) size -= answer->optional_bytes;
-  const bool fits = is_whole || fixed + size <= room;
+  const bool fits = is_whole || fixed + size <= capacity;
   if (!fits) answer = nullptr;
   unsigned flags = kResponse | (read_u16(query.message.data() + 2) & kCopiedFlags) |
                    (static_cast<unsigned>(reply.rcode) & 0xFU);
@@ -171,7 +172,8 @@ std::size_t write_reply(const Query& query, const Reply& reply, std::size_t room
   out.u16(answer != nullptr ? answer->authority : 0);
   out.u16((answer != nullptr && is_whole ? answer->additional : 0U) + (query.has_edns ? 1U : 0U));
   out.bytes(query.question);
-  if (answer != nullptr) write_records(*answer, size, reply.moved, read_u16(query.message.data()), out);
+  if (answer != nullptr)
+    write_records(*answer, size, reply.pointer_shift, read_u16(query.message.data()), out);
   if (query.has_edns) write_edns(query, reply, options, out);
   return static_cast<std::size_t>(out.at() - to);
 }

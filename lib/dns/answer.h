@@ -20,7 +20,7 @@ struct Answer {
   std::vector<std::uint16_t> pointers;
   // For an answer that has only addresses of one kind: this many at its beginning take turns in coming first,
   // as some clients never try another one.
-  std::uint16_t taking_turns = 0;
+  std::uint16_t rotated_records = 0;
   // The size of the additional section if a reply may omit it to avoid truncation (RFC 2181 section 9).
   std::size_t optional_bytes = 0;
 };
@@ -32,11 +32,11 @@ class AnswerBuilder {
   explicit AnswerBuilder(const Name& question);
 
   // First all answers, then all of the authority section, then the additional records.
-  AnswerBuilder& answer(const Record& record) { return add(record, answer_.answers); }
-  AnswerBuilder& authority(const Record& record) { return add(record, answer_.authority); }
-  AnswerBuilder& additional(const Record& record) { return add(record, answer_.additional); }
+  AnswerBuilder& add_answer(const Record& record) { return add(record, answer_.answers); }
+  AnswerBuilder& add_authority(const Record& record) { return add(record, answer_.authority); }
+  AnswerBuilder& add_additional(const Record& record) { return add(record, answer_.additional); }
   // An additional record that clients can do without. An answer has only these or only required ones.
-  AnswerBuilder& optional_additional(const Record& record);
+  AnswerBuilder& add_optional_additional(const Record& record);
   Answer finish() { return std::move(answer_); }
 
  private:
@@ -46,7 +46,7 @@ class AnswerBuilder {
   const std::size_t begin_;  // of the records in the message
   const bool is_wildcard_;
   Answer answer_;
-  std::map<std::string, std::size_t, std::less<>> places_;  // of names in the message
+  std::map<std::string, std::size_t, std::less<>> name_offsets_;  // of names in the message
 };
 
 // The content of a reply besides the question.
@@ -55,14 +55,14 @@ struct Reply {
   bool is_authoritative = false;
   bool is_truncated = false;         // the client is to ask again by TCP
   const Answer* answer = nullptr;    // nullptr: no records
-  std::size_t moved = 0;             // by how much the question is longer than the one of the AnswerBuilder
+  std::size_t pointer_shift = 0;     // by how much the question is longer than the one of the AnswerBuilder
   std::uint8_t scope = 0;            // the prefix of the networks that get the same answer (RFC 7871)
   std::string_view server_cookie{};  // empty: none
 };
 
 // Writes the message and returns its size. Records that do not fit into `room` (at least kLeastUdpBytes) are
 // left out, and the client is told to ask again by TCP.
-std::size_t write_reply(const Query& query, const Reply& reply, std::size_t room, char* to);
+std::size_t write_reply(const Query& query, const Reply& reply, std::size_t capacity, char* to);
 // Whether a message tells the client to ask again by TCP.
 inline bool is_truncated(const char* message) { return (message[2] & 2) != 0; }
 

@@ -13,7 +13,7 @@ struct ClientSubnet {
   IpBytes address;               // the bits behind `source_bits` are 0; size 0: the resolver tells nothing
   std::uint8_t source_bits = 0;  // 0 with an address: nothing either
 
-  bool tells() const { return source_bits > 0; }
+  bool has_prefix() const { return source_bits > 0; }
 };
 
 // Reads the option's data. Returns nothing if a server has to answer FORMERR: an unknown family, an address

@@ -16,7 +16,7 @@ struct IpBytes {
   std::array<unsigned char, 16> bytes{};
   std::uint8_t size = 0;  // 4 or 16; 0: none
 
-  static IpBytes of(const sockaddr* address) {
+  static IpBytes from_sockaddr(const sockaddr* address) {
     IpBytes ip;
     if (address->sa_family == AF_INET) {
       ip.size = 4;

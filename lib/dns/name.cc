@@ -3,11 +3,11 @@
 namespace meridian::dns {
 namespace {
 
-constexpr std::size_t kMostLabelBytes = 63;
+constexpr std::size_t kMaxLabelBytes = 63;
 
 bool is_in_label(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_'; }
 
-char small(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
+char to_lower_ascii(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
 
 Failure bad_name(std::string_view text, std::string_view why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -25,17 +25,18 @@ Result<Name> Name::parse(std::string_view text) {
   while (true) {
     const std::string_view label = rest.substr(0, rest.find('.'));
     if (label.empty()) return bad_name(text, "a label is empty");
-    if (label.size() > kMostLabelBytes) return bad_name(text, "a label is longer than 63 bytes");
+    if (label.size() > kMaxLabelBytes) return bad_name(text, "a label is longer than 63 bytes");
     name.wire_ += static_cast<char>(label.size());
     for (const char c : label) {
-      if (!is_in_label(small(c))) return bad_name(text, "allowed are letters, digits, \"-\" and \"_\"");
-      name.wire_ += small(c);
+      if (!is_in_label(to_lower_ascii(c)))
+        return bad_name(text, "allowed are letters, digits, \"-\" and \"_\"");
+      name.wire_ += to_lower_ascii(c);
     }
     if (label.size() == rest.size()) break;
     rest.remove_prefix(label.size() + 1);
   }
   name.wire_ += '\0';
-  if (name.wire_.size() > kMostNameBytes) return bad_name(text, "the name is longer than 253 bytes");
+  if (name.wire_.size() > kMaxNameBytes) return bad_name(text, "the name is longer than 253 bytes");
   return name;
 }
 
@@ -45,7 +46,7 @@ Result<Name> Name::parse(std::string_view text, const Name& origin) {
   if (!name || text.ends_with('.')) return name;
   name->wire_.pop_back();
   name->wire_ += origin.wire_;
-  if (name->wire_.size() > kMostNameBytes)
+  if (name->wire_.size() > kMaxNameBytes)
     return bad_name(text, "together with the zone's name it is longer than 253 bytes");
   return name;
 }
@@ -94,9 +95,9 @@ std::size_t end_of_name(std::string_view message, std::size_t at) {
     if (size == 0) return at + 1;
     if (size >= 0xC0) return at + 2 <= message.size() ? at + 2 : std::string_view::npos;
     // What begins with 01 or 10 was never given a meaning that lasted.
-    if (size > kMostLabelBytes) return std::string_view::npos;
+    if (size > kMaxLabelBytes) return std::string_view::npos;
     at += size + 1U;
-    if (at - begin >= kMostNameBytes) return std::string_view::npos;
+    if (at - begin >= kMaxNameBytes) return std::string_view::npos;
   }
   return std::string_view::npos;
 }
@@ -109,8 +110,8 @@ std::size_t copy_name(std::string_view message, std::size_t at, char* to) {
     to[size] = message[size];
     ++size;
     if (label == 0) return size;
-    if (label > kMostLabelBytes || size + label >= kMostNameBytes || size + label > message.size()) return 0;
-    for (const std::size_t end = size + label; size < end; ++size) to[size] = small(message[size]);
+    if (label > kMaxLabelBytes || size + label >= kMaxNameBytes || size + label > message.size()) return 0;
+    for (const std::size_t end = size + label; size < end; ++size) to[size] = to_lower_ascii(message[size]);
   }
   return 0;
 }

@@ -8,7 +8,7 @@
 
 namespace meridian::dns {
 
-inline constexpr std::size_t kMostNameBytes = 255;  // in a message
+inline constexpr std::size_t kMaxNameBytes = 255;  // in a message
 
 // A domain name as messages have it, in small letters and without compression.
 class Name {

@@ -71,7 +71,7 @@ Rcode read_records(std::size_t at, Query& to) {
 
 }  // namespace
 
-std::optional<Rcode> read_query(std::string_view message, Query& to) {
+std::optional<Rcode> parse_query(std::string_view message, Query& to) {
   if (message.size() < kHeaderBytes) return std::nullopt;
   const unsigned flags = read_u16(message.data() + 2);
   if ((flags & kIsResponse) != 0) return std::nullopt;

@@ -12,8 +12,8 @@
 namespace meridian::dns {
 namespace {
 
-constexpr std::size_t kMostStringBytes = 255;
-constexpr std::size_t kMostTextBytes = 4096;
+constexpr std::size_t kMaxStringBytes = 255;
+constexpr std::size_t kMaxTextBytes = 4096;
 // For servers that copy the zone, of which there are none: once a day, once an hour, a fortnight.
 constexpr std::uint32_t kRefresh_s = 86'400;
 constexpr std::uint32_t kRetry_s = 3600;
@@ -48,7 +48,7 @@ Result<std::string> address_data(Type type, std::string_view text) {
     const auto& v6 = reinterpret_cast<const sockaddr_in6*>(address->raw())->sin6_addr;
     return std::string(reinterpret_cast<const char*>(v6.s6_addr), 16);
   }
-  return std::string(IpBytes::of(address->raw()).view());
+  return std::string(IpBytes::from_sockaddr(address->raw()).view());
 }
 
 Result<std::string> name_data(std::string_view text, const Name& origin) {
@@ -81,10 +81,10 @@ Result<std::string> host_data(Type type, std::string_view text, const Name& orig
 }
 
 Result<std::string> text_data(std::string_view text) {
-  if (text.size() > kMostTextBytes) return bad_data("the text is longer than 4,096 bytes");
+  if (text.size() > kMaxTextBytes) return bad_data("the text is longer than 4,096 bytes");
   std::string data;
   do {
-    const std::string_view piece = text.substr(0, kMostStringBytes);
+    const std::string_view piece = text.substr(0, kMaxStringBytes);
     data += static_cast<char>(piece.size());
     data += piece;
     text.remove_prefix(piece.size());
@@ -95,12 +95,12 @@ Result<std::string> text_data(std::string_view text) {
 Result<std::string> caa_data(std::string_view text) {
   const std::optional<unsigned> flags = number_below(next_word(text), 256);
   const std::string_view tag = next_word(text);
-  const bool is_tag = !tag.empty() && tag.size() <= kMostStringBytes &&
+  const bool is_tag = !tag.empty() && tag.size() <= kMaxStringBytes &&
                       std::all_of(tag.begin(), tag.end(),
                                   [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); });
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   if (text.size() >= 2 && text.front() == '"' && text.back() == '"') text = text.substr(1, text.size() - 2);
-  if (!flags || !is_tag || text.size() > kMostTextBytes || text.find('"') != std::string_view::npos)
+  if (!flags || !is_tag || text.size() > kMaxTextBytes || text.find('"') != std::string_view::npos)
     return bad_data("flags, a tag and a value are needed, such as 0 issue \"ca.example.test\"");
   std::string data;
   data += static_cast<char>(*flags);
@@ -124,7 +124,7 @@ std::optional<std::string> service_value(std::string_view key, std::string_view 
   if (key == "ech") return value.empty() ? std::nullopt : from_base64(value);
   while (true) {
     const std::string_view protocol = value.substr(0, value.find(','));
-    if (protocol.empty() || protocol.size() > kMostStringBytes) return std::nullopt;
+    if (protocol.empty() || protocol.size() > kMaxStringBytes) return std::nullopt;
     data += static_cast<char>(protocol.size());
     data += protocol;
     if (protocol.size() == value.size()) return data;
@@ -200,15 +200,15 @@ std::string_view target_text(Type type, std::string_view text) {
   return next_word(text);
 }
 
-std::string_view target_of(const Record& record) {
+std::string_view record_target(const Record& record) {
   const std::optional<std::size_t> numbers = numbers_before_target(record.type);
   if (!numbers) return {};
   const std::string_view rest = std::string_view(record.data).substr(2 * *numbers);
   return rest.substr(0, end_of_name(rest, 0));
 }
 
-std::string soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
-                     std::uint32_t negative_ttl_s) {
+std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
+                           std::uint32_t negative_ttl_s) {
   std::string data(first_server.wire());
   data += contact.wire();
   for (const std::uint32_t number : {serial, kRefresh_s, kRetry_s, kExpire_s, negative_ttl_s})

@@ -37,10 +37,10 @@ struct Record {
 // other types.
 std::string_view target_text(Type type, std::string_view text);
 // The same in wire format, from the data of a record.
-std::string_view target_of(const Record& record);
+std::string_view record_target(const Record& record);
 
 // `serial` identifies a version of the zone. Clients keep a negative answer for `negative_ttl_s`.
-std::string soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
-                     std::uint32_t negative_ttl_s);
+std::string build_soa_data(const Name& first_server, const Name& contact, std::uint32_t serial,
+                           std::uint32_t negative_ttl_s);
 
 }  // namespace meridian::dns

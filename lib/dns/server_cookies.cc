@@ -49,8 +49,8 @@ Result<ServerCookies> ServerCookies::parse(std::string_view text) {
   return ServerCookies(std::move(secrets));
 }
 
-void ServerCookies::make(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s,
-                         char* to) const {
+void ServerCookies::write_cookie(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s,
+                                 char* to) const {
   to[0] = 1;
   to[1] = to[2] = to[3] = 0;
   write_u32(to + 4, now_s);

@@ -23,7 +23,8 @@ class ServerCookies {
   [[nodiscard]] static Result<ServerCookies> parse(std::string_view text);
 
   // Writes kServerCookieBytes.
-  void make(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s, char* to) const;
+  void write_cookie(std::string_view client_cookie, const IpBytes& client, std::uint32_t now_s,
+                    char* to) const;
   // `option`: the client's cookie with the one that it got. False also for a cookie older than an hour.
   bool is_valid(std::string_view option, const IpBytes& client, std::uint32_t now_s) const;
 

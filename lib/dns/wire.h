@@ -9,10 +9,10 @@
 namespace meridian::dns {
 
 inline constexpr std::size_t kHeaderBytes = 12;
-inline constexpr std::size_t kMostMessageBytes = 65535;
+inline constexpr std::size_t kMaxMessageBytes = 65535;
 // By UDP nothing longer is sent, because longer packets are often cut into fragments and lost.
-inline constexpr std::size_t kMostUdpBytes = 1232;
-inline constexpr std::size_t kLeastUdpBytes = 512;  // every client takes as much
+inline constexpr std::size_t kMaxUdpBytes = 1232;
+inline constexpr std::size_t kMinUdpBytes = 512;  // every client takes as much
 
 enum class Type : std::uint16_t {
   kA = 1,
@@ -33,7 +33,7 @@ enum class Type : std::uint16_t {
   kCaa = 257,
 };
 
-inline constexpr std::uint16_t kInternet = 1;  // the class
+inline constexpr std::uint16_t kClassInternet = 1;  // the class
 
 enum class Rcode : std::uint8_t {
   kNoError = 0,

@@ -55,7 +55,7 @@ std::string_view tar_field(std::string_view header, std::size_t begin, std::size
 
 bool is_gzip(std::string_view bytes) { return bytes.starts_with("\x1f\x8b\x08"); }
 
-Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name, std::uint64_t most_bytes) {
+Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name, std::uint64_t max_bytes) {
   constexpr int kGzipWindowBits = 15 + 16;
   Result<MemoryFile> plain = MemoryFile::create();
   if (!plain) return plain;
@@ -63,7 +63,7 @@ Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name, std::
   if (::inflateInit2(&stream, kGzipWindowBits) != Z_OK)
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot decompress " + name + ": out of memory");
   const std::uint64_t plausible = std::max<std::uint64_t>(kAlwaysAllowedBytes, kMaxExpansion * bytes.size());
-  const Result<void> inflated = inflate_all(stream, bytes, name, std::min(most_bytes, plausible), *plain);
+  const Result<void> inflated = inflate_all(stream, bytes, name, std::min(max_bytes, plausible), *plain);
   ::inflateEnd(&stream);
   if (!inflated) return Failure(inflated.error());
   return plain;

@@ -15,7 +15,7 @@ bool is_gzip(std::string_view bytes);
 // Decompresses all members of a gzip file (RFC 1952). Fails if the result exceeds `most_bytes`, or is far
 // larger than real data of this compressed size would be.
 [[nodiscard]] Result<MemoryFile> gunzip(std::string_view bytes, const std::string& name,
-                                        std::uint64_t most_bytes);
+                                        std::uint64_t max_bytes);
 
 struct TarEntry {
   std::string_view name;  // without folders

@@ -33,7 +33,7 @@ std::vector<Area> make_areas() {
 // They lie together, as the table is in the order of names.
 std::span<const Area> areas_of(Country country) {
   const std::span<const Area> all = areas();
-  if (country.unknown()) return all;
+  if (country.is_unknown()) return all;
   const auto end = all.end() - 1;  // the last one has no country
   const auto first = std::lower_bound(all.begin(), end, country,
                                       [](const Area& each, Country c) { return each.country < c; });
@@ -45,7 +45,7 @@ double radians(float degrees) { return static_cast<double>(degrees) * std::numbe
 
 }  // namespace
 
-double kilometres(const Coordinates& a, const Coordinates& b) {
+double distance_km(const Coordinates& a, const Coordinates& b) {
   constexpr double kEarthRadius = 6371;
   const double north = std::sin((radians(b.latitude) - radians(a.latitude)) / 2);
   const double east = std::sin((radians(b.longitude) - radians(a.longitude)) / 2);
@@ -59,7 +59,7 @@ std::span<const Area> areas() {
   return made;
 }
 
-std::optional<AreaId> area_named(std::string_view name) {
+std::optional<AreaId> find_area(std::string_view name) {
   const std::span<const Area> all = areas();
   const auto found = std::lower_bound(all.begin(), all.end(), name,
                                       [](const Area& each, std::string_view n) { return each.name < n; });
@@ -67,12 +67,13 @@ std::optional<AreaId> area_named(std::string_view name) {
   return static_cast<AreaId>(found - all.begin());
 }
 
-AreaId area_of(Country country, const std::optional<Coordinates>& at) {
+AreaId nearest_area(Country country, const std::optional<Coordinates>& at) {
   const std::span<const Area> all = areas();
-  if (country.unknown() && !at) return static_cast<AreaId>(all.size() - 1);
+  if (country.is_unknown() && !at) return static_cast<AreaId>(all.size() - 1);
   const std::span<const Area> own = areas_of(country);
   const auto chosen = std::min_element(own.begin(), own.end(), [&at](const Area& a, const Area& b) {
-    return at ? kilometres(*at, a.centre) < kilometres(*at, b.centre) : a.people > b.people;
+    return at ? distance_km(*at, a.centre) < distance_km(*at, b.centre)
+              : a.users_thousands > b.users_thousands;
   });
   return static_cast<AreaId>(&*chosen - all.data());
 }

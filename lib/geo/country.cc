@@ -27,7 +27,7 @@ constexpr std::string_view kContinentNames[] = {"AF", "AN", "AS", "EU", "NA", "O
 
 }  // namespace
 
-std::string_view continent_named(std::string_view code) {
+std::string_view parse_continent(std::string_view code) {
   const auto found = std::find(std::begin(kContinentNames), std::end(kContinentNames), code);
   return found == std::end(kContinentNames) ? std::string_view() : *found;
 }
@@ -41,7 +41,7 @@ Country Country::parse(std::string_view code) {
 }
 
 std::string Country::text() const {
-  if (unknown()) return {};
+  if (is_unknown()) return {};
   return {static_cast<char>(letters_ >> 8U), static_cast<char>(letters_ & 0xFFU)};
 }
 

@@ -8,7 +8,7 @@
 namespace meridian::geo {
 
 // "AF", "AN", "AS", "EU", "NA", "OC" or "SA", as a text that stays; "" for anything else.
-std::string_view continent_named(std::string_view code);
+std::string_view parse_continent(std::string_view code);
 
 // A country of ISO 3166-1, or none. Small enough to copy and compare as a number.
 class Country {
@@ -18,7 +18,7 @@ class Country {
   // Kosovo is "XK", as in all databases.
   static Country parse(std::string_view code);
 
-  bool unknown() const { return letters_ == 0; }
+  bool is_unknown() const { return letters_ == 0; }
   std::string text() const;            // "DE"; "" for an unknown one
   std::string_view continent() const;  // "" for an unknown one
   auto operator<=>(const Country&) const = default;

@@ -4,29 +4,29 @@
 
 namespace meridian::geo {
 
-Coverage::Coverage(const Layer& layer) {
+DataCoverage::DataCoverage(const LocationTable& layer) {
   std::vector<std::size_t> ranges(layer.places.size());
   for (const std::uint32_t value : layer.v4.values()) {
     ++ranges[value];
-    if (!layer.places[value].country.unknown()) ++ipv4_ranges_;
+    if (!layer.places[value].country.is_unknown()) ++ipv4_ranges_;
   }
   for (const std::uint32_t value : layer.v6.values()) {
     ++ranges[value];
-    if (!layer.places[value].country.unknown()) ++ipv6_ranges_;
+    if (!layer.places[value].country.is_unknown()) ++ipv6_ranges_;
   }
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     const Place& place = layer.places[i];
     if (ranges[i] == 0) continue;
     has_continents_ = has_continents_ || !place.continent.empty();
     has_asns_ = has_asns_ || place.asn != 0;
-    if (place.country.unknown()) continue;
+    if (place.country.is_unknown()) continue;
     Counts& counts = countries_[place.country];
     counts.ranges += ranges[i];
     if (place.at) counts.with_coordinates += ranges[i];
   }
 }
 
-void Coverage::add(const Coverage& other) {
+void DataCoverage::add(const DataCoverage& other) {
   has_continents_ = has_continents_ || other.has_continents_;
   ipv4_ranges_ += other.ipv4_ranges_;
   ipv6_ranges_ += other.ipv6_ranges_;
@@ -37,14 +37,14 @@ void Coverage::add(const Coverage& other) {
   }
 }
 
-std::string_view Coverage::missing_family() const {
+std::string_view DataCoverage::missing_family() const {
   // A short list of own networks need not have both.
   constexpr std::size_t kLarge = 1000;
   if (ipv4_ranges_ == 0 && ipv6_ranges_ >= kLarge) return "IPv4";
   return ipv6_ranges_ == 0 && ipv4_ranges_ >= kLarge ? "IPv6" : "";
 }
 
-bool Coverage::locates_within(Country country) const {
+bool DataCoverage::has_coordinates_for(Country country) const {
   const auto found = countries_.find(country);
   return found != countries_.end() && 4 * found->second.with_coordinates >= found->second.ranges;
 }

@@ -10,11 +10,11 @@
 namespace meridian::geo {
 
 // The fields that one or several sources have data for.
-class Coverage {
+class DataCoverage {
  public:
-  Coverage() = default;
-  explicit Coverage(const Layer& layer);
-  void add(const Coverage& other);
+  DataCoverage() = default;
+  explicit DataCoverage(const LocationTable& layer);
+  void add(const DataCoverage& other);
 
   bool has_countries() const { return !countries_.empty(); }
   bool has_continents() const { return has_continents_; }
@@ -23,7 +23,7 @@ class Coverage {
   std::string_view missing_family() const;
   // Returns true if a quarter or more of the country's address ranges have coordinates. A short geofeed next
   // to a country database does not reach that.
-  bool locates_within(Country country) const;
+  bool has_coordinates_for(Country country) const;
 
  private:
   struct Counts {

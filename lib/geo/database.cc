@@ -45,10 +45,10 @@ Result<MemoryFile> database_in(std::string_view archive, const std::string& name
 }
 
 // Replaces the file by its content if it is compressed or an archive.
-Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t most_bytes) {
+Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t max_bytes) {
   Result<std::string_view> bytes = file.map();
   if (bytes && is_gzip(*bytes)) {
-    Result<MemoryFile> plain = gunzip(*bytes, name, most_bytes);
+    Result<MemoryFile> plain = gunzip(*bytes, name, max_bytes);
     if (!plain) return Failure(plain.error());
     file = *std::move(plain);
     bytes = file.map();
@@ -61,23 +61,23 @@ Result<void> unpack(MemoryFile& file, const std::string& name, std::uint64_t mos
   return {};
 }
 
-Result<Database> read_any_format(MemoryFile& file, const std::string& name, std::uint64_t most_bytes) {
-  if (auto unpacked = unpack(file, name, most_bytes); !unpacked) return Failure(unpacked.error());
+Result<Database> read_any_format(MemoryFile& file, const std::string& name, std::uint64_t max_bytes) {
+  if (auto unpacked = unpack(file, name, max_bytes); !unpacked) return Failure(unpacked.error());
   const Result<std::string_view> bytes = file.map();
   if (!bytes) return Failure(bytes.error());
   Result<Database> database = is_text(*bytes) ? read_geofeed(*bytes, name) : read_mmdb(file, name);
   if (!database) return database;
   database->networks = database->layer->v4.size() + database->layer->v6.size();
-  database->coverage = Coverage(*database->layer);
+  database->coverage = DataCoverage(*database->layer);
   return database;
 }
 
 }  // namespace
 
-Result<Database> read_database(const std::string& path, std::uint64_t most_bytes) {
-  Result<MemoryFile> copy = MemoryFile::copy_of(path, most_bytes);
+Result<Database> read_database(const std::string& path, std::uint64_t max_bytes) {
+  Result<MemoryFile> copy = MemoryFile::copy_of(path, max_bytes);
   if (!copy) return Failure(copy.error());
-  return read_any_format(*copy, path, most_bytes);
+  return read_any_format(*copy, path, max_bytes);
 }
 
 Result<Database> parse_database(std::string_view bytes, const std::string& name) {

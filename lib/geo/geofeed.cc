@@ -11,7 +11,7 @@
 namespace meridian::geo {
 namespace {
 
-constexpr std::size_t kMostNamedLines = 3;
+constexpr std::size_t kMaxNamedLines = 3;
 
 std::string_view without_padding(std::string_view text) {
   constexpr std::string_view kPadding = " \t\r\"";
@@ -43,7 +43,7 @@ std::string excerpt_of(std::string_view field) {
   return "'" + text + "'";
 }
 
-Result<PlacedNetwork> parse_feed_line(std::string_view line) {
+Result<NetworkLocation> parse_feed_line(std::string_view line) {
   const auto invalid = [](std::string_view field, const char* expected) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, excerpt_of(field) + " is not " + expected);
   };
@@ -54,12 +54,12 @@ Result<PlacedNetwork> parse_feed_line(std::string_view line) {
   Place place;
   place.country = Country::parse(country);
   // An empty code and ZZ declare that the prefix has no location.
-  if (place.country.unknown() && !country.empty() && country != "ZZ")
+  if (place.country.is_unknown() && !country.empty() && country != "ZZ")
     return invalid(country, "a country code");
   place.continent = place.country.continent();
   if (const std::optional<AreaId> area = area_of_subdivision(place.country, in_capitals(next_field(line))))
     place.at = areas()[*area].centre;
-  return PlacedNetwork{Cidr::around(network->first(), network->bits()), place};
+  return NetworkLocation{Cidr::containing(network->base_address(), network->prefix_length()), place};
 }
 
 // Counts the skipped lines, and describes the first ones.
@@ -68,7 +68,7 @@ struct SkippedLines {
   std::string text;
 
   void add(std::size_t line, const std::string& why) {
-    if (++count <= kMostNamedLines)
+    if (++count <= kMaxNamedLines)
       text += (count == 1 ? "line " : "; line ") + std::to_string(line) + ": " + why;
   }
 };
@@ -78,23 +78,24 @@ struct FeedEntry {
   unsigned bits;
   bool is_v4;
   std::size_t line;
-  PlacedNetwork placed;
+  NetworkLocation placed;
 
   auto prefix() const { return std::tie(is_v4, first, bits); }
 };
 
-FeedEntry feed_entry(const PlacedNetwork& placed, std::size_t line) {
-  const SocketAddress first = placed.network.first();
+FeedEntry feed_entry(const NetworkLocation& placed, std::size_t line) {
+  const SocketAddress first = placed.network.base_address();
   const bool is_v4 = first.family() == AF_INET;
-  return {is_v4 ? V6{number_of_v4(first)} : number_of_v6(first), placed.network.bits(), is_v4, line, placed};
+  return {is_v4 ? V6{ipv4_to_number(first)} : ipv6_to_number(first), placed.network.prefix_length(), is_v4,
+          line, placed};
 }
 
 // Keeps the first entry of each prefix.
-std::vector<PlacedNetwork> without_repeats(std::vector<FeedEntry> entries, SkippedLines& skipped) {
+std::vector<NetworkLocation> without_repeats(std::vector<FeedEntry> entries, SkippedLines& skipped) {
   std::sort(entries.begin(), entries.end(), [](const FeedEntry& a, const FeedEntry& b) {
     return std::tie(a.is_v4, a.first, a.bits, a.line) < std::tie(b.is_v4, b.first, b.bits, b.line);
   });
-  std::vector<PlacedNetwork> networks;
+  std::vector<NetworkLocation> networks;
   networks.reserve(entries.size());
   const FeedEntry* kept = nullptr;
   for (const FeedEntry& entry : entries) {
@@ -120,9 +121,9 @@ Result<Database> read_geofeed(std::string_view text, const std::string& name) {
     std::string_view line = split_off(text, '\n');
     line = line.substr(0, line.find('#'));
     if (without_padding(line).empty()) continue;
-    if (const Result<PlacedNetwork> placed = parse_feed_line(line)) {
+    if (const Result<NetworkLocation> placed = parse_feed_line(line)) {
       entries.push_back(feed_entry(*placed, number));
-      has_country = has_country || !placed->place.country.unknown();
+      has_country = has_country || !placed->place.country.is_unknown();
     } else {
       skipped.add(number, placed.error().context);
     }
@@ -133,7 +134,7 @@ Result<Database> read_geofeed(std::string_view text, const std::string& name) {
                     (skipped.count == 0 ? "no line has a country" : skipped.text));
   }
   Database database;
-  database.layer = layer_by_hand(without_repeats(std::move(entries), skipped));
+  database.layer = table_from_networks(without_repeats(std::move(entries), skipped));
   database.type = "geofeed";
   if (skipped.count > 0) {
     database.warning = name + ": skipped " + std::to_string(skipped.count) +

@@ -6,94 +6,99 @@
 namespace meridian::geo {
 namespace {
 
-constexpr std::int64_t kLookEveryMs = 1000;
+constexpr std::int64_t kFilePollIntervalMs = 1000;
 
 }  // namespace
 
-Keeper::Keeper(EventLoop& loop, Take take, Say say)
-    : loop_(loop), take_(std::move(take)), say_(std::move(say)), look_again_(loop, [this] { look(); }) {}
+DatabaseReloader::DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say)
+    : loop_(loop),
+      on_locator_(std::move(on_locator)),
+      say_(std::move(say)),
+      poll_timer_(loop, [this] { poll_files(); }) {}
 
-void Keeper::begin(const Sources& sources) {
-  set(sources);
-  for (File& file : files_) {
-    file.seen = file.tried = FileStamp::of(file.path);
-    take_read(file, read_database(file.path, most_bytes_));
+void DatabaseReloader::load_initial(const Sources& sources) {
+  store_sources(sources);
+  for (WatchedFile& file : files_) {
+    file.seen = file.tried = FileStamp::from_path(file.path);
+    apply_load_result(file, read_database(file.path, max_bytes_));
   }
-  publish();
+  publish_locator();
 }
 
-void Keeper::use(const Sources& sources) {
-  set(sources);
-  publish();
+void DatabaseReloader::update_sources(const Sources& sources) {
+  store_sources(sources);
+  publish_locator();
   check_files();
 }
 
-void Keeper::check_files() {
-  for (File& file : files_) {
-    const FileStamp now = FileStamp::of(file.path);
-    if (file.trouble.empty() && file.database.layer && now == file.tried) continue;
+void DatabaseReloader::check_files() {
+  for (WatchedFile& file : files_) {
+    const FileStamp now = FileStamp::from_path(file.path);
+    if (file.load_error.empty() && file.database.layer && now == file.tried) continue;
     file.seen = file.tried = now;
-    read(file);
+    start_reload(file);
   }
 }
 
-void Keeper::set(const Sources& sources) {
-  by_hand_ = sources.by_hand.empty() ? nullptr : layer_by_hand(sources.by_hand);
-  most_bytes_ = sources.most_bytes;
-  std::vector<File> before = std::exchange(files_, {});
+void DatabaseReloader::store_sources(const Sources& sources) {
+  configured_layer_ =
+      sources.configured_networks.empty() ? nullptr : table_from_networks(sources.configured_networks);
+  max_bytes_ = sources.max_bytes;
+  std::vector<WatchedFile> before = std::exchange(files_, {});
   for (const std::string& path : sources.files) {
-    const auto known =
-        std::find_if(before.begin(), before.end(), [&](const File& each) { return each.path == path; });
+    const auto known = std::find_if(before.begin(), before.end(),
+                                    [&](const WatchedFile& each) { return each.path == path; });
     if (known != before.end())
       files_.push_back(std::move(*known));
     else
       files_.emplace_back().path = path;
   }
-  if (!files_.empty()) look_again_.arm(kLookEveryMs);
+  if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
 }
 
 // A file that was changed since the last look may still be being written.
-void Keeper::look() {
-  for (File& file : files_) {
+void DatabaseReloader::poll_files() {
+  for (WatchedFile& file : files_) {
     warn_if_old(file);
-    const FileStamp now = FileStamp::of(file.path);
+    const FileStamp now = FileStamp::from_path(file.path);
     if (now == file.tried || std::exchange(file.seen, now) != now) continue;
     file.tried = now;
-    read(file);
+    start_reload(file);
   }
-  if (!files_.empty()) look_again_.arm(kLookEveryMs);
+  if (!files_.empty()) poll_timer_.arm(kFilePollIntervalMs);
 }
 
-void Keeper::read(const File& file) {
+void DatabaseReloader::start_reload(const WatchedFile& file) {
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
-  thread_->ask([path = file.path, most = most_bytes_] { return read_database(path, most); },
-               [this, path = file.path](Result<Database> read) {
-                 const auto wanted = std::find_if(files_.begin(), files_.end(),
-                                                  [&](const File& each) { return each.path == path; });
-                 if (wanted == files_.end()) return;
-                 take_read(*wanted, std::move(read));
-                 if (wanted->trouble.empty()) publish();
-               });
+  thread_->submit_job([path = file.path, most = max_bytes_] { return read_database(path, most); },
+                      [this, path = file.path](Result<Database> read) {
+                        const auto wanted =
+                            std::find_if(files_.begin(), files_.end(),
+                                         [&](const WatchedFile& each) { return each.path == path; });
+                        if (wanted == files_.end()) return;
+                        apply_load_result(*wanted, std::move(read));
+                        if (wanted->load_error.empty()) publish_locator();
+                      });
 }
 
-void Keeper::take_read(File& file, Result<Database> read) {
+void DatabaseReloader::apply_load_result(WatchedFile& file, Result<Database> read) {
   if (read) {
     file.database = *std::move(read);
-    file.trouble.clear();
+    file.load_error.clear();
     file.is_age_logged = false;
     if (!file.database.warning.empty()) say_(file.database.warning);
     warn_if_old(file);
     return;
   }
-  ++file.refused;
-  file.trouble = read.error().context;
+  ++file.failed_loads;
+  file.load_error = read.error().context;
   // It changes again before it is complete.
   if (read.error().retryable) file.tried = {};
-  say_(file.trouble +
+  say_(file.load_error +
        (file.database.layer ? "; the previous data stay in use" : "; the places in this file stay unknown"));
 }
 
-void Keeper::warn_if_old(File& file) {
+void DatabaseReloader::warn_if_old(WatchedFile& file) {
   if (file.is_age_logged) return;
   const std::optional<std::string> warning = age_warning(file.database, file.path, loop_.wall_ms());
   if (!warning) return;
@@ -101,22 +106,22 @@ void Keeper::warn_if_old(File& file) {
   say_(*warning);
 }
 
-std::optional<Coverage> Keeper::coverage() const {
-  Coverage all;
-  for (const File& file : files_) {
-    if (!file.database.layer && file.trouble.empty()) return std::nullopt;
+std::optional<DataCoverage> DatabaseReloader::coverage() const {
+  DataCoverage all;
+  for (const WatchedFile& file : files_) {
+    if (!file.database.layer && file.load_error.empty()) return std::nullopt;
     all.add(file.database.coverage);
   }
   return all;
 }
 
-void Keeper::publish() {
-  std::vector<std::shared_ptr<const Layer>> layers;
-  if (by_hand_) layers.push_back(by_hand_);
-  for (const File& file : files_) {
+void DatabaseReloader::publish_locator() {
+  std::vector<std::shared_ptr<const LocationTable>> layers;
+  if (configured_layer_) layers.push_back(configured_layer_);
+  for (const WatchedFile& file : files_) {
     if (file.database.layer) layers.push_back(file.database.layer);
   }
-  take_(std::make_shared<const Locator>(std::move(layers)));
+  on_locator_(std::make_shared<const Locator>(std::move(layers)));
 }
 
 }  // namespace meridian::geo

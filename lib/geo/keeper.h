@@ -19,57 +19,57 @@ namespace meridian::geo {
 
 // Keeps a Locator for a program that is running: reads the database files, and reads each again when it has
 // changed. A file that cannot be used changes nothing: the previous data stay in use. On one loop.
-class Keeper {
+class DatabaseReloader {
  public:
   struct Sources {
-    std::vector<PlacedNetwork> by_hand;  // before all files
-    std::vector<std::string> files;      // each fills the gaps of the earlier ones
-    std::uint64_t most_bytes = 0;        // of one file
+    std::vector<NetworkLocation> configured_networks;  // before all files
+    std::vector<std::string> files;                    // each fills the gaps of the earlier ones
+    std::uint64_t max_bytes = 0;                       // of one file
   };
-  struct File {
+  struct WatchedFile {
     std::string path;
-    Database database;          // without a layer: nothing has been read yet
-    std::string trouble;        // why the file, as it is now, is not in use; "": it is
-    std::uint64_t refused = 0;  // how often it could not be used
-    FileStamp seen = {};        // at the last look
-    FileStamp tried = {};       // when it was last read
+    Database database;               // without a layer: nothing has been read yet
+    std::string load_error;          // why the file, as it is now, is not in use; "": it is
+    std::uint64_t failed_loads = 0;  // how often it could not be used
+    FileStamp seen = {};             // at the last look
+    FileStamp tried = {};            // when it was last read
     bool is_age_logged = false;
   };
   // Gets each new Locator.
-  using Take = std::function<void(std::shared_ptr<const Locator>)>;
+  using LocatorCallback = std::function<void(std::shared_ptr<const Locator>)>;
   // Prints a message for operators.
   using Say = std::function<void(const std::string&)>;
 
-  Keeper(EventLoop& loop, Take take, Say say);
-  Keeper(const Keeper&) = delete;
-  Keeper& operator=(const Keeper&) = delete;
+  DatabaseReloader(EventLoop& loop, LocatorCallback on_locator, Say say);
+  DatabaseReloader(const DatabaseReloader&) = delete;
+  DatabaseReloader& operator=(const DatabaseReloader&) = delete;
 
   // At the start: returns when all files have been read.
-  void begin(const Sources& sources);
+  void load_initial(const Sources& sources);
   // Changes the sources later. Configured networks apply at once, and changed files as soon as they have been
   // read.
-  void use(const Sources& sources);
+  void update_sources(const Sources& sources);
   // Reads the files that have changed or could not be used, without waiting for the next periodic check.
   void check_files();
-  const std::vector<File>& files() const { return files_; }
+  const std::vector<WatchedFile>& files() const { return files_; }
   // Returns the fields of the files in use, or nullopt while a file awaits its first reading.
-  std::optional<Coverage> coverage() const;
+  std::optional<DataCoverage> coverage() const;
 
  private:
-  void set(const Sources& sources);
-  void look();
-  void read(const File& file);
-  void take_read(File& file, Result<Database> read);
-  void warn_if_old(File& file);
-  void publish();
+  void store_sources(const Sources& sources);
+  void poll_files();
+  void start_reload(const WatchedFile& file);
+  void apply_load_result(WatchedFile& file, Result<Database> read);
+  void warn_if_old(WatchedFile& file);
+  void publish_locator();
 
   EventLoop& loop_;
-  const Take take_;
+  const LocatorCallback on_locator_;
   const Say say_;
-  std::shared_ptr<const Layer> by_hand_;
-  std::vector<File> files_;
-  std::uint64_t most_bytes_ = 0;
-  Timer look_again_;
+  std::shared_ptr<const LocationTable> configured_layer_;
+  std::vector<WatchedFile> files_;
+  std::uint64_t max_bytes_ = 0;
+  Timer poll_timer_;
   std::unique_ptr<BlockingThread> thread_;  // from the first file that has changed on
 };
 

@@ -7,16 +7,16 @@ namespace meridian::geo {
 
 // A place, and the addresses around the one in question that have it.
 template <class Number>
-struct Locator::Found {
+struct Locator::RangeMatch {
   Place place;
   Number first = 0;
-  Number last = Ranges<Number>::kLast;
+  Number last = AddressRangeMap<Number>::kLast;
 };
 
 namespace {
 
-const Ranges<V4>& ranges_of(const Layer& layer, V4) { return layer.v4; }
-const Ranges<V6>& ranges_of(const Layer& layer, V6) { return layer.v6; }
+const AddressRangeMap<V4>& ranges_of(const LocationTable& layer, V4) { return layer.v4; }
+const AddressRangeMap<V6>& ranges_of(const LocationTable& layer, V6) { return layer.v6; }
 
 template <class Known>
 bool contradict(const Known& a, const Known& b) {
@@ -27,7 +27,7 @@ void complete(Place& place, const Place& more) {
   if (place.asn == 0) place.asn = more.asn;
   if (place.region.empty()) place.region = more.region;
   if (contradict(place.country, more.country) || contradict(place.continent, more.continent)) return;
-  if (place.country.unknown()) place.country = more.country;
+  if (place.country.is_unknown()) place.country = more.country;
   if (place.continent.empty()) place.continent = more.continent;
   if (!place.at) place.at = more.at;
 }
@@ -43,23 +43,23 @@ template <class Number>
 unsigned widest(Number address, Number first, Number last) {
   int bits = 0;
   if (first != 0) bits = leading_zeros(static_cast<Number>(address ^ (first - 1))) + 1;
-  if (last != Ranges<Number>::kLast)
+  if (last != AddressRangeMap<Number>::kLast)
     bits = std::max(bits, leading_zeros(static_cast<Number>(address ^ (last + 1))) + 1);
   return static_cast<unsigned>(bits);
 }
 
 template <class Number>
 Cidr network_of(Number address, unsigned bits) {
-  return Cidr::around(address_of(address), bits);
+  return Cidr::containing(number_to_address(address), bits);
 }
 
 }  // namespace
 
 template <class Number>
-Locator::Found<Number> Locator::look_up(Number address) const {
-  Found<Number> found;
-  for (const std::shared_ptr<const Layer>& layer : layers_) {
-    const typename Ranges<Number>::Range range = ranges_of(*layer, address).find(address);
+Locator::RangeMatch<Number> Locator::look_up(Number address) const {
+  RangeMatch<Number> found;
+  for (const std::shared_ptr<const LocationTable>& layer : layers_) {
+    const typename AddressRangeMap<Number>::Range range = ranges_of(*layer, address).find(address);
     found.first = std::max(found.first, range.first);
     found.last = std::min(found.last, range.last);
     if (range.value != 0) complete(found.place, layer->places[range.value]);
@@ -67,26 +67,26 @@ Locator::Found<Number> Locator::look_up(Number address) const {
   return found;
 }
 
-Located Locator::find(const SocketAddress& address) const {
+LocatedNetwork Locator::find(const SocketAddress& address) const {
   const SocketAddress plain = embedded_v4(address);
   if (plain.family() == AF_INET) {
-    const V4 number = number_of_v4(plain);
-    const Found<V4> found = look_up(number);
+    const V4 number = ipv4_to_number(plain);
+    const RangeMatch<V4> found = look_up(number);
     return {found.place, network_of(number, widest(number, found.first, found.last))};
   }
   if (plain.family() != AF_INET6) return {};
-  const V6 number = number_of_v6(plain);
-  const Found<V6> found = look_up(number);
+  const V6 number = ipv6_to_number(plain);
+  const RangeMatch<V6> found = look_up(number);
   return {found.place, network_of(number, widest(number, found.first, found.last))};
 }
 
 template <class Number>
-void Locator::walk(const OnNetwork& call) const {
-  Found<Number> found = look_up(Number{0});
+void Locator::visit_networks(const OnNetwork& call) const {
+  RangeMatch<Number> found = look_up(Number{0});
   while (true) {
-    Found<Number> next;
+    RangeMatch<Number> next;
     // Layers may divide what has one place.
-    while (found.last != Ranges<Number>::kLast) {
+    while (found.last != AddressRangeMap<Number>::kLast) {
       next = look_up(static_cast<Number>(found.last + 1));
       if (next.place != found.place) break;
       found.last = next.last;
@@ -94,20 +94,20 @@ void Locator::walk(const OnNetwork& call) const {
     for (Number at = found.first;;) {
       const unsigned bits = widest(at, at, found.last);
       call(network_of(at, bits), found.place);
-      const Number last = last_of(at, bits);
+      const Number last = last_address_in_network(at, bits);
       if (last == found.last) break;
       at = static_cast<Number>(last + 1);
     }
-    if (found.last == Ranges<Number>::kLast) return;
+    if (found.last == AddressRangeMap<Number>::kLast) return;
     found = next;
   }
 }
 
 void Locator::for_each_network(int family, const OnNetwork& call) const {
   if (family == AF_INET)
-    walk<V4>(call);
+    visit_networks<V4>(call);
   else
-    walk<V6>(call);
+    visit_networks<V6>(call);
 }
 
 }  // namespace meridian::geo

@@ -17,24 +17,24 @@ class Locator {
   Locator() = default;
   // The first layer takes precedence. Each further one fills the remaining gaps, but never details of another
   // country than the one that is known by then.
-  explicit Locator(std::vector<std::shared_ptr<const Layer>> layers) : layers_(std::move(layers)) {}
+  explicit Locator(std::vector<std::shared_ptr<const LocationTable>> layers) : layers_(std::move(layers)) {}
 
   // An IPv6 address that has an IPv4 address in it (embedded_v4()) is looked up as that one, whatever is said
   // of its IPv6 network.
-  Located find(const SocketAddress& address) const;
+  LocatedNetwork find(const SocketAddress& address) const;
   // Calls for networks that together are all addresses of the family (AF_INET or AF_INET6), in their order.
   using OnNetwork = std::function<void(const Cidr&, const Place&)>;
   void for_each_network(int family, const OnNetwork& call) const;
 
  private:
   template <class Number>
-  struct Found;
+  struct RangeMatch;
   template <class Number>
-  Found<Number> look_up(Number address) const;
+  RangeMatch<Number> look_up(Number address) const;
   template <class Number>
-  void walk(const OnNetwork& call) const;
+  void visit_networks(const OnNetwork& call) const;
 
-  std::vector<std::shared_ptr<const Layer>> layers_;
+  std::vector<std::shared_ptr<const LocationTable>> layers_;
 };
 
 }  // namespace meridian::geo

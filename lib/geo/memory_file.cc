@@ -24,16 +24,16 @@ bool is_same(const struct stat& a, const struct stat& b) {
          a.st_mtim.tv_nsec == b.st_mtim.tv_nsec;
 }
 
-Result<MemoryFile> copy(int from, const std::string& path, std::uint64_t most_bytes) {
+Result<MemoryFile> copy(int from, const std::string& path, std::uint64_t max_bytes) {
   struct stat before {};
   struct stat after {};
   if (::fstat(from, &before) != 0) return io_failure("cannot read " + path);
   if (!S_ISREG(before.st_mode))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, path + " is not a file");
-  if (static_cast<std::uint64_t>(before.st_size) > most_bytes) {
+  if (static_cast<std::uint64_t>(before.st_size) > max_bytes) {
     return fail(ErrorCode::kTooLarge, ErrorSource::kOperator,
                 path + " has " + std::to_string(before.st_size) + " bytes, more than the limit of " +
-                    std::to_string(most_bytes));
+                    std::to_string(max_bytes));
   }
   Result<MemoryFile> to = MemoryFile::create();
   if (!to) return to;
@@ -45,7 +45,7 @@ Result<MemoryFile> copy(int from, const std::string& path, std::uint64_t most_by
     if (got < 0) return io_failure("cannot read " + path);
     if (got == 0) break;
     size += static_cast<std::uint64_t>(got);
-    if (size > most_bytes) break;
+    if (size > max_bytes) break;
     if (auto written = to->append({piece.data(), static_cast<std::size_t>(got)}); !written)
       return Failure(written.error());
   }
@@ -63,11 +63,11 @@ Result<MemoryFile> MemoryFile::create() {
   return MemoryFile(fd);
 }
 
-Result<MemoryFile> MemoryFile::copy_of(const std::string& path, std::uint64_t most_bytes) {
+Result<MemoryFile> MemoryFile::copy_of(const std::string& path, std::uint64_t max_bytes) {
   // Not to wait for the other end of a pipe.
   const int from = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (from < 0) return io_failure("cannot read " + path);
-  Result<MemoryFile> made = copy(from, path, most_bytes);
+  Result<MemoryFile> made = copy(from, path, max_bytes);
   ::close(from);
   return made;
 }

@@ -13,7 +13,7 @@ class MemoryFile {
  public:
   [[nodiscard]] static Result<MemoryFile> create();
   // Fails if the file has more bytes than that, or changes meanwhile.
-  [[nodiscard]] static Result<MemoryFile> copy_of(const std::string& path, std::uint64_t most_bytes);
+  [[nodiscard]] static Result<MemoryFile> copy_of(const std::string& path, std::uint64_t max_bytes);
   ~MemoryFile();
   MemoryFile(MemoryFile&& other) noexcept;
   MemoryFile& operator=(MemoryFile&& other) noexcept;

@@ -35,7 +35,7 @@ constexpr Path kAsn[] = {{"autonomous_system_number"}, {"traits", "autonomous_sy
 
 // In kilometres. Coordinates that are less exact are the middle of a large country, which may be far from all
 // of its people.
-constexpr double kLeastExact = 500;
+constexpr double kMaxAccuracyRadiusKm = 500;
 
 // One record of the file.
 class Record {
@@ -45,13 +45,13 @@ class Record {
   Place place() {
     Place place;
     place.country = Country::parse(text(kCountry));
-    if (place.country.unknown()) {
-      place.continent = continent_named(text(kContinent));
+    if (place.country.is_unknown()) {
+      place.continent = parse_continent(text(kContinent));
       const Country registered = Country::parse(text(kRegisteredCountry));
       // A network may be used far from the country of its owner.
       if (place.continent.empty() || place.continent == registered.continent()) place.country = registered;
     }
-    if (!place.country.unknown()) place.continent = place.country.continent();
+    if (!place.country.is_unknown()) place.continent = place.country.continent();
     place.at = coordinates();
     place.asn = asn();
     return place;
@@ -103,7 +103,8 @@ class Record {
     if (!longitude) return std::nullopt;
     const bool is_valid = std::abs(*latitude) <= 90 && std::abs(*longitude) <= 180;
     const bool is_placeholder = *latitude == 0 && *longitude == 0;
-    if (!is_valid || is_placeholder || number(kRadius).value_or(0) >= kLeastExact) return std::nullopt;
+    if (!is_valid || is_placeholder || number(kRadius).value_or(0) >= kMaxAccuracyRadiusKm)
+      return std::nullopt;
     return Coordinates{static_cast<float>(*latitude), static_cast<float>(*longitude)};
   }
   std::uint32_t asn() {
@@ -120,38 +121,40 @@ class Record {
 // highest.
 class Tree {
  public:
-  Tree(const MMDB_s& file, Layer& to)
+  Tree(const MMDB_s& file, LocationTable& to)
       : file_(file), to_(to), depth_(file.metadata.ip_version == 6 ? 128 : 32) {}
 
   // Returns what is wrong with the file, or "".
   std::string_view read() {
-    take_node(0, 0, 0);
+    visit_node(0, 0, 0);
     if (wrong_.empty() && to_.places.size() == 1)
       return "the file has no countries, continents, coordinates or AS numbers";
     return wrong_;
   }
 
  private:
-  void take_node(std::uint32_t node, V6 address, unsigned depth) {
+  void visit_node(std::uint32_t node, V6 address, unsigned depth) {
     // A tree visits each node once. One that is written over, or has lost a part, leads back into itself.
     if (depth == depth_ || ++visited_ > file_.metadata.node_count) wrong_ = "its search tree is damaged";
     MMDB_search_node_s read;
     if (wrong_.empty() && MMDB_read_node(&file_, node, &read) != MMDB_SUCCESS)
       wrong_ = "its search tree is damaged";
     if (!wrong_.empty()) return;
-    take(read.left_record, read.left_record_type, read.left_record_entry, address, depth + 1);
+    visit_record(read.left_record, read.left_record_type, read.left_record_entry, address, depth + 1);
     const V6 bit = V6{1} << (depth_ - depth - 1);
-    take(read.right_record, read.right_record_type, read.right_record_entry, address | bit, depth + 1);
+    visit_record(read.right_record, read.right_record_type, read.right_record_entry, address | bit,
+                 depth + 1);
   }
 
-  void take(std::uint64_t record, std::uint8_t type, const MMDB_entry_s& entry, V6 address, unsigned depth) {
+  void visit_record(std::uint64_t record, std::uint8_t type, const MMDB_entry_s& entry, V6 address,
+                    unsigned depth) {
     if (!wrong_.empty()) return;
     switch (type) {
       case MMDB_RECORD_TYPE_SEARCH_NODE:
         // Files may show their IPv4 networks again at the addresses that stand for them in IPv6.
         if (depth_ == 128 && address != 0 && record == file_.ipv4_start_node.node_value)
           return begin(address, depth, 0);
-        return take_node(static_cast<std::uint32_t>(record), address, depth);
+        return visit_node(static_cast<std::uint32_t>(record), address, depth);
       case MMDB_RECORD_TYPE_EMPTY:
         return begin(address, depth, 0);
       case MMDB_RECORD_TYPE_DATA:
@@ -164,8 +167,8 @@ class Tree {
   // IPv4 lies in the first 2^32 addresses of a file for both.
   void begin(V6 address, unsigned depth, std::uint32_t value) {
     const bool is_v4 = depth_ == 32 || (address >> 32U) == 0;
-    if (is_v4) to_.v4.begin(static_cast<V4>(address), value);
-    if (!is_v4 || (depth_ == 128 && depth < 96)) to_.v6.begin(address, value);
+    if (is_v4) to_.v4.assign_from(static_cast<V4>(address), value);
+    if (!is_v4 || (depth_ == 128 && depth < 96)) to_.v6.assign_from(address, value);
   }
 
   std::uint32_t value_of(const MMDB_entry_s& entry) {
@@ -180,7 +183,7 @@ class Tree {
   }
 
   const MMDB_s& file_;
-  Layer& to_;
+  LocationTable& to_;
   const unsigned depth_;
   std::uint64_t visited_ = 0;
   std::string_view wrong_;
@@ -201,10 +204,10 @@ bool has_hole(const MMDB_s& file) {
 
 std::string_view read(const MMDB_s& file, Database& to) {
   if (has_hole(file)) return "a part of the file is missing";
-  auto layer = std::make_shared<Layer>();
+  auto layer = std::make_shared<LocationTable>();
   if (const std::string_view wrong = Tree(file, *layer).read(); !wrong.empty()) return wrong;
-  layer->v4.shrink();
-  layer->v6.shrink();
+  layer->v4.shrink_to_fit();
+  layer->v6.shrink_to_fit();
   to.layer = std::move(layer);
   if (file.metadata.database_type != nullptr) to.type = file.metadata.database_type;
   to.built_s = static_cast<std::int64_t>(file.metadata.build_epoch);

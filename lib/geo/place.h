@@ -23,7 +23,7 @@ struct Place {
   auto operator<=>(const Place&) const = default;
 };
 
-struct Located {
+struct LocatedNetwork {
   Place place;
   Cidr network;  // the widest one around the address for which all of this holds
 };

@@ -6,30 +6,30 @@
 
 namespace meridian::geo {
 
-V4 number_of_v4(const SocketAddress& address) {
+V4 ipv4_to_number(const SocketAddress& address) {
   return ntohl(reinterpret_cast<const sockaddr_in*>(address.raw())->sin_addr.s_addr);
 }
 
-V6 number_of_v6(const SocketAddress& address) {
+V6 ipv6_to_number(const SocketAddress& address) {
   V6 number = 0;
   for (const unsigned char byte : reinterpret_cast<const sockaddr_in6*>(address.raw())->sin6_addr.s6_addr)
     number = number << 8U | byte;
   return number;
 }
 
-SocketAddress address_of(V4 number) {
+SocketAddress number_to_address(V4 number) {
   sockaddr_in raw{};
   raw.sin_family = AF_INET;
   raw.sin_addr.s_addr = htonl(number);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&raw), sizeof raw);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&raw), sizeof raw);
 }
 
-SocketAddress address_of(V6 number) {
+SocketAddress number_to_address(V6 number) {
   sockaddr_in6 raw{};
   raw.sin6_family = AF_INET6;
   for (std::size_t i = sizeof raw.sin6_addr.s6_addr; i-- > 0; number >>= 8U)
     raw.sin6_addr.s6_addr[i] = static_cast<unsigned char>(number);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&raw), sizeof raw);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&raw), sizeof raw);
 }
 
 }  // namespace meridian::geo

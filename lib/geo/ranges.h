@@ -13,14 +13,14 @@ namespace meridian::geo {
 using V4 = std::uint32_t;
 using V6 = unsigned __int128;
 
-V4 number_of_v4(const SocketAddress& address);
-V6 number_of_v6(const SocketAddress& address);
-SocketAddress address_of(V4 number);
-SocketAddress address_of(V6 number);
+V4 ipv4_to_number(const SocketAddress& address);
+V6 ipv6_to_number(const SocketAddress& address);
+SocketAddress number_to_address(V4 number);
+SocketAddress number_to_address(V6 number);
 
 // The last address of the network that begins with `first`.
 template <class Number>
-constexpr Number last_of(Number first, unsigned bits) {
+constexpr Number last_address_in_network(Number first, unsigned bits) {
   constexpr auto kAll = static_cast<Number>(~Number{0});
   return bits == 0 ? kAll : bits == 8 * sizeof(Number) ? first : static_cast<Number>(first | (kAll >> bits));
 }
@@ -28,7 +28,7 @@ constexpr Number last_of(Number first, unsigned bits) {
 // A value for every address of one family. Filled from the first address to the last; 0 holds where nothing
 // else was said.
 template <class Number>
-class Ranges {
+class AddressRangeMap {
  public:
   struct Range {
     Number first = 0;
@@ -38,7 +38,7 @@ class Ranges {
   static constexpr Number kLast = static_cast<Number>(~Number{0});
 
   // The value holds from this address on, which must not be below that of the last call.
-  void begin(Number first, std::uint32_t value) {
+  void assign_from(Number first, std::uint32_t value) {
     if (firsts_.back() == first) {
       values_.back() = value;
     } else if (values_.back() != value) {
@@ -57,7 +57,7 @@ class Ranges {
   }
   std::size_t size() const { return values_.size(); }
   const std::vector<std::uint32_t>& values() const { return values_; }
-  void shrink() { firsts_.shrink_to_fit(), values_.shrink_to_fit(); }
+  void shrink_to_fit() { firsts_.shrink_to_fit(), values_.shrink_to_fit(); }
 
  private:
   std::vector<Number> firsts_ = {0};

@@ -22,7 +22,7 @@ constexpr SubdivisionRow kSubdivisionRows[] = {
 std::unordered_map<std::string, AreaId> index_subdivisions() {
   std::unordered_map<std::string, AreaId> index;
   for (const SubdivisionRow& row : kSubdivisionRows) {
-    const AreaId area = area_named(row.area).value_or(UINT16_MAX);
+    const AreaId area = find_area(row.area).value_or(UINT16_MAX);
     CHECK(area != UINT16_MAX);
     for (std::string_view rest = row.codes; !rest.empty();) {
       const std::string_view code = rest.substr(0, rest.find(' '));

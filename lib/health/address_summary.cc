@@ -16,21 +16,22 @@ struct FamilyEvidence {
   bool answers = false;
 };
 
-FamilyEvidence evidence_of(const RegionReadings& readings, Family family) {
+FamilyEvidence evidence_of(const RegionProbeResults& readings, AddressFamily family) {
   FamilyEvidence evidence;
-  for (const AddressReading& address : readings.addresses) {
-    if (family_of(address.host) != family) continue;
+  for (const AddressProbeResults& address : readings.addresses) {
+    if (address_family_of(address.host) != family) continue;
     evidence.exists = true;
-    evidence.has_answered = evidence.has_answered || address.probes->was_good();
-    evidence.answers = evidence.answers || address.probes->was_answered();
+    evidence.has_answered = evidence.has_answered || address.probes->has_ever_succeeded();
+    evidence.answers = evidence.answers || address.probes->last_probe_answered();
   }
   return evidence;
 }
 
-bool is_unusable(std::span<const RegionReadings> regions, Family family, Family other_family) {
+bool is_unusable(std::span<const RegionProbeResults> regions, AddressFamily family,
+                 AddressFamily other_family) {
   bool has_answered = false, other_has_answered = false;
   std::size_t silent_regions = 0;
-  for (const RegionReadings& region : regions) {
+  for (const RegionProbeResults& region : regions) {
     const FamilyEvidence evidence = evidence_of(region, family), other = evidence_of(region, other_family);
     other_has_answered = other_has_answered || other.has_answered;
     // An answer from the observer's own network proves nothing about its route to other regions.
@@ -42,10 +43,10 @@ bool is_unusable(std::span<const RegionReadings> regions, Family family, Family 
   return other_has_answered && (!has_answered || silent_regions >= 2);
 }
 
-Family unproven_family(const RegionReadings& readings) {
-  const bool has_ipv4 = evidence_of(readings, Family::kIpv4).has_answered;
-  if (has_ipv4 == evidence_of(readings, Family::kIpv6).has_answered) return Family::kNone;
-  return has_ipv4 ? Family::kIpv6 : Family::kIpv4;
+AddressFamily unproven_family(const RegionProbeResults& readings) {
+  const bool has_ipv4 = evidence_of(readings, AddressFamily::kIpv4).has_answered;
+  if (has_ipv4 == evidence_of(readings, AddressFamily::kIpv6).has_answered) return AddressFamily::kNone;
+  return has_ipv4 ? AddressFamily::kIpv6 : AddressFamily::kIpv4;
 }
 
 // The best result among the ports of one address.
@@ -58,18 +59,18 @@ struct HostState {
   bool answers_steadily = false;  // some port
   bool is_improving = false;      // some port
 
-  void add(const AddressReading& reading) {
-    const Mind& probes = *reading.probes;
-    has_unknown_port = has_unknown_port || !probes.knows();
-    if (!probes.knows()) return;
-    is_steady = is_steady || probes.is_steady();
-    answers_steadily = answers_steadily || (probes.answers_steadily() && !probes.was_just_ill());
-    is_improving = is_improving || probes.is_improving();
+  void add(const AddressProbeResults& reading) {
+    const ProbeState& probes = *reading.probes;
+    has_unknown_port = has_unknown_port || !probes.is_state_known();
+    if (!probes.is_state_known()) return;
+    is_steady = is_steady || probes.is_stably_healthy();
+    answers_steadily = answers_steadily || (probes.responds_consistently() && !probes.has_just_recovered());
+    is_improving = is_improving || probes.last_probe_succeeded();
     // Short outages make the addresses of a region ill at slightly different times, which must overlap.
-    const RegionState seen = probes.was_just_ill() ? RegionState::kIll : probes.state();
+    const RegionState seen = probes.has_just_recovered() ? RegionState::kIll : probes.state();
     if (state && *state <= seen) return;
     state = seen;
-    why = probes.was_just_ill() ? "probes failed a moment ago" : probes.why();
+    why = probes.has_just_recovered() ? "probes failed a moment ago" : probes.failure_reason();
     is_draining = reading.is_draining;
   }
   bool is_known() const { return state && (*state != RegionState::kDead || !has_unknown_port); }
@@ -102,26 +103,28 @@ void list_faults(const HostStates& hosts, wire::Observation& to) {
 
 }  // namespace
 
-Family family_of(const std::string& host) {
-  if (host.find(':') != std::string::npos) return Family::kIpv6;
+AddressFamily address_family_of(const std::string& host) {
+  if (host.find(':') != std::string::npos) return AddressFamily::kIpv6;
   const bool is_numeric = !host.empty() && host.find_first_not_of("0123456789.") == std::string::npos;
-  return is_numeric ? Family::kIpv4 : Family::kNone;
+  return is_numeric ? AddressFamily::kIpv4 : AddressFamily::kNone;
 }
 
-Family unusable_family(std::span<const RegionReadings> regions) {
-  if (is_unusable(regions, Family::kIpv6, Family::kIpv4)) return Family::kIpv6;
-  return is_unusable(regions, Family::kIpv4, Family::kIpv6) ? Family::kIpv4 : Family::kNone;
+AddressFamily unusable_family(std::span<const RegionProbeResults> regions) {
+  if (is_unusable(regions, AddressFamily::kIpv6, AddressFamily::kIpv4)) return AddressFamily::kIpv6;
+  return is_unusable(regions, AddressFamily::kIpv4, AddressFamily::kIpv6) ? AddressFamily::kIpv4
+                                                                          : AddressFamily::kNone;
 }
 
-std::optional<wire::Observation> observe(const RegionReadings& readings, Family unusable,
-                                         std::span<const wire::AddressFault> site_faults) {
+std::optional<wire::Observation> summarize_region(const RegionProbeResults& readings, AddressFamily unusable,
+                                                  std::span<const wire::AddressFault> site_faults) {
   wire::Observation seen{readings.region, RegionState::kDead, "", std::vector<wire::AddressFault>()};
   HostStates hosts;
-  if (unusable == Family::kNone && readings.needs_history) unusable = unproven_family(readings);
-  for (const AddressReading& address : readings.addresses) {
+  if (unusable == AddressFamily::kNone && readings.needs_history) unusable = unproven_family(readings);
+  for (const AddressProbeResults& address : readings.addresses) {
     // An address that answers is usable, whatever is known of its family.
-    const bool is_unusable_here =
-        unusable != Family::kNone && family_of(address.host) == unusable && !address.probes->was_answered();
+    const bool is_unusable_here = unusable != AddressFamily::kNone &&
+                                  address_family_of(address.host) == unusable &&
+                                  !address.probes->last_probe_answered();
     if (!is_unusable_here)
       hosts[address.host].add(address);
     else if (std::find(seen.abstains.begin(), seen.abstains.end(), address.host) == seen.abstains.end())
@@ -156,14 +159,15 @@ std::optional<wire::Observation> observe(const RegionReadings& readings, Family 
   return seen;
 }
 
-bool is_in_doubt(const RegionReadings& readings, RegionState state) {
+bool probes_contradict_state(const RegionProbeResults& readings, RegionState state) {
   const auto& all = readings.addresses;
   // One steady address confirms that a region lives, and one answer contradicts its death.
   if (state == RegionState::kDead)
     return std::any_of(all.begin(), all.end(),
-                       [](const AddressReading& each) { return each.probes->was_answered(); });
-  return std::none_of(all.begin(), all.end(), [state](const AddressReading& each) {
-    return each.probes->knows() && each.probes->state() <= state && !each.probes->is_in_doubt();
+                       [](const AddressProbeResults& each) { return each.probes->last_probe_answered(); });
+  return std::none_of(all.begin(), all.end(), [state](const AddressProbeResults& each) {
+    return each.probes->is_state_known() && each.probes->state() <= state &&
+           !each.probes->has_contradicting_probes();
   });
 }
 

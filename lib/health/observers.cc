@@ -8,8 +8,8 @@
 
 namespace meridian::health {
 
-Observers::Observers(std::span<const Member> members) {
-  for (const Member& member : members) {
+ObserverAssignment::ObserverAssignment(std::span<const ObserverCandidate> members) {
+  for (const ObserverCandidate& member : members) {
     if (!member.region.empty()) regions_[member.region].push_back(member.name);
   }
   for (auto& [region, names] : regions_) {
@@ -19,13 +19,13 @@ Observers::Observers(std::span<const Member> members) {
   }
 }
 
-std::vector<std::string> Observers::of(std::string_view region) const {
+std::vector<std::string> ObserverAssignment::observers_of(std::string_view region) const {
   std::vector<std::pair<std::uint64_t, const std::vector<std::string>*>> others;
   const std::uint64_t seed = hash_bytes(region);
   for (const auto& [name, members] : regions_) {
     if (name != region) others.emplace_back(hash_bytes(name, seed), &members);
   }
-  const std::size_t nearest = std::min(kMost, others.size());
+  const std::size_t nearest = std::min(kMaxPerRegion, others.size());
   std::partial_sort(others.begin(), others.begin() + static_cast<std::ptrdiff_t>(nearest), others.end());
   others.resize(nearest);
   std::vector<std::string> chosen;
@@ -34,23 +34,23 @@ std::vector<std::string> Observers::of(std::string_view region) const {
     std::erase_if(others, [round](const auto& other) { return other.second->size() <= round; });
     for (const auto& [hash, members] : others) {
       chosen.push_back((*members)[round]);
-      if (chosen.size() == kMost) return chosen;
+      if (chosen.size() == kMaxPerRegion) return chosen;
     }
   }
   return chosen;
 }
 
-std::vector<std::string> Observers::seen_by(std::string_view member) const {
+std::vector<std::string> ObserverAssignment::regions_observed_by(std::string_view member) const {
   std::vector<std::string> seen;
   // Of a region only the first few are ever chosen.
   const bool may_observe = std::any_of(regions_.begin(), regions_.end(), [member](const auto& region) {
     const std::vector<std::string>& names = region.second;
-    const auto end = names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), kMost));
+    const auto end = names.begin() + static_cast<std::ptrdiff_t>(std::min(names.size(), kMaxPerRegion));
     return std::find(names.begin(), end, member) != end;
   });
   if (!may_observe) return seen;
   for (const auto& [region, members] : regions_) {
-    const std::vector<std::string> observers = of(region);
+    const std::vector<std::string> observers = observers_of(region);
     if (std::find(observers.begin(), observers.end(), member) != observers.end()) seen.push_back(region);
   }
   return seen;

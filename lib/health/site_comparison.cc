@@ -8,7 +8,7 @@ namespace meridian::health {
 namespace {
 
 // `fall` failures among so many results count, as for the probes of a region.
-unsigned window_of(const Rules& rules) { return 2 * rules.fall - 1; }
+unsigned window_of(const HealthCheckRules& rules) { return 2 * rules.fall - 1; }
 
 }  // namespace
 
@@ -22,28 +22,30 @@ unsigned ResultHistory::failures(unsigned among_last) const {
       std::popcount(failed_ & ((std::uint64_t{1} << std::min(among_last, 63U)) - 1)));
 }
 
-void SiteComparison::add(std::string failure) {
+void SiteFaultDetector::add_result(std::string failure) {
   results_.add(failure.empty());
-  if (!failure.empty()) why_ = std::move(failure);
+  if (!failure.empty()) failure_reason_ = std::move(failure);
 }
 
-void SiteComparison::compare(const ResultHistory& reference, const Rules& rules) {
+void SiteFaultDetector::compare_with_reference(const ResultHistory& reference,
+                                               const HealthCheckRules& rules) {
   const unsigned window = window_of(rules);
   if (is_faulty_) {
-    is_faulty_ = !results_.is_clean(rules.rise) && reference.failures(window) < rules.fall;
+    is_faulty_ = !results_.all_recent_succeeded(rules.rise) && reference.failures(window) < rules.fall;
     return;
   }
   is_faulty_ = results_.failures(1) > 0 && results_.failures(window) >= rules.fall &&
-               reference.is_clean(kCleanReferences);
+               reference.all_recent_succeeded(kCleanReferences);
 }
 
-bool SiteComparison::needs_reference(const Rules& rules) const {
+bool SiteFaultDetector::needs_reference(const HealthCheckRules& rules) const {
   return is_faulty_ || results_.failures(window_of(rules)) > 0;
 }
 
-std::int64_t SiteComparison::pause_ms(const ResultHistory& reference, const Rules& rules) const {
+std::int64_t SiteFaultDetector::probe_interval_ms(const ResultHistory& reference,
+                                                  const HealthCheckRules& rules) const {
   const std::int64_t quick_ms = rules.interval_ms / 4;
-  if (is_faulty_) return results_.is_clean(1) ? quick_ms : rules.interval_ms;
+  if (is_faulty_) return results_.all_recent_succeeded(1) ? quick_ms : rules.interval_ms;
   const bool is_undecided =
       results_.size() < rules.fall || (needs_reference(rules) && reference.failures(1) == 0);
   return is_undecided ? quick_ms : kIdleSiteIntervals * rules.interval_ms;

@@ -5,9 +5,9 @@
 
 namespace meridian::health {
 
-StartupCheck::StartupCheck(std::set<std::string> regions, const Rules& rules, std::int64_t now_ms)
+StartupCheck::StartupCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms)
     : pending_(std::move(regions)),
-      answer_at_ms_(now_ms + kMostWaitMs),
+      answer_at_ms_(now_ms + kMaxWaitMs),
       // A verdict needs `fall` failed probes, and a single vote must then last for two intervals.
       end_at_ms_(answer_at_ms_ + rules.fall * rules.timeout_ms + (rules.fall + 3) * rules.interval_ms),
       may_answer_(pending_.empty()) {}

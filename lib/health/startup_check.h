@@ -16,20 +16,20 @@ namespace meridian::health {
 class StartupCheck {
  public:
   // The longest delay of a node's first DNS answer.
-  static constexpr std::int64_t kMostWaitMs = 2000;
+  static constexpr std::int64_t kMaxWaitMs = 2000;
 
   // A check that has nothing to wait for.
   StartupCheck() = default;
-  StartupCheck(std::set<std::string> regions, const Rules& rules, std::int64_t now_ms);
+  StartupCheck(std::set<std::string> regions, const HealthCheckRules& rules, std::int64_t now_ms);
 
   // Takes the current observations of this node and its neighbours, and the verdicts in force.
   void update(std::span<const wire::Observation> observations, std::span<const wire::Verdict> verdicts,
               std::int64_t now_ms);
 
   // Whether the node may begin to answer.
-  bool may_answer() const { return may_answer_; }
+  bool may_answer_queries() const { return may_answer_; }
   // The regions to treat as dead for now. Empty while no region has answered, as the fault may be local.
-  std::set<std::string> left_out() const { return has_answer_ ? pending_ : std::set<std::string>(); }
+  std::set<std::string> excluded_regions() const { return has_answer_ ? pending_ : std::set<std::string>(); }
 
  private:
   std::set<std::string> pending_;

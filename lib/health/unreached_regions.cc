@@ -4,10 +4,9 @@
 
 namespace meridian::health {
 
-std::vector<wire::Observation> UnreachedRegions::select(std::vector<wire::Observation> reached,
-                                                        std::span<const wire::Observation> unreached,
-                                                        std::span<const wire::Observation> neighbours,
-                                                        std::int64_t now_ms) {
+std::vector<wire::Observation> UnreachedRegions::select_observations(
+    std::vector<wire::Observation> reached, std::span<const wire::Observation> unreached,
+    std::span<const wire::Observation> neighbours, std::int64_t now_ms) {
   const auto answers = [](const wire::Observation& each) { return each.state != wire::RegionState::kDead; };
   const bool reaches_any = std::any_of(reached.begin(), reached.end(), answers);
   for (const wire::Observation& own : unreached) {

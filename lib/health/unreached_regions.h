@@ -20,13 +20,14 @@ class UnreachedRegions {
   static constexpr std::int64_t kFirewallMs = 10'000;
 
   // Sets the regions that this node should be able to reach. The node abstains on other unreached regions.
-  void expect(std::set<std::string> regions) { expected_ = std::move(regions); }
+  void set_expected_regions(std::set<std::string> regions) { expected_ = std::move(regions); }
 
   // Returns the observations to report: all of `reached`, and those of `unreached` on which the node votes.
   // `neighbours` has the current observations of all neighbours.
-  std::vector<wire::Observation> select(std::vector<wire::Observation> reached,
-                                        std::span<const wire::Observation> unreached,
-                                        std::span<const wire::Observation> neighbours, std::int64_t now_ms);
+  std::vector<wire::Observation> select_observations(std::vector<wire::Observation> reached,
+                                                     std::span<const wire::Observation> unreached,
+                                                     std::span<const wire::Observation> neighbours,
+                                                     std::int64_t now_ms);
 
  private:
   std::set<std::string> expected_;

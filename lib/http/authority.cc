@@ -81,7 +81,7 @@ bool append_authority(std::string_view authority, int default_port, std::string&
   return true;
 }
 
-bool host_of(std::string_view authority, std::string& host) {
+bool extract_host(std::string_view authority, std::string& host) {
   std::string_view name;
   std::string_view port;
   host.clear();

@@ -124,7 +124,7 @@ void parse_cache_control(std::string_view value, CacheControl& to) {
   });
 }
 
-std::optional<CacheControl> parse_targeted(std::string_view value) {
+std::optional<CacheControl> parse_targeted_cache_control(std::string_view value) {
   const std::optional<sf::Dictionary> dictionary = sf::parse_dictionary(value);
   if (!dictionary || dictionary->empty()) return std::nullopt;
   CacheControl directives;
@@ -145,7 +145,8 @@ ResponseDirectives response_directives(const FieldList& fields) {
   std::string scratch;
   for (const auto& target : kTargets) {
     if (!fields.has(target.field)) continue;
-    std::optional<CacheControl> directives = parse_targeted(fields.combined(target.field, scratch));
+    std::optional<CacheControl> directives =
+        parse_targeted_cache_control(fields.combined_value(target.field, scratch));
     if (directives) return {std::move(*directives), target.source};
   }
   if (!fields.has(FieldId::kCacheControl)) return result;
@@ -164,7 +165,7 @@ CacheControl request_directives(const FieldList& fields) {
     }
   } else if (fields.has(FieldId::kPragma)) {
     for (const Field& field : fields) {
-      if (field.id == FieldId::kPragma && list_has(field.value, "no-cache")) directives.no_cache = true;
+      if (field.id == FieldId::kPragma && list_contains(field.value, "no-cache")) directives.no_cache = true;
     }
   }
   return directives;

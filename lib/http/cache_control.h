@@ -41,7 +41,7 @@ struct CacheControl {
   std::vector<std::string> no_cache_fields;      // names of no-cache="a, b"
   std::vector<std::string> private_fields;       // names of private="a, b"
 
-  bool explicit_lifetime() const { return max_age_s.has_value() || s_maxage_s.has_value(); }
+  bool has_explicit_lifetime() const { return max_age_s.has_value() || s_maxage_s.has_value(); }
 };
 
 // Adds the directives of one field line.
@@ -54,7 +54,7 @@ struct ResponseDirectives {
   CacheControl cache_control;
   DirectiveSource source = DirectiveSource::kNone;
   // A targeted field decides: Cache-Control and Expires count for nothing (RFC 9213 section 2.2).
-  bool targeted() const { return source >= DirectiveSource::kCdnCacheControl; }
+  bool from_targeted_field() const { return source >= DirectiveSource::kCdnCacheControl; }
 };
 
 // Meridian-Cache-Control if it is valid and not empty, else CDN-Cache-Control if so, else Cache-Control.
@@ -62,7 +62,7 @@ ResponseDirectives response_directives(const FieldList& fields);
 
 // A targeted field's value (all lines joined) as directives; nullopt when it must be ignored: no dictionary,
 // empty, or a known directive of the wrong type.
-std::optional<CacheControl> parse_targeted(std::string_view value);
+std::optional<CacheControl> parse_targeted_cache_control(std::string_view value);
 
 // Cache-Control of a request, and Pragma: no-cache when there is none (RFC 9111 section 5.4).
 CacheControl request_directives(const FieldList& fields);

@@ -57,7 +57,7 @@ class Writer {
   bool fits_ = true;
 };
 
-bool is_sf_token(std::string_view text) { return is_token(text) && sf::begins_token(text[0]); }
+bool is_sf_token(std::string_view text) { return is_token(text) && sf::is_token_start_char(text[0]); }
 
 void write_detail(std::string_view detail, Writer& writer) {
   writer.text("; detail=");
@@ -70,7 +70,7 @@ void write_detail(std::string_view detail, Writer& writer) {
 
 void write_forward(const CacheStatus& status, Writer& writer) {
   writer.text("; fwd=");
-  writer.text(fwd_of(status.fwd));
+  writer.text(cache_status_fwd_token(status.fwd));
   writer.commit();
   if (status.fwd_status != 0) {
     writer.text("; fwd-status=");
@@ -102,7 +102,7 @@ std::string_view write_cache_status(const CacheStatus& status, std::string_view 
     writer.commit();
   }
   std::string_view detail = status.detail;
-  if (detail.empty() && forwarded && token_of(status.fwd) != fwd_of(status.fwd))
+  if (detail.empty() && forwarded && token_of(status.fwd) != cache_status_fwd_token(status.fwd))
     detail = token_of(status.fwd);
   if (!detail.empty()) write_detail(detail, writer);
   return writer.view();

@@ -57,8 +57,8 @@ inline const char* skip_blanks(const char* p, const char* end) {
 
 #if defined(__SSE2__)
 namespace detail {
-inline __m128i load(const char* p) { return _mm_loadu_si128(reinterpret_cast<const __m128i*>(p)); }
-inline std::ptrdiff_t first_bit(int mask) { return __builtin_ctz(static_cast<unsigned>(mask)); }
+inline __m128i load_16_bytes(const char* p) { return _mm_loadu_si128(reinterpret_cast<const __m128i*>(p)); }
+inline std::ptrdiff_t lowest_set_bit(int mask) { return __builtin_ctz(static_cast<unsigned>(mask)); }
 }  // namespace detail
 #endif
 
@@ -69,12 +69,12 @@ inline const char* skip_value(const char* p, const char* end) {
   const __m128i tab = _mm_set1_epi8('\t');
   const __m128i del = _mm_set1_epi8(0x7f);
   for (; end - p >= 16; p += 16) {
-    const __m128i v = detail::load(p);
+    const __m128i v = detail::load_16_bytes(p);
     const __m128i control = _mm_cmpeq_epi8(_mm_min_epu8(v, low), v);
     const __m128i stop =
         _mm_or_si128(_mm_andnot_si128(_mm_cmpeq_epi8(v, tab), control), _mm_cmpeq_epi8(v, del));
     const int mask = _mm_movemask_epi8(stop);
-    if (mask != 0) return p + detail::first_bit(mask);
+    if (mask != 0) return p + detail::lowest_set_bit(mask);
   }
 #endif
   while (p != end && is_value_char(*p)) ++p;
@@ -88,11 +88,11 @@ inline const char* skip_target(const char* p, const char* end) {
   const __m128i del = _mm_set1_epi8(0x7f);
   const __m128i hash = _mm_set1_epi8('#');
   for (; end - p >= 16; p += 16) {
-    const __m128i v = detail::load(p);
+    const __m128i v = detail::load_16_bytes(p);
     const __m128i control = _mm_cmpeq_epi8(_mm_min_epu8(v, space), v);
     const __m128i odd = _mm_or_si128(_mm_cmpeq_epi8(v, del), _mm_cmpeq_epi8(v, hash));
     const int mask = _mm_movemask_epi8(_mm_or_si128(control, odd));
-    if (mask != 0) return p + detail::first_bit(mask);
+    if (mask != 0) return p + detail::lowest_set_bit(mask);
   }
 #endif
   while (p != end && is_target_char(*p)) ++p;
@@ -103,15 +103,15 @@ inline const char* find_colon(const char* p, const char* end) {
 #if defined(__SSE2__)
   const __m128i colon = _mm_set1_epi8(':');
   for (; end - p >= 16; p += 16) {
-    const int mask = _mm_movemask_epi8(_mm_cmpeq_epi8(detail::load(p), colon));
-    if (mask != 0) return p + detail::first_bit(mask);
+    const int mask = _mm_movemask_epi8(_mm_cmpeq_epi8(detail::load_16_bytes(p), colon));
+    if (mask != 0) return p + detail::lowest_set_bit(mask);
   }
 #endif
   while (p != end && *p != ':') ++p;
   return p;
 }
 
-inline std::string_view between(const char* begin, const char* end) {
+inline std::string_view view_between(const char* begin, const char* end) {
   return {begin, static_cast<std::size_t>(end - begin)};
 }
 

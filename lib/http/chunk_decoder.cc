@@ -102,8 +102,8 @@ constexpr FieldSet kNotInTrailers = {
 
 }  // namespace
 
-void sift_trailers(FieldList& trailers) {
-  if (!trailers.present().intersects(kNotInTrailers)) return;
+void remove_forbidden_trailers(FieldList& trailers) {
+  if (!trailers.present_ids().intersects(kNotInTrailers)) return;
   trailers.keep_if(
       [](const Field& field) { return field.id == FieldId::kOther || !kNotInTrailers.has(field.id); });
 }
@@ -114,7 +114,7 @@ void ChunkDecoder::reset() {
   trailers_.clear();
 }
 
-ChunkDecoder::Step ChunkDecoder::refuse(BadMessage reason) {
+ChunkDecoder::Step ChunkDecoder::error_step(BadMessage reason) {
   return {ParseState::kBad, 0, {}, token_of(reason)};
 }
 
@@ -124,24 +124,24 @@ ChunkDecoder::Step ChunkDecoder::read_size(const char*& p, const char* end) {
   const char* at = digits;
   std::uint64_t size = 0;
   for (; at != end && hex_value(*at) >= 0; ++at) {
-    if (at - digits >= kSizeDigits) return refuse(BadMessage::kBadChunkSize);
+    if (at - digits >= kSizeDigits) return error_step(BadMessage::kBadChunkSize);
     size = size * 16 + static_cast<std::uint64_t>(hex_value(*at));
   }
   if (at == end) return {};
-  if (at == digits) return refuse(BadMessage::kBadChunkSize);
+  if (at == digits) return error_step(BadMessage::kBadChunkSize);
   const char* const extension = at;
   at = skip_value(at, end);
-  if (at - extension > kExtensionBytes) return refuse(BadMessage::kChunkExtensionTooLong);
+  if (at - extension > kExtensionBytes) return error_step(BadMessage::kChunkExtensionTooLong);
   if (at == end || (*at == '\r' && end - at < 2)) return {};
-  if (*at != '\r' || at[1] != '\n') return refuse(fault_or(at, BadMessage::kBadChunkSize));
+  if (*at != '\r' || at[1] != '\n') return error_step(classify_bad_byte(at, BadMessage::kBadChunkSize));
   const auto is_padding = [&] { return padding_ == SizePadding::kSkip && skip_blanks(extension, at) == at; };
   if (!is_extension(extension, at) && !is_padding()) {
     const bool marked = *skip_blanks(extension, at) == ';';
-    return refuse(marked ? BadMessage::kBadChunkExtension : BadMessage::kBadChunkSize);
+    return error_step(marked ? BadMessage::kBadChunkExtension : BadMessage::kBadChunkSize);
   }
   extension_bytes_ += static_cast<std::uint64_t>(at - extension);
   if (extension_bytes_ > kExtensionBudget + data_bytes_ / kExtensionShare) {
-    return refuse(BadMessage::kChunkExtensionTooLong);
+    return error_step(BadMessage::kChunkExtensionTooLong);
   }
   left_ = size;
   state_ = size == 0 ? State::kTrailers : State::kData;
@@ -149,7 +149,7 @@ ChunkDecoder::Step ChunkDecoder::read_size(const char*& p, const char* end) {
   return {};
 }
 
-BadMessage ChunkDecoder::fault_or(const char* at, BadMessage otherwise) {
+BadMessage ChunkDecoder::classify_bad_byte(const char* at, BadMessage otherwise) {
   switch (*at) {
     case '\r':
       return BadMessage::kBareCr;
@@ -165,15 +165,15 @@ BadMessage ChunkDecoder::fault_or(const char* at, BadMessage otherwise) {
 ChunkDecoder::Step ChunkDecoder::read_trailers(const char*& p, const char* end) {
   trailers_.clear();
   const FieldsResult fields = parse_fields(p, end, limits_, SpaceBeforeColon::kRefuse, trailers_);
-  if (fields.state == ParseState::kBad) return refuse(fields.bad);
+  if (fields.state == ParseState::kBad) return error_step(fields.bad);
   if (fields.state == ParseState::kNeedMore) return {};
-  sift_trailers(trailers_);
+  remove_forbidden_trailers(trailers_);
   p = fields.end;
   state_ = State::kDone;
   return {.state = ParseState::kDone, .consumed = 0, .data = {}, .reason = {}};
 }
 
-ChunkDecoder::Step ChunkDecoder::next(std::string_view input) {
+ChunkDecoder::Step ChunkDecoder::decode_next(std::string_view input) {
   const char* p = input.data();
   const char* const end = p + input.size();
   const auto step = [&](Step result, std::string_view data = {}) {
@@ -183,9 +183,9 @@ ChunkDecoder::Step ChunkDecoder::next(std::string_view input) {
   };
   if (state_ == State::kDataEnd) {
     if (p == end) return {};
-    if (*p != '\r') return refuse(fault_or(p, BadMessage::kBadChunkEnd));
+    if (*p != '\r') return error_step(classify_bad_byte(p, BadMessage::kBadChunkEnd));
     if (end - p < 2) return {};
-    if (p[1] != '\n') return refuse(BadMessage::kBareCr);
+    if (p[1] != '\n') return error_step(BadMessage::kBareCr);
     p += 2;
     state_ = State::kSize;
   }

@@ -13,9 +13,9 @@ namespace {
 
 constexpr int kAnswerReadsPerTurn = 8;
 // More interim responses than this before one response are an attack or a fault.
-constexpr unsigned kMostInformational = 16;
+constexpr unsigned kMaxInformational = 16;
 
-std::string request_bytes(const ClientRequest& request, const ClientServer& server) {
+std::string request_bytes(const ClientRequest& request, const ServerEndpoint& server) {
   std::string bytes = request.method + " " + request.target + " HTTP/1.1\r\n";
   append_field(bytes, "Host", server.site.empty() ? server.authority() : server.site);
   bytes += request.fields;
@@ -26,14 +26,14 @@ std::string request_bytes(const ClientRequest& request, const ClientServer& serv
 
 }  // namespace
 
-std::string ClientServer::authority() const {
+std::string ServerEndpoint::authority() const {
   const bool is_ipv6 = host.find(':') != std::string::npos;
   std::string text = is_ipv6 ? "[" + host + "]" : host;
   if (port != (tls == nullptr ? 80 : 443)) text += ":" + std::to_string(port);
   return text;
 }
 
-Result<ClientServer> parse_server(std::string_view url, std::shared_ptr<TlsClientContext> tls) {
+Result<ServerEndpoint> parse_server_url(std::string_view url, std::shared_ptr<TlsClientContext> tls) {
   const bool is_tls = url.starts_with("https://");
   const auto wrong = [&] {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
@@ -46,8 +46,8 @@ Result<ClientServer> parse_server(std::string_view url, std::shared_ptr<TlsClien
   std::string_view port;
   if (!split_authority(authority, host, port) || host.empty()) return wrong();
   if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-  ClientServer server{std::string(host), static_cast<std::uint16_t>(is_tls ? 443 : 80),
-                      is_tls ? std::move(tls) : nullptr};
+  ServerEndpoint server{std::string(host), static_cast<std::uint16_t>(is_tls ? 443 : 80),
+                        is_tls ? std::move(tls) : nullptr};
   if (!port.empty()) {
     const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), server.port);
     if (error != std::errc() || end != port.data() + port.size() || server.port == 0) return wrong();
@@ -67,7 +67,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
         is_head_(request.method == "HEAD"),
         is_stream_(is_stream),
         timeout_ms_(request.timeout_ms),
-        silence_ms_(request.silence_ms),
+        silence_ms_(request.idle_timeout_ms),
         chunks_(client.limits_.head),
         deadline_(client.loop_, [this] { on_deadline(); }),
         soon_(client.loop_, [this] { begin(); }) {
@@ -83,7 +83,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
 
   void begin() {
     generation_ = client_.generation_;
-    if (auto idle = client_.take_idle()) return use(std::move(idle));
+    if (auto idle = client_.pop_idle_connection()) return attach_stream(std::move(idle));
     auto operation = client_.resolver_.resolve(
         client_.server_.host, client_.server_.port,
         [this](Result<std::vector<SocketAddress>> found) { on_addresses(std::move(found)); });
@@ -95,18 +95,18 @@ class Client::Exchange final : public Operation, private StreamHandler {
     ConnectOptions options;
     options.timeout_ms = timeout_ms_;
     options.tls = client_.server_.tls;
-    const ClientServer& server = client_.server_;
+    const ServerEndpoint& server = client_.server_;
     options.server_name = server.server_name.empty() ? server.host : server.server_name;
     options.source = server.source;
     operation_ = connect_any(client_.loop_, *std::move(found), options, client_.unanswered_,
                              [this](Result<std::unique_ptr<Stream>> stream) {
-                               if (stream) return use(*std::move(stream));
+                               if (stream) return attach_stream(*std::move(stream));
                                const bool is_tls = stream.error().code == ErrorCode::kTls;
                                fail_with(is_tls ? ErrorCode::kTls : ErrorCode::kUnavailable,
                                          std::move(stream.error().context));
                              });
   }
-  void use(std::unique_ptr<Stream> stream) {
+  void attach_stream(std::unique_ptr<Stream> stream) {
     stream_ = std::move(stream);
     stream_->set_handler(this);
     phase_ = Phase::kHead;
@@ -122,12 +122,12 @@ class Client::Exchange final : public Operation, private StreamHandler {
       if (result.kind != IoResult::Kind::kOk) break;
       sent_ += result.bytes;
     }
-    stream_->want(true, sent_ < out_.size());
+    stream_->set_interest(true, sent_ < out_.size());
   }
   void on_writable() override { flush(); }
 
   void on_readable() override {
-    Lifeline::Scope scope(life_);
+    DestructionGuard::Scope scope(life_);
     for (int i = 0; i < kAnswerReadsPerTurn; ++i) {
       char* const scratch = client_.loop_.scratch();
       const IoResult result = stream_->read(scratch, EventLoop::kScratchBytes);
@@ -141,26 +141,26 @@ class Client::Exchange final : public Operation, private StreamHandler {
   }
 
   // False: ended, and perhaps destroyed.
-  bool run(const Lifeline::Scope& scope) {
+  bool run(const DestructionGuard::Scope& scope) {
     while (phase_ == Phase::kHead) {
-      const Took took = take_head(scope);
-      if (took == Took::kMore) return true;
-      if (took == Took::kEnded) return false;
+      const HeadProgress took = consume_head(scope);
+      if (took == HeadProgress::kMore) return true;
+      if (took == HeadProgress::kEnded) return false;
     }
-    return phase_ == Phase::kBody && take_body(scope);
+    return phase_ == Phase::kBody && consume_body(scope);
   }
 
-  enum class Took : std::uint8_t { kSome, kMore, kEnded };
-  Took take_head(const Lifeline::Scope& scope) {
+  enum class HeadProgress : std::uint8_t { kSome, kMore, kEnded };
+  HeadProgress consume_head(const DestructionGuard::Scope& scope) {
     ResponseHead head;
     ParseResult parsed = parse_response_head(in_, client_.limits_.head, head);
-    if (parsed.state == ParseState::kNeedMore) return Took::kMore;
+    if (parsed.state == ParseState::kNeedMore) return HeadProgress::kMore;
     if (parsed.state == ParseState::kDone) {
       const std::size_t bytes = parsed.consumed;
       if (head.status >= 100 && head.status < 200 && head.status != 101 &&
-          ++informational_ <= kMostInformational) {
+          ++informational_ <= kMaxInformational) {
         in_.erase(0, bytes);
-        return Took::kSome;
+        return HeadProgress::kSome;
       }
       parsed = head.status < 200 ? ParseResult{ParseState::kBad} : response_framing(head, is_head_, framing_);
       if (parsed.state == ParseState::kDone) {
@@ -168,44 +168,44 @@ class Client::Exchange final : public Operation, private StreamHandler {
         phase_ = Phase::kBody;
         if (is_stream_) silence_ms_ > 0 ? deadline_.arm(silence_ms_) : deadline_.cancel();
         if (const auto handlers = handlers_; handlers->on_head) handlers->on_head(head);
-        if (!scope.alive()) return Took::kEnded;
+        if (!scope.alive()) return HeadProgress::kEnded;
         in_.erase(0, bytes);
-        return Took::kSome;
+        return HeadProgress::kSome;
       }
     }
     fail_with(ErrorCode::kInvalid, "sent something that is not an HTTP response");
-    return Took::kEnded;
+    return HeadProgress::kEnded;
   }
 
-  bool take_body(const Lifeline::Scope& scope) {
+  bool consume_body(const DestructionGuard::Scope& scope) {
     switch (framing_.kind) {
       case Framing::Kind::kNone:
         return complete();
       case Framing::Kind::kLength: {
         const std::size_t bytes = std::min<std::uint64_t>(left_, in_.size());
         left_ -= bytes;
-        if (!hand_on(std::string_view(in_).substr(0, bytes), scope)) return false;
+        if (!deliver_body(std::string_view(in_).substr(0, bytes), scope)) return false;
         in_.erase(0, bytes);
         return left_ > 0 || complete();
       }
       case Framing::Kind::kUntilClose:
-        if (!hand_on(in_, scope)) return false;
+        if (!deliver_body(in_, scope)) return false;
         in_.clear();
         return true;
       case Framing::Kind::kChunked:
         break;
     }
-    return take_chunks(scope);
+    return consume_chunks(scope);
   }
-  bool take_chunks(const Lifeline::Scope& scope) {
+  bool consume_chunks(const DestructionGuard::Scope& scope) {
     std::size_t used = 0;
     while (true) {
-      const ChunkDecoder::Step step = chunks_.next(std::string_view(in_).substr(used));
+      const ChunkDecoder::Step step = chunks_.decode_next(std::string_view(in_).substr(used));
       if (step.state == ParseState::kBad) {
         fail_with(ErrorCode::kInvalid, "sent a malformed chunk");
         return false;
       }
-      if (!hand_on(step.data, scope)) return false;
+      if (!deliver_body(step.data, scope)) return false;
       used += step.consumed;
       if (step.state == ParseState::kDone) {
         in_.erase(0, used);
@@ -216,7 +216,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
     in_.erase(0, used);
     return true;
   }
-  bool hand_on(std::string_view bytes, const Lifeline::Scope& scope) {
+  bool deliver_body(std::string_view bytes, const DestructionGuard::Scope& scope) {
     if (bytes.empty()) return true;
     taken_ += bytes.size();
     if (!is_stream_ && taken_ > client_.limits_.body_bytes) {
@@ -234,7 +234,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
   }
   bool complete() {
     const bool is_good = framing_.keep_alive && in_.empty() && sent_ == out_.size();
-    if (is_good && generation_ == client_.generation_) client_.keep_idle(std::move(stream_));
+    if (is_good && generation_ == client_.generation_) client_.pool_idle_connection(std::move(stream_));
     end({});
     return false;
   }
@@ -252,7 +252,7 @@ class Client::Exchange final : public Operation, private StreamHandler {
     soon_.cancel();
     operation_.reset();
     if (stream_ != nullptr) {
-      stream_->want(false, false);
+      stream_->set_interest(false, false);
       stream_->set_handler(nullptr);
     }
     const auto on_end = std::move(handlers_->on_end);
@@ -279,16 +279,16 @@ class Client::Exchange final : public Operation, private StreamHandler {
   unsigned informational_ = 0;
   ChunkDecoder chunks_;
   Timer deadline_;
-  Soon soon_;
-  Lifeline life_;
+  DeferredCall soon_;
+  DestructionGuard life_;
 };
 
-Client::Client(EventLoop& loop, Resolver& resolver, ClientServer server, const Limits& limits)
+Client::Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits)
     : loop_(loop), resolver_(resolver), server_(std::move(server)), limits_(limits) {}
 
 Client::~Client() = default;
 
-std::unique_ptr<Operation> Client::stream(ClientRequest request, StreamHandlers handlers) {
+std::unique_ptr<Operation> Client::send_streaming(ClientRequest request, StreamHandlers handlers) {
   return std::make_unique<Exchange>(*this, std::move(request), std::move(handlers), true);
 }
 
@@ -310,19 +310,19 @@ std::unique_ptr<Operation> Client::send(ClientRequest request, Done done) {
   return std::make_unique<Exchange>(*this, std::move(request), std::move(handlers), false);
 }
 
-std::unique_ptr<Stream> Client::take_idle() {
+std::unique_ptr<Stream> Client::pop_idle_connection() {
   while (!idle_.empty()) {
-    Idle idle = std::move(idle_.back());
+    IdleConnection idle = std::move(idle_.back());
     idle_.pop_back();
     if (idle.until_ms > loop_.now_ms() && !idle.stream->stale()) return std::move(idle.stream);
   }
   return nullptr;
 }
 
-void Client::keep_idle(std::unique_ptr<Stream> stream) {
-  stream->want(false, false);
+void Client::pool_idle_connection(std::unique_ptr<Stream> stream) {
+  stream->set_interest(false, false);
   stream->set_handler(nullptr);
-  if (idle_.size() == kMostIdle) idle_.erase(idle_.begin());
+  if (idle_.size() == kMaxIdle) idle_.erase(idle_.begin());
   idle_.push_back({std::move(stream), loop_.now_ms() + kIdleMs});
 }
 

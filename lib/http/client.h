@@ -17,7 +17,7 @@
 namespace meridian::http {
 
 // The server that a client connects to.
-struct ClientServer {
+struct ServerEndpoint {
   std::string host;  // a name or an address
   std::uint16_t port = 80;
   std::shared_ptr<TlsClientContext> tls;  // nullptr: plain
@@ -28,15 +28,16 @@ struct ClientServer {
   std::string authority() const;
 };
 // "http://host[:port]" or "https://host[:port]" and nothing behind; a context is needed for https.
-[[nodiscard]] Result<ClientServer> parse_server(std::string_view url, std::shared_ptr<TlsClientContext> tls);
+[[nodiscard]] Result<ServerEndpoint> parse_server_url(std::string_view url,
+                                                      std::shared_ptr<TlsClientContext> tls);
 
 struct ClientRequest {
   std::string method = "GET";
   std::string target = "/";
   std::string fields;  // a block (append_field), without Host and framing
   std::string body;
-  std::int64_t timeout_ms = 5000;  // for all of it; of a stream, until its head has come
-  std::int64_t silence_ms = 0;     // of a stream: between two pieces; 0: it may be silent for ever
+  std::int64_t timeout_ms = 5000;    // for all of it; of a stream, until its head has come
+  std::int64_t idle_timeout_ms = 0;  // of a stream: between two pieces; 0: it may be silent for ever
 };
 
 struct ClientResponse {
@@ -61,20 +62,20 @@ class Client {
     std::size_t body_bytes = 64 * 1024 * 1024;  // of a response that is collected
   };
   // Connections that are kept idle, and for how long.
-  static constexpr std::size_t kMostIdle = 4;
+  static constexpr std::size_t kMaxIdle = 4;
   static constexpr std::int64_t kIdleMs = 30'000;
 
-  Client(EventLoop& loop, Resolver& resolver, ClientServer server)
+  Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server)
       : Client(loop, resolver, server, Limits()) {}
-  Client(EventLoop& loop, Resolver& resolver, ClientServer server, const Limits& limits);
+  Client(EventLoop& loop, Resolver& resolver, ServerEndpoint server, const Limits& limits);
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  const ClientServer& server() const { return server_; }
+  const ServerEndpoint& server() const { return server_; }
   // Makes later requests open new connections, because the client's certificate has changed. Running requests
   // may finish.
-  void begin_anew() { idle_.clear(), ++generation_; }
+  void discard_connections() { idle_.clear(), ++generation_; }
 
   using Done = std::function<void(Result<ClientResponse>)>;
   // A response with any status counts as success. `done` is called once, never inside send(); it may drop the
@@ -87,23 +88,23 @@ class Client {
     std::function<void(std::string_view)> on_bytes;
     std::function<void(Result<void>)> on_end;  // once, the last call
   };
-  [[nodiscard]] std::unique_ptr<Operation> stream(ClientRequest request, StreamHandlers handlers);
+  [[nodiscard]] std::unique_ptr<Operation> send_streaming(ClientRequest request, StreamHandlers handlers);
 
  private:
   class Exchange;
-  struct Idle {
+  struct IdleConnection {
     std::unique_ptr<Stream> stream;
     std::int64_t until_ms;
   };
-  std::unique_ptr<Stream> take_idle();
-  void keep_idle(std::unique_ptr<Stream> stream);
+  std::unique_ptr<Stream> pop_idle_connection();
+  void pool_idle_connection(std::unique_ptr<Stream> stream);
 
   EventLoop& loop_;
   Resolver& resolver_;
-  const ClientServer server_;
+  const ServerEndpoint server_;
   const Limits limits_;
-  UnansweredAddresses unanswered_;
-  std::vector<Idle> idle_;
+  UnresponsiveAddresses unanswered_;
+  std::vector<IdleConnection> idle_;
   std::uint64_t generation_ = 0;  // of connections that are kept
 };
 

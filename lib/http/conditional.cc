@@ -16,18 +16,18 @@ bool is_star(std::string_view list) { return trim(list) == "*"; }
 Condition if_match(const FieldList& request, const Validators& validators) {
   if (!request.has(FieldId::kIfMatch)) return Condition::kAbsent;
   std::string scratch;
-  const std::string_view list = request.combined(FieldId::kIfMatch, scratch);
+  const std::string_view list = request.combined_value(FieldId::kIfMatch, scratch);
   if (is_star(list)) return Condition::kTrue;
-  return condition(etag_list_has(list, validators.etag, EtagComparison::kStrong));
+  return condition(etag_list_contains(list, validators.etag, EtagComparison::kStrong));
 }
 
 // RFC 9110 section 13.1.2.
 Condition if_none_match(const FieldList& request, const Validators& validators) {
   if (!request.has(FieldId::kIfNoneMatch)) return Condition::kAbsent;
   std::string scratch;
-  const std::string_view list = request.combined(FieldId::kIfNoneMatch, scratch);
+  const std::string_view list = request.combined_value(FieldId::kIfNoneMatch, scratch);
   if (is_star(list)) return Condition::kFalse;
-  return condition(!etag_list_has(list, validators.etag, EtagComparison::kWeak));
+  return condition(!etag_list_contains(list, validators.etag, EtagComparison::kWeak));
 }
 
 // The date in a field that must be there once and valid to count (RFC 9110 sections 13.1.3 and 13.1.4).
@@ -38,10 +38,10 @@ std::optional<std::int64_t> only_date(const FieldList& request, FieldId id, std:
 
 // When the representation last changed. A cache that does not know takes the time of its Date or of receipt
 // (RFC 9111 section 4.3.2).
-std::optional<std::int64_t> modified_at(const Validators& validators, Evaluate as, std::int64_t now_s,
+std::optional<std::int64_t> modified_at(const Validators& validators, EvaluationRole role, std::int64_t now_s,
                                         std::int64_t received_s) {
   if (!validators.last_modified.empty()) return parse_http_date(validators.last_modified, now_s);
-  if (as == Evaluate::kOrigin) return std::nullopt;
+  if (role == EvaluationRole::kOrigin) return std::nullopt;
   return parse_http_date(validators.date, now_s).value_or(received_s);
 }
 
@@ -54,8 +54,8 @@ bool origin_refuses(const FieldList& request, const Validators& validators, std:
   return since && modified && *modified > *since;
 }
 
-bool answers_conditions(int status, Evaluate as) {
-  if (as == Evaluate::kOrigin) return status >= 200 && status < 300;
+bool answers_conditions(int status, EvaluationRole role) {
+  if (role == EvaluationRole::kOrigin) return status >= 200 && status < 300;
   return status == 200 || status == 203 || status == 206;
 }
 
@@ -70,27 +70,27 @@ Validators validators_of(const ResponseHead& response) {
   return validators_of(response.status, response.fields);
 }
 
-Precondition evaluate(const RequestHead& request, const Validators& validators, Evaluate as,
-                      std::int64_t now_s, std::int64_t received_s) {
+PreconditionResult evaluate_preconditions(const RequestHead& request, const Validators& validators,
+                                          EvaluationRole role, std::int64_t now_s, std::int64_t received_s) {
   const FieldList& fields = request.fields;
-  if (!fields.present().intersects(kConditionalFields) || !answers_conditions(validators.status, as)) {
-    return Precondition::kProceed;
+  if (!fields.present_ids().intersects(kConditionalFields) || !answers_conditions(validators.status, role)) {
+    return PreconditionResult::kProceed;
   }
   const bool reads = request.method == Method::kGet || request.method == Method::kHead;
-  if (as == Evaluate::kOrigin && origin_refuses(fields, validators, now_s))
-    return Precondition::kPreconditionFailed;
+  if (role == EvaluationRole::kOrigin && origin_refuses(fields, validators, now_s))
+    return PreconditionResult::kPreconditionFailed;
   const Condition none_match = if_none_match(fields, validators);
   if (none_match == Condition::kFalse) {
-    return reads ? Precondition::kNotModified : Precondition::kPreconditionFailed;
+    return reads ? PreconditionResult::kNotModified : PreconditionResult::kPreconditionFailed;
   }
-  if (none_match == Condition::kTrue || !reads) return Precondition::kProceed;
+  if (none_match == Condition::kTrue || !reads) return PreconditionResult::kProceed;
   const std::optional<std::int64_t> since = only_date(fields, FieldId::kIfModifiedSince, now_s);
-  if (!since) return Precondition::kProceed;
-  const std::optional<std::int64_t> modified = modified_at(validators, as, now_s, received_s);
-  return modified && *modified <= *since ? Precondition::kNotModified : Precondition::kProceed;
+  if (!since) return PreconditionResult::kProceed;
+  const std::optional<std::int64_t> modified = modified_at(validators, role, now_s, received_s);
+  return modified && *modified <= *since ? PreconditionResult::kNotModified : PreconditionResult::kProceed;
 }
 
-bool if_range_holds(const FieldList& request, const Validators& validators, std::int64_t now_s) {
+bool if_range_matches(const FieldList& request, const Validators& validators, std::int64_t now_s) {
   if (!request.has(FieldId::kIfRange)) return true;
   if (request.count(FieldId::kIfRange) != 1) return false;
   const std::string_view value = request.value(FieldId::kIfRange);
@@ -125,11 +125,11 @@ bool is_conditional_field(FieldId id) {
   }
 }
 
-bool needs_origin_judgement(const FieldSet& present) {
+bool needs_origin_evaluation(const FieldSet& present) {
   return present.has(FieldId::kIfMatch) || present.has(FieldId::kIfUnmodifiedSince);
 }
 
-bool kept_in_304(FieldId id, bool has_etag) {
+bool is_kept_in_304(FieldId id, bool has_etag) {
   switch (id) {
     case FieldId::kContentLength:
     case FieldId::kContentType:

@@ -51,14 +51,14 @@ bool append_cookies_without(const std::vector<std::string>& names, const FieldLi
   return to.size() > begin;
 }
 
-bool has_person(const FieldList& request, const std::vector<std::string>& ignored) {
+bool has_credentials(const FieldList& request, const std::vector<std::string>& ignored) {
   bool found = request.has(FieldId::kAuthorization);
   if (found) return true;
   for_each_cookie(request, [&](std::string_view cookie) { return !(found = !is_named(cookie, ignored)); });
   return found;
 }
 
-bool has_token(const FieldList& request) {
+bool has_token_header(const FieldList& request) {
   constexpr std::string_view kWords[] = {"token", "auth", "api-key", "apikey", "session"};
   const auto has_word = [](std::string_view name, std::string_view word) {
     const auto same = [](char a, char b) { return to_lower(a) == b; };

@@ -14,15 +14,15 @@ bool has_cookie(const FieldList& request, const std::vector<std::string>& names)
 bool append_cookies_without(const std::vector<std::string>& names, const FieldList& request, std::string& to);
 
 // The fields by which an app identifies its visitors.
-inline constexpr FieldSet kPersonalFields = {FieldId::kAuthorization, FieldId::kCookie};
+inline constexpr FieldSet kCredentialFields = {FieldId::kAuthorization, FieldId::kCookie};
 // Whether the answer may be for this client alone although nothing says so: the request has credentials, or a
 // cookie other than the `ignored` ones.
-bool has_person(const FieldList& request, const std::vector<std::string>& ignored);
+bool has_credentials(const FieldList& request, const std::vector<std::string>& ignored);
 inline bool may_be_personal(const FieldList& request, const std::vector<std::string>& ignored) {
-  return request.present().intersects(kPersonalFields) && has_person(request, ignored);
+  return request.present_ids().intersects(kCredentialFields) && has_credentials(request, ignored);
 }
 
 // Whether another field looks like a credential by its name, as X-Api-Key and PRIVATE-TOKEN.
-bool has_token(const FieldList& request);
+bool has_token_header(const FieldList& request);
 
 }  // namespace meridian::http

@@ -23,7 +23,7 @@ void format_http_date(std::int64_t unix_s, char* out);
 // The formatted current second, made anew only when the second changes. One for each worker.
 class DateCache {
  public:
-  std::string_view at(std::int64_t now_s) {
+  std::string_view formatted(std::int64_t now_s) {
     if (now_s != second_) {
       format_http_date(now_s, text_);
       second_ = now_s;

@@ -12,7 +12,7 @@ bool is_etag_char(char c) {
 }
 
 // Takes one entity tag off the front of `text`.
-std::optional<EntityTag> take_etag(std::string_view& text) {
+std::optional<EntityTag> consume_etag(std::string_view& text) {
   EntityTag tag;
   std::size_t i = 0;
   if (text.substr(0, 2) == "W/") tag.weak = true, i = 2;
@@ -32,17 +32,17 @@ void skip_ows(std::string_view& text) {
 }  // namespace
 
 std::optional<EntityTag> parse_etag(std::string_view text) {
-  const std::optional<EntityTag> tag = take_etag(text);
+  const std::optional<EntityTag> tag = consume_etag(text);
   return tag && text.empty() ? tag : std::nullopt;
 }
 
 // Not by for_each_member(): in an entity tag a backslash is a character like any other.
-bool etag_list_has(std::string_view list, std::string_view etag, EtagComparison comparison) {
+bool etag_list_contains(std::string_view list, std::string_view etag, EtagComparison comparison) {
   const std::optional<EntityTag> own = parse_etag(etag);
   while (!list.empty()) {
     skip_ows(list);
     std::string_view rest = list;
-    std::optional<EntityTag> member = take_etag(rest);
+    std::optional<EntityTag> member = consume_etag(rest);
     skip_ows(rest);
     if (member && (rest.empty() || rest.front() == ',')) {
       if (own &&

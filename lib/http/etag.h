@@ -25,6 +25,6 @@ enum class EtagComparison : unsigned char { kStrong, kWeak };
 // Does the list of an If-Match or If-None-Match hold `etag`? An `etag` that is no entity tag (an origin that
 // forgot the quotes) matches only a member that is the same, byte by byte, and counts as weak. Malformed
 // members are skipped one by one. "*" is not handled here.
-bool etag_list_has(std::string_view list, std::string_view etag, EtagComparison comparison);
+bool etag_list_contains(std::string_view list, std::string_view etag, EtagComparison comparison);
 
 }  // namespace meridian::http

@@ -36,7 +36,7 @@ struct Name {
 Name parse_name(const char* p, const char* end, SpaceBeforeColon space) {
   const char* colon = find_colon(p, end);
   if (colon != end) {
-    const std::string_view text = between(p, colon);
+    const std::string_view text = view_between(p, colon);
     const FieldId id = field_id(text);
     if (id != FieldId::kOther) return {ParseState::kDone, {}, colon, id, text};
   }
@@ -46,13 +46,13 @@ Name parse_name(const char* p, const char* end, SpaceBeforeColon space) {
   if (stop != colon) return {ParseState::kBad, name_fault(p, stop)};
   if (colon == end) return {ParseState::kNeedMore};
   if (token_end == p) return {ParseState::kBad, BadMessage::kEmptyName};
-  const std::string_view text = between(p, token_end);
+  const std::string_view text = view_between(p, token_end);
   return {ParseState::kDone, {}, colon, field_id(text), text};
 }
 
 }  // namespace
 
-FieldsResult fault_at(const char* p, const char* end) {
+FieldsResult error_at_byte(const char* p, const char* end) {
   switch (*p) {
     case '\r':
       return end - p < 2 ? kMore : bad(BadMessage::kBareCr);
@@ -92,14 +92,14 @@ FieldsResult parse_fields(const char* begin, const char* end, const HeadLimits& 
     const char* line_end = skip_value(value, end);
     if (line_end == end) return more();
     if (*line_end != '\r' || end - line_end < 2 || line_end[1] != '\n') {
-      const FieldsResult fault = fault_at(line_end, end);
+      const FieldsResult fault = error_at_byte(line_end, end);
       return fault.state == ParseState::kBad ? fault : more();
     }
     p = line_end + 2;
     if (too_large(p)) return bad(BadMessage::kHeaderTooLarge);
     if (++count > limits.header_count) return bad(BadMessage::kTooManyFields);
     while (line_end != value && is_blank(line_end[-1])) --line_end;
-    fields.add(name.id, name.text, between(value, line_end));
+    fields.add(name.id, name.text, view_between(value, line_end));
   }
 }
 

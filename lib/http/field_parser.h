@@ -22,9 +22,9 @@ FieldsResult parse_fields(const char* begin, const char* end, const HeadLimits& 
 
 // The reason why parsing stopped at *p, which is not a CR before a LF; kNeedMore when the next byte must
 // decide.
-FieldsResult fault_at(const char* p, const char* end);
+FieldsResult error_at_byte(const char* p, const char* end);
 
-inline ParseResult bad_result(BadMessage reason) {
+inline ParseResult parse_error_result(BadMessage reason) {
   return {ParseState::kBad, 0, status_of(reason), token_of(reason)};
 }
 

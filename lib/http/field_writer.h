@@ -41,32 +41,34 @@ namespace meridian::http {
 class FieldWriter {
  public:
   // `room`: about how much will be added; more is possible.
-  FieldWriter(std::string& block, std::size_t room) : block_(block), at_(block.size()) {
-    block_.resize(at_ + room);
+  FieldWriter(std::string& block, std::size_t estimated_bytes) : block_(block), at_(block.size()) {
+    block_.resize(at_ + estimated_bytes);
   }
   ~FieldWriter() { block_.resize(at_); }
   FieldWriter(const FieldWriter&) = delete;
   FieldWriter& operator=(const FieldWriter&) = delete;
 
   // Inline, as are the next two: a request writes some twenty lines, and a call costs as much as the copy.
-  [[gnu::always_inline]] void field(std::string_view name, std::string_view value) {
-    char* to = copy_text(take(name.size() + value.size() + 4), name);
+  [[gnu::always_inline]] void write_field(std::string_view name, std::string_view value) {
+    char* to = copy_text(reserve_bytes(name.size() + value.size() + 4), name);
     *to++ = ':', *to++ = ' ';
     to = copy_text(to, value);
     *to++ = '\r', *to = '\n';
   }
   // A line whose value comes in pieces: begin(), text() ..., end().
-  [[gnu::always_inline]] void begin(FieldId id) {
+  [[gnu::always_inline]] void begin_field(FieldId id) {
     const std::string_view name = field_name(id);
-    char* to = copy_text(take(name.size() + 2), name);
+    char* to = copy_text(reserve_bytes(name.size() + 2), name);
     *to++ = ':', *to = ' ';
   }
-  [[gnu::always_inline]] void text(std::string_view piece) { copy_text(take(piece.size()), piece); }
-  void end() { std::memcpy(take(2), "\r\n", 2); }
+  [[gnu::always_inline]] void append_value(std::string_view piece) {
+    copy_text(reserve_bytes(piece.size()), piece);
+  }
+  void end_field() { std::memcpy(reserve_bytes(2), "\r\n", 2); }
 
  private:
   [[gnu::noinline]] void grow() { block_.resize(std::max(at_, 2 * block_.size())); }
-  [[gnu::always_inline]] char* take(std::size_t bytes) {
+  [[gnu::always_inline]] char* reserve_bytes(std::size_t bytes) {
     const std::size_t from = at_;
     at_ += bytes;
     if (at_ > block_.size()) [[unlikely]]

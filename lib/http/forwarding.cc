@@ -25,31 +25,31 @@ std::string_view version_text(Version version) {
 // A node of RFC 7239 section 6: an IPv6 address stands in brackets and quotes.
 void write_node(std::string_view address, FieldWriter& to) {
   const bool v6 = address.find(':') != std::string_view::npos;
-  if (v6) to.text("\"[");
-  to.text(address);
-  if (v6) to.text("]\"");
+  if (v6) to.append_value("\"[");
+  to.append_value(address);
+  if (v6) to.append_value("]\"");
 }
 
 // A value of RFC 7239 section 4: a token, or else a quoted-string.
 void write_forwarded_value(std::string_view value, FieldWriter& to) {
-  if (is_token(value)) return to.text(value);
-  to.text("\"");
+  if (is_token(value)) return to.append_value(value);
+  to.append_value("\"");
   for (const char& c : value) {
-    if (c == '"' || c == '\\') to.text("\\");
-    to.text(std::string_view(&c, 1));
+    if (c == '"' || c == '\\') to.append_value("\\");
+    to.append_value(std::string_view(&c, 1));
   }
-  to.text("\"");
+  to.append_value("\"");
 }
 
 // The values that the list has under this name, in front of one more that follows. Returns false if there
 // are none.
-bool write_earlier(const FieldList& fields, FieldId id, FieldWriter& to) {
+bool write_existing_values(const FieldList& fields, FieldId id, FieldWriter& to) {
   if (!fields.has(id)) return false;
   bool has_written = false;
   for (const Field& field : fields) {
     if (field.id != id || field.value.empty()) continue;
-    to.text(field.value);
-    to.text(", ");
+    to.append_value(field.value);
+    to.append_value(", ");
     has_written = true;
   }
   return has_written;
@@ -85,73 +85,74 @@ void append_trusted_hops(const FieldList& fields, std::string& to) {
   }
 }
 
-void write_forwarded(const RequestHead& request, const ForwardPolicy& policy, const ForwardFacts& facts,
-                     FieldWriter& to) {
-  to.begin(FieldId::kForwarded);
+void write_forwarded(const RequestHead& request, const ForwardPolicy& policy,
+                     const ForwardedClientInfo& client_info, FieldWriter& to) {
+  to.begin_field(FieldId::kForwarded);
   std::string hops;
   if (request.fields.has(FieldId::kForwarded) &&
       accepts_address_header(policy, field_name(FieldId::kForwarded)))
     append_trusted_hops(request.fields, hops);
   if (!hops.empty()) {
-    to.text(hops);
-    to.text(", ");
-  } else if (!facts.proxied_client.empty()) {
-    to.text("for=");
-    write_node(facts.proxied_client, to);
-    to.text(", ");
+    to.append_value(hops);
+    to.append_value(", ");
+  } else if (!client_info.proxied_client.empty()) {
+    to.append_value("for=");
+    write_node(client_info.proxied_client, to);
+    to.append_value(", ");
   }
-  to.text("for=");
-  write_node(facts.client_address, to);
-  if (!facts.host.empty()) to.text(";host="), write_forwarded_value(facts.host, to);
-  to.text(";proto=");
-  to.text(facts.scheme);
-  to.end();
+  to.append_value("for=");
+  write_node(client_info.client_address, to);
+  if (!client_info.host.empty()) to.append_value(";host="), write_forwarded_value(client_info.host, to);
+  to.append_value(";proto=");
+  to.append_value(client_info.scheme);
+  to.end_field();
 }
 
 // The port that the client asked for: it is part of the key, as host and scheme are.
-std::string_view port_of(const ForwardFacts& facts) {
-  const std::string_view host = facts.host;
+std::string_view port_of(const ForwardedClientInfo& client_info) {
+  const std::string_view host = client_info.host;
   std::size_t digits_at = host.size();
   while (digits_at > 0 && is_digit(host[digits_at - 1])) --digits_at;
   if (digits_at > 0 && digits_at < host.size() && host[digits_at - 1] == ':') return host.substr(digits_at);
-  return facts.scheme == "https" ? "443" : "80";
+  return client_info.scheme == "https" ? "443" : "80";
 }
 
-void write_x_forwarded(const RequestHead& request, const ForwardPolicy& policy, const ForwardFacts& facts,
-                       FieldWriter& to) {
-  to.begin(FieldId::kXForwardedFor);
+void write_x_forwarded(const RequestHead& request, const ForwardPolicy& policy,
+                       const ForwardedClientInfo& client_info, FieldWriter& to) {
+  to.begin_field(FieldId::kXForwardedFor);
   const bool has_hops = accepts_address_header(policy, field_name(FieldId::kXForwardedFor)) &&
-                        write_earlier(request.fields, FieldId::kXForwardedFor, to);
-  if (!has_hops && !facts.proxied_client.empty()) {
-    to.text(facts.proxied_client);
-    to.text(", ");
+                        write_existing_values(request.fields, FieldId::kXForwardedFor, to);
+  if (!has_hops && !client_info.proxied_client.empty()) {
+    to.append_value(client_info.proxied_client);
+    to.append_value(", ");
   }
-  to.text(facts.client_address);
-  to.end();
-  to.field(field_name(FieldId::kXForwardedProto), facts.scheme);
-  if (!facts.host.empty()) to.field(field_name(FieldId::kXForwardedHost), facts.host);
-  to.field(field_name(FieldId::kXForwardedPort), port_of(facts));
+  to.append_value(client_info.client_address);
+  to.end_field();
+  to.write_field(field_name(FieldId::kXForwardedProto), client_info.scheme);
+  if (!client_info.host.empty()) to.write_field(field_name(FieldId::kXForwardedHost), client_info.host);
+  to.write_field(field_name(FieldId::kXForwardedPort), port_of(client_info));
 }
 
 void write_cdn_loop(const FieldList& fields, std::string_view via_name, FieldWriter& to) {
-  to.begin(FieldId::kCdnLoop);
-  write_earlier(fields, FieldId::kCdnLoop, to);
-  to.text(via_name);
-  to.end();
+  to.begin_field(FieldId::kCdnLoop);
+  write_existing_values(fields, FieldId::kCdnLoop, to);
+  to.append_value(via_name);
+  to.end_field();
 }
 
 void write_via(const FieldList& fields, Version version, std::string_view via_name, FieldWriter& to) {
-  to.begin(FieldId::kVia);
-  write_earlier(fields, FieldId::kVia, to);
-  to.text(version_text(version));
-  to.text(" ");
-  to.text(via_name);
-  to.end();
+  to.begin_field(FieldId::kVia);
+  write_existing_values(fields, FieldId::kVia, to);
+  to.append_value(version_text(version));
+  to.append_value(" ");
+  to.append_value(via_name);
+  to.end_field();
 }
 
 // Known fields that do not pass as they came: they are written again below or by the wire layer, or are not
 // wanted.
-FieldSet not_passing(const ForwardPolicy& policy, const ForwardFacts& facts, const FieldSet& without) {
+FieldSet fields_not_copied(const ForwardPolicy& policy, const ForwardedClientInfo& client_info,
+                           const FieldSet& without) {
   // Headers between edges must not reach anyone else; they are written separately for each edge.
   constexpr FieldSet kRewritten = {FieldId::kHost,        FieldId::kContentLength, FieldId::kExpect,
                                    FieldId::kVia,         FieldId::kMeridianFill,  FieldId::kMeridianHop,
@@ -163,7 +164,7 @@ FieldSet not_passing(const ForwardPolicy& policy, const ForwardFacts& facts, con
   if (policy.cdn_loop) set.add(FieldId::kCdnLoop);
   if (policy.forwarded) set.add(FieldId::kForwarded);
   if (policy.x_forwarded) set.add(kXForwarded);
-  if (!facts.request_id.empty()) set.add(FieldId::kXRequestId);
+  if (!client_info.request_id.empty()) set.add(FieldId::kXRequestId);
   return set;
 }
 
@@ -179,7 +180,7 @@ bool is_rejected_address_field(const Field& field, const ForwardPolicy& policy) 
                                                                  : is_client_address_field(field);
 }
 
-bool is_believed(const Field& field, const ForwardPolicy& policy) {
+bool is_trusted_field(const Field& field, const ForwardPolicy& policy) {
   if (is_method_override(field)) return !policy.for_cache;
   return policy.trusted_client && (!policy.for_cache || names_client(field));
 }
@@ -266,25 +267,28 @@ bool is_untrusted_forwarding_field(const Field& field) {
 }
 
 void append_origin_request_fields(const RequestHead& request, const ForwardPolicy& policy,
-                                  const ForwardFacts& facts, const FieldSet& without, std::string& block) {
-  const MaxForwards hops = request.fields.has(FieldId::kMaxForwards) ? max_forwards(request) : MaxForwards();
+                                  const ForwardedClientInfo& client_info, const FieldSet& without,
+                                  std::string& block) {
+  const MaxForwards hops =
+      request.fields.has(FieldId::kMaxForwards) ? evaluate_max_forwards(request) : MaxForwards();
   const bool counts_hops = hops.action == MaxForwards::Action::kForwardLess;
-  FieldSet stays = not_passing(policy, facts, without);
+  FieldSet stays = fields_not_copied(policy, client_info, without);
   if (counts_hops) stays.add(FieldId::kMaxForwards);
   const auto skip = [&](const Field& field) {
     return (field.id != FieldId::kOther && stays.has(field.id)) ||
-           (is_untrusted_forwarding_field(field) && !is_believed(field, policy)) ||
+           (is_untrusted_forwarding_field(field) && !is_trusted_field(field, policy)) ||
            is_rejected_address_field(field, policy) || shadows_forwarding_field(field);
   };
   constexpr std::size_t kAdded = 320;
-  FieldWriter to(block, bytes_of_lines(request.fields) + kAdded);
-  write_passing(request.fields, skip, to);
-  if (counts_hops) to.field(field_name(FieldId::kMaxForwards), std::to_string(hops.next));
+  FieldWriter to(block, serialized_size(request.fields) + kAdded);
+  write_end_to_end_fields(request.fields, skip, to);
+  if (counts_hops) to.write_field(field_name(FieldId::kMaxForwards), std::to_string(hops.next));
   write_via(request.fields, request.version, policy.via_name, to);
-  if (policy.forwarded) write_forwarded(request, policy, facts, to);
-  if (policy.x_forwarded) write_x_forwarded(request, policy, facts, to);
+  if (policy.forwarded) write_forwarded(request, policy, client_info, to);
+  if (policy.x_forwarded) write_x_forwarded(request, policy, client_info, to);
   if (policy.cdn_loop) write_cdn_loop(request.fields, policy.via_name, to);
-  if (!facts.request_id.empty()) to.field(field_name(FieldId::kXRequestId), facts.request_id);
+  if (!client_info.request_id.empty())
+    to.write_field(field_name(FieldId::kXRequestId), client_info.request_id);
 }
 
 std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name) {
@@ -307,9 +311,9 @@ void append_client_response_fields(const ResponseHead& response, std::string_vie
                               FieldId::kMeridianTags};
   const auto skip = [&](const Field& field) { return kOurs.has(field.id) || strip.has(field); };
   constexpr std::size_t kAdded = 96;
-  FieldWriter to(block, bytes_of_lines(response.fields) + kAdded);
-  write_passing(response.fields, skip, to);
-  if (!response.fields.has(FieldId::kDate)) to.field(field_name(FieldId::kDate), date);
+  FieldWriter to(block, serialized_size(response.fields) + kAdded);
+  write_end_to_end_fields(response.fields, skip, to);
+  if (!response.fields.has(FieldId::kDate)) to.write_field(field_name(FieldId::kDate), date);
   write_via(response.fields, response.version, via_name, to);
 }
 
@@ -323,7 +327,7 @@ std::string_view write_age(std::int64_t age_s, std::span<char, 32> out) {
   return {out.data(), static_cast<std::size_t>(end - out.data())};
 }
 
-MaxForwards max_forwards(const RequestHead& request) {
+MaxForwards evaluate_max_forwards(const RequestHead& request) {
   const bool counts = request.method == Method::kTrace || request.method == Method::kOptions;
   if (!counts || request.fields.count(FieldId::kMaxForwards) != 1) return {};
   const std::string_view text = request.fields.value(FieldId::kMaxForwards);

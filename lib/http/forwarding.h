@@ -34,7 +34,7 @@ struct ForwardPolicy {
   std::string_view address_header = {};
 };
 
-struct ForwardFacts {
+struct ForwardedClientInfo {
   std::string_view client_address;  // without port; IPv6 without brackets
   std::string_view scheme;          // how the client reached us: "http" or "https"
   std::string_view host;            // the Host it asked for, perhaps with a port
@@ -59,7 +59,8 @@ bool is_method_override(const Field& field);
 // forwarding family, CDN-Loop and X-Request-ID. Host, Content-Length and Transfer-Encoding are the wire
 // layer's and left out, as is Expect.
 void append_origin_request_fields(const RequestHead& request, const ForwardPolicy& policy,
-                                  const ForwardFacts& facts, const FieldSet& without, std::string& block);
+                                  const ForwardedClientInfo& client_info, const FieldSet& without,
+                                  std::string& block);
 
 // How often the request's CDN-Loop names this CDN (RFC 8586): more than once or twice is a loop.
 std::size_t cdn_loop_count(const FieldList& fields, std::string_view via_name);
@@ -79,6 +80,6 @@ struct MaxForwards {
   enum class Action : std::uint8_t { kForward, kForwardLess, kAnswer } action = Action::kForward;
   std::uint64_t next = 0;  // the value to send, for kForwardLess
 };
-MaxForwards max_forwards(const RequestHead& request);
+MaxForwards evaluate_max_forwards(const RequestHead& request);
 
 }  // namespace meridian::http

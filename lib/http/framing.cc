@@ -84,20 +84,20 @@ Coding coding_of(const FieldList& fields) {
 }
 
 ParseResult coding_framing(const FieldList& fields, Version version, bool is_response, Framing& framing) {
-  if (fields.has(FieldId::kContentLength)) return bad_result(BadMessage::kLengthWithCoding);
-  if (version == Version::kHttp10) return bad_result(BadMessage::kCodingInHttp10);
+  if (fields.has(FieldId::kContentLength)) return parse_error_result(BadMessage::kLengthWithCoding);
+  if (version == Version::kHttp10) return parse_error_result(BadMessage::kCodingInHttp10);
   switch (coding_of(fields)) {
     case Coding::kMalformed:
-      return bad_result(BadMessage::kBadCoding);
+      return parse_error_result(BadMessage::kBadCoding);
     case Coding::kChunkedAgain:
       // Frameworks that copy the fields of another response say it twice, and have done it once.
       if (is_response) break;
       [[fallthrough]];
     case Coding::kUnknown:
     case Coding::kNotFinal:
-      return bad_result(BadMessage::kCodingNotFinal);
+      return parse_error_result(BadMessage::kCodingNotFinal);
     case Coding::kUnsupported:
-      return bad_result(BadMessage::kCodingUnsupported);
+      return parse_error_result(BadMessage::kCodingUnsupported);
     case Coding::kChunkedOnly:
       break;
   }
@@ -127,9 +127,9 @@ ParseResult length_framing(const FieldList& fields, bool is_response, Framing& f
   const bool is_single = fields.count(FieldId::kContentLength) == 1;
   if (!is_single || !parse_length(value, framing.length)) {
     const bool is_list = !is_single || value.find(',') != std::string_view::npos;
-    if (!is_list) return bad_result(BadMessage::kBadLength);
+    if (!is_list) return parse_error_result(BadMessage::kBadLength);
     if (!is_response || !parse_length(repeated_length(fields), framing.length))
-      return bad_result(BadMessage::kSeveralLengths);
+      return parse_error_result(BadMessage::kSeveralLengths);
   }
   framing.kind = Framing::Kind::kLength;
   return kGood;

@@ -40,13 +40,15 @@ Freshness by_policy(int status, const FreshnessPolicy& policy) {
 }
 
 Freshness unbounded_freshness(const ResponseHead& response, const ResponseDirectives& directives,
-                              std::int64_t response_time_s, const FreshnessPolicy& policy, Guess guess) {
+                              std::int64_t response_time_s, const FreshnessPolicy& policy,
+                              DefaultLifetime guess) {
   const CacheControl& control = directives.cache_control;
   const FieldList& fields = response.fields;
   if (control.s_maxage_s) return {*control.s_maxage_s, LifetimeSource::kSMaxage};
   if (control.max_age_s) return {*control.max_age_s, LifetimeSource::kMaxAge};
-  if (!directives.targeted() && fields.has(FieldId::kExpires)) return by_expires(fields, response_time_s);
-  if (guess == Guess::kNo) return {};
+  if (!directives.from_targeted_field() && fields.has(FieldId::kExpires))
+    return by_expires(fields, response_time_s);
+  if (guess == DefaultLifetime::kNo) return {};
   const Freshness negative = by_policy(response.status, policy);
   if (negative.source != LifetimeSource::kNone) return negative;
   const bool may_guess = policy.heuristics && (control.is_public || heuristically_cacheable(response.status));
@@ -56,7 +58,7 @@ Freshness unbounded_freshness(const ResponseHead& response, const ResponseDirect
 
 }  // namespace
 
-bool has_lifetime(const FreshnessPolicy& policy, int status) {
+bool has_default_lifetime(const FreshnessPolicy& policy, int status) {
   return by_policy(status, policy).source != LifetimeSource::kNone;
 }
 
@@ -80,14 +82,15 @@ bool heuristically_cacheable(int status) {
   }
 }
 
-Freshness freshness(const ResponseHead& response, const ResponseDirectives& directives,
-                    std::int64_t response_time_s, const FreshnessPolicy& policy, Guess guess) {
+Freshness compute_freshness(const ResponseHead& response, const ResponseDirectives& directives,
+                            std::int64_t response_time_s, const FreshnessPolicy& policy,
+                            DefaultLifetime guess) {
   Freshness result = unbounded_freshness(response, directives, response_time_s, policy, guess);
   result.lifetime_s = std::min(bounded(result.lifetime_s), bounded(policy.lifetime_max_s));
   return result;
 }
 
-std::optional<std::int64_t> age_value(const FieldList& fields) {
+std::optional<std::int64_t> parse_age_header(const FieldList& fields) {
   if (!fields.has(FieldId::kAge)) return std::nullopt;
   const std::string_view value = fields.value(FieldId::kAge);
   return parse_delta_seconds(trim(value.substr(0, value.find(','))));
@@ -97,7 +100,7 @@ std::int64_t initial_age(const FieldList& fields, std::int64_t response_time_s,
                          std::int64_t response_delay_ms) {
   const std::int64_t apparent_age = bounded(response_time_s - date_of(fields, response_time_s));
   const std::int64_t response_delay_s = std::max(response_delay_ms, std::int64_t{0}) / 1000;
-  return bounded(std::max(apparent_age, age_value(fields).value_or(0) + response_delay_s));
+  return bounded(std::max(apparent_age, parse_age_header(fields).value_or(0) + response_delay_s));
 }
 
 }  // namespace meridian::http

@@ -22,11 +22,11 @@ struct FreshnessPolicy {
   };
   std::vector<StatusLifetime> by_status;
 };
-bool has_lifetime(const FreshnessPolicy& policy, int status);  // in `by_status`
+bool has_default_lifetime(const FreshnessPolicy& policy, int status);  // in `by_status`
 
 enum class LifetimeSource : std::uint8_t { kNone, kSMaxage, kMaxAge, kExpires, kHeuristic, kPolicy };
 // Whether a lifetime that the origin does not give may come from the policy.
-enum class Guess : std::uint8_t { kNo, kYes };
+enum class DefaultLifetime : std::uint8_t { kNo, kYes };
 
 struct Freshness {
   std::int64_t lifetime_s = 0;  // 0 to kMaxDeltaSeconds
@@ -43,12 +43,13 @@ bool heuristically_cacheable(int status);
 // Section 4.2.1: s-maxage, max-age, Expires less Date, heuristics, in this order. An invalid Expires counts
 // as expired; if there are several, the first counts; without a Date, or with a bad one, the time of receipt
 // takes its place. `response_time_s`: when the response was received.
-Freshness freshness(const ResponseHead& response, const ResponseDirectives& directives,
-                    std::int64_t response_time_s, const FreshnessPolicy& policy, Guess guess = Guess::kYes);
+Freshness compute_freshness(const ResponseHead& response, const ResponseDirectives& directives,
+                            std::int64_t response_time_s, const FreshnessPolicy& policy,
+                            DefaultLifetime guess = DefaultLifetime::kYes);
 
 // The Age field: the first member of the first line; nullopt when absent or no number (section 5.1).
 // Saturates.
-std::optional<std::int64_t> age_value(const FieldList& fields);
+std::optional<std::int64_t> parse_age_header(const FieldList& fields);
 
 // corrected_initial_age (section 4.2.3). `response_delay_ms`: from sending the request to the response's
 // head.

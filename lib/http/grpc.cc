@@ -7,7 +7,7 @@ namespace meridian::http {
 namespace {
 
 constexpr std::size_t kGrpcTimeoutDigits = 8;
-constexpr std::int64_t kMostGrpcTimeout = 99'999'999;
+constexpr std::int64_t kMaxGrpcTimeout = 99'999'999;
 constexpr std::string_view kGrpcStatusField = "grpc-status";
 
 // Digits only.
@@ -52,12 +52,12 @@ std::optional<std::int64_t> parse_grpc_timeout(std::string_view value) {
 }
 
 std::string format_grpc_timeout(std::int64_t ms) {
-  if (ms <= kMostGrpcTimeout) return std::to_string(ms) + 'm';
-  if (ms / 1000 <= kMostGrpcTimeout) return std::to_string(ms / 1000) + 'S';
-  return std::to_string(std::min(ms / 3'600'000, kMostGrpcTimeout)) + 'H';
+  if (ms <= kMaxGrpcTimeout) return std::to_string(ms) + 'm';
+  if (ms / 1000 <= kMaxGrpcTimeout) return std::to_string(ms / 1000) + 'S';
+  return std::to_string(std::min(ms / 3'600'000, kMaxGrpcTimeout)) + 'H';
 }
 
-std::optional<GrpcCode> grpc_code_in(const FieldList& fields) {
+std::optional<GrpcCode> parse_grpc_status(const FieldList& fields) {
   const Field* const field = fields.find(kGrpcStatusField);
   if (field == nullptr) return std::nullopt;
   const std::optional<std::uint32_t> number = grpc_number(field->value);
@@ -66,7 +66,7 @@ std::optional<GrpcCode> grpc_code_in(const FieldList& fields) {
 }
 
 // As clients of gRPC read these statuses, and the nearest code for those that they do not know.
-GrpcCode grpc_code_for(int status) {
+GrpcCode grpc_code_for_status(int status) {
   switch (status) {
     case 401:
       return GrpcCode::kUnauthenticated;

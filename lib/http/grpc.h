@@ -29,9 +29,9 @@ std::string format_grpc_timeout(std::int64_t ms);
 
 // The code in grpc-status. Returns nullopt if there is no such field, and kUnknown if its value is not a
 // code.
-std::optional<GrpcCode> grpc_code_in(const FieldList& fields);
+std::optional<GrpcCode> parse_grpc_status(const FieldList& fields);
 // The code for a refusal with this status of HTTP.
-GrpcCode grpc_code_for(int status);
+GrpcCode grpc_code_for_status(int status);
 // Appends grpc-status and grpc-message.
 void append_grpc_status(GrpcCode code, std::string_view message, std::string& block);
 

@@ -33,15 +33,16 @@ H1Connection::H1Connection(EventLoop& loop, std::unique_ptr<Stream> stream, cons
       host_(host),
       batched_(loop, *stream_, *this),
       timer_(loop, [this] { on_timer(); }),
-      soon_(loop, [this] { run(); }),
+      soon_(loop, [this] { run_state_machine(); }),
       body_({limits.request_line_bytes, limits.header_bytes, limits.header_count}, limits.body_bytes) {
   stream_->set_handler(this);
   set_deadline(read_deadline_ms_, limits_.idle_timeout_ms);
-  update_interest();
+  update_poll_events();
 }
 
 H1Connection::~H1Connection() {
-  for (Guard* guard = guard_; guard != nullptr; guard = guard->outer_) guard->connection_ = nullptr;
+  for (DestructionGuard* guard = guard_; guard != nullptr; guard = guard->outer_)
+    guard->connection_ = nullptr;
   guard_ = nullptr;
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr && phase_ == Phase::kExchange) handler->on_closed(false);
@@ -52,89 +53,89 @@ void H1Connection::drain() {
   if (requests_ == 0 && !head_begun_) {
     set_deadline(read_deadline_ms_, std::min(limits_.idle_timeout_ms, kFirstRequestGraceMs));
   }
-  kick();  // not at once: the host may be walking over its connections
+  schedule_run();  // not at once: the host may be walking over its connections
 }
 
 // Has run() look at what has changed, unless it will anyway.
-void H1Connection::kick() {
+void H1Connection::schedule_run() {
   if (!running_) soon_.schedule();
 }
 
 void H1Connection::on_readable() {
-  fill();
-  run();
+  read_input();
+  run_state_machine();
 }
 
-void H1Connection::on_writable() { run(); }
+void H1Connection::on_writable() { run_state_machine(); }
 
 void H1Connection::on_sent(const IoResult& result) {
   const std::size_t before = out_.size();
-  static_cast<void>(note_flushed(before, out_.note_sent(result)));
-  run();
+  static_cast<void>(record_write_result(before, out_.record_sent(result)));
+  run_state_machine();
 }
 
-void H1Connection::run() {
-  if (phase_ == Phase::kClosed && ending_ != Ending::kTunnel) return;
+void H1Connection::run_state_machine() {
+  if (phase_ == Phase::kClosed && ending_ != EarlyEnd::kTunnel) return;
   running_ = true;
-  Step result = Step::kAgain;
-  while (result == Step::kAgain) result = step();
-  if (result == Step::kGone || !settle()) return;
+  StepResult result = StepResult::kAgain;
+  while (result == StepResult::kAgain) result = run_one_step();
+  if (result == StepResult::kGone || !flush_and_update_events()) return;
   running_ = false;
 }
 
-H1Connection::Step H1Connection::step() {
-  if (ending_ == Ending::kTunnel) return hand_over();
-  if (failed_ || ending_ == Ending::kAbort) return close();
+H1Connection::StepResult H1Connection::run_one_step() {
+  if (ending_ == EarlyEnd::kTunnel) return release_after_upgrade();
+  if (failed_ || ending_ == EarlyEnd::kAbort) return close();
   if (read_expired_) {
     read_expired_ = false;
-    return read_deadline_passed();
+    return on_read_timeout();
   }
   switch (phase_) {
     case Phase::kHead:
-      return next_request();
+      return parse_next_request();
     case Phase::kExchange:
       if (body_wanted_) {
-        const Step delivered = deliver_body();
-        if (delivered != Step::kWait) return delivered;
+        const StepResult delivered = deliver_body();
+        if (delivered != StepResult::kWait) return delivered;
       }
-      return response_.finished() || ending_ == Ending::kTruncate ? end_exchange() : Step::kWait;
+      return response_.finished() || ending_ == EarlyEnd::kTruncate ? end_exchange() : StepResult::kWait;
     case Phase::kLinger:
-      return linger();
+      return continue_lingering_close();
     case Phase::kClosed:
       break;
   }
-  return Step::kGone;
+  return StepResult::kGone;
 }
 
 // Writes what the turn has brought, tells a sender that waited, and sees to interest. False: gone.
-bool H1Connection::settle() {
-  if (!flush()) return close() != Step::kGone;
+bool H1Connection::flush_and_update_events() {
+  if (!flush()) return close() != StepResult::kGone;
   if (phase_ == Phase::kExchange && above_water_ && out_.size() <= low_water_) {
     above_water_ = false;
-    if (handler_ != nullptr && open()) {
-      Guard guard(*this);
+    if (handler_ != nullptr && is_response_writable()) {
+      DestructionGuard guard(*this);
       soon_.schedule();  // for what it sends now; the loop gets to others first
       handler_->on_drained();
-      if (guard.gone()) return false;
+      if (guard.is_destroyed()) return false;
     }
   }
-  watch_for_leaving();
-  update_interest();
+  update_half_close_deadline();
+  update_poll_events();
   return true;
 }
 
 // Without this an exchange that is silent (server-sent events, a long poll) would outlive its client until
 // the origin speaks, and the app would take the client for present.
-void H1Connection::watch_for_leaving() {
+void H1Connection::update_half_close_deadline() {
   if (!client_ended_ || phase_ != Phase::kExchange || !out_.empty()) {
-    left_deadline_ms_ = 0;
-  } else if (left_deadline_ms_ == 0) {
-    set_deadline(left_deadline_ms_, kHalfClosedMs);
+    half_close_deadline_ms_ = 0;
+  } else if (half_close_deadline_ms_ == 0) {
+    set_deadline(half_close_deadline_ms_, kHalfClosedMs);
   }
 }
 
 // Says goodbye with a page of the host; the client gets time to read it.
-H1Connection::Step H1Connection::refuse(int status, std::string_view reason) {
+H1Connection::StepResult H1Connection::reject_request(int status, std::string_view reason) {
   const std::string_view page = host_.on_bad_request({status, reason}, stream_->peer());
   char date[kHttpDateBytes];
   format_http_date(loop_.wall_ms() / 1000, date);
@@ -147,11 +148,11 @@ H1Connection::Step H1Connection::refuse(int status, std::string_view reason) {
   out_.append(block);
   out_.append("\r\n");
   out_.append(page);
-  begin_linger();
-  return Step::kAgain;
+  begin_lingering_close();
+  return StepResult::kAgain;
 }
 
-void H1Connection::begin_linger() {
+void H1Connection::begin_lingering_close() {
   phase_ = Phase::kLinger;
   read_deadline_ms_ = 0;
   lingered_bytes_ = in_.size();
@@ -161,50 +162,50 @@ void H1Connection::begin_linger() {
 
 // All is said. A close right now would make the kernel send RST for what the client still sends, and that may
 // overtake the answer: so FIN first, and the rest is dropped for a while (RFC 9112 section 9.6).
-H1Connection::Step H1Connection::linger() {
+H1Connection::StepResult H1Connection::continue_lingering_close() {
   if (!flush()) return close();
-  if (!out_.empty()) return Step::kWait;
+  if (!out_.empty()) return StepResult::kWait;
   if (!write_ended_) {
     write_ended_ = true;
     stream_->shutdown_write();
     set_deadline(read_deadline_ms_, kLingerMs);
   }
-  return client_ended_ || lingered_bytes_ > kLingerBytes ? close() : Step::kWait;
+  return client_ended_ || lingered_bytes_ > kLingerBytes ? close() : StepResult::kWait;
 }
 
 // A response that was cut off ends in RST, so that it cannot pass for a whole one (RFC 9112 section 8).
-H1Connection::Step H1Connection::close() {
+H1Connection::StepResult H1Connection::close() {
   flush_batched();
   const bool cut = !out_.empty() || (phase_ == Phase::kExchange && response_.started());
-  if (cut && ending_ != Ending::kTruncate) stream_->reset_on_close();
+  if (cut && ending_ != EarlyEnd::kTruncate) stream_->reset_on_close();
   const Phase phase = std::exchange(phase_, Phase::kClosed);
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr && phase == Phase::kExchange) {
-    Guard guard(*this);
+    DestructionGuard guard(*this);
     handler->on_closed(false);
-    if (guard.gone()) return Step::kGone;
+    if (guard.is_destroyed()) return StepResult::kGone;
   }
   timer_.cancel();
   soon_.cancel();
   stream_.reset();
   host_.on_connection_closed(*this);
-  return Step::kGone;
+  return StepResult::kGone;
 }
 
 // The stream has a new owner: nothing is left to do here.
-H1Connection::Step H1Connection::hand_over() {
-  ending_ = Ending::kNone;
+H1Connection::StepResult H1Connection::release_after_upgrade() {
+  ending_ = EarlyEnd::kNone;
   soon_.cancel();
   host_.on_connection_closed(*this);
-  return Step::kGone;
+  return StepResult::kGone;
 }
 
 void H1Connection::set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms) {
   deadline_ms = loop_.now_ms() + delay_ms;
-  wake_at(deadline_ms);
+  arm_timer_at(deadline_ms);
 }
 
-void H1Connection::wake_at(std::int64_t deadline_ms) {
+void H1Connection::arm_timer_at(std::int64_t deadline_ms) {
   if (wake_ms_ != 0 && wake_ms_ <= deadline_ms) return;
   wake_ms_ = deadline_ms;
   timer_.arm(deadline_ms - loop_.now_ms());
@@ -217,13 +218,13 @@ void H1Connection::on_timer() {
   const auto passed = [now_ms](std::int64_t deadline_ms) {
     return deadline_ms != 0 && deadline_ms <= now_ms;
   };
-  if (passed(look_ms_)) {
-    look_ms_ = 0;
-    unconfirmed_bytes_ = stream_->unconfirmed_bytes();
+  if (passed(ack_sample_ms_)) {
+    ack_sample_ms_ = 0;
+    unconfirmed_bytes_ = stream_->unacked_bytes();
   }
-  if (passed(write_deadline_ms_) && takes_what_was_written())
+  if (passed(write_deadline_ms_) && is_client_acknowledging())
     set_deadline(write_deadline_ms_, limits_.write_timeout_ms / 2);
-  if (passed(write_deadline_ms_) || passed(left_deadline_ms_)) failed_ = true;
+  if (passed(write_deadline_ms_) || passed(half_close_deadline_ms_)) failed_ = true;
   if (passed(write_deadline_ms_)) host_.on_silent_timeout(ConnectionHost::SilentTimeout::kWrite);
   if (passed(read_deadline_ms_)) {
     read_deadline_ms_ = 0;
@@ -231,37 +232,37 @@ void H1Connection::on_timer() {
   }
   const bool is_stalled = passed(stall_ms_);
   for (std::int64_t deadline_ms :
-       {read_deadline_ms_, write_deadline_ms_, left_deadline_ms_, look_ms_, stall_ms_}) {
-    if (deadline_ms > now_ms) wake_at(deadline_ms);
+       {read_deadline_ms_, write_deadline_ms_, half_close_deadline_ms_, ack_sample_ms_, stall_ms_}) {
+    if (deadline_ms > now_ms) arm_timer_at(deadline_ms);
   }
-  if (failed_ || read_expired_) return run();
-  if (is_stalled) tell_stalled();
+  if (failed_ || read_expired_) return run_state_machine();
+  if (is_stalled) notify_if_stalled();
 }
 
 // The deadline stays where it was when all has been taken since: that costs a response nothing. What leaves
 // with the batch of this turn has not been offered to the client yet.
-void H1Connection::tell_stalled() {
+void H1Connection::notify_if_stalled() {
   stall_ms_ = 0;
   if (out_.empty() || batched_.scheduled() || phase_ != Phase::kExchange || handler_ == nullptr) return;
-  const std::int64_t still_ms = loop_.now_ms() - taken_ms_;
+  const std::int64_t still_ms = loop_.now_ms() - last_progress_ms_;
   set_deadline(stall_ms_, still_ms);
   handler_->on_stalled(still_ms);
 }
 
 // The kernel asks for more only when much of what it holds has gone. A client on a bad line may take longer
 // for that than a write may last, and is none the less there.
-bool H1Connection::takes_what_was_written() {
+bool H1Connection::is_client_acknowledging() {
   const std::size_t before = unconfirmed_bytes_;
-  unconfirmed_bytes_ = stream_->unconfirmed_bytes();
-  const std::uint64_t least_bytes =
+  unconfirmed_bytes_ = stream_->unacked_bytes();
+  const std::uint64_t min_bytes =
       limits_.write_rate_bytes * static_cast<std::uint64_t>(limits_.write_timeout_ms) / 2000;
-  return unconfirmed_bytes_ < before && before - unconfirmed_bytes_ >= least_bytes;
+  return unconfirmed_bytes_ < before && before - unconfirmed_bytes_ >= min_bytes;
 }
 
-H1Connection::Step H1Connection::read_deadline_passed() {
+H1Connection::StepResult H1Connection::on_read_timeout() {
   switch (phase_) {
     case Phase::kHead:
-      if (head_begun_) return refuse(BadMessage::kHeaderTimeout);
+      if (head_begun_) return reject_request(BadMessage::kHeaderTimeout);
       if (!draining_) host_.on_silent_timeout(ConnectionHost::SilentTimeout::kIdle);
       return close();
     case Phase::kExchange:

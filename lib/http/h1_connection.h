@@ -37,7 +37,7 @@ class H1Connection final : public ServerConnection,
   H1Connection& operator=(const H1Connection&) = delete;
 
   // Before anything else: a few bytes that were read from the stream already.
-  void begin_with(std::string_view bytes);
+  void prefill_input(std::string_view bytes);
 
   // ServerConnection
   void drain() override;
@@ -50,25 +50,27 @@ class H1Connection final : public ServerConnection,
   const RequestHead& request() const override { return head_; }
   void set_handler(ExchangeHandler* handler) override { handler_ = handler; }
   EventLoop& loop() override { return loop_; }
-  const SocketAddress& peer() const override { return stream_ != nullptr ? stream_->peer() : former_->peer; }
+  const SocketAddress& peer() const override {
+    return stream_ != nullptr ? stream_->peer() : saved_addresses_->peer;
+  }
   const SocketAddress& local() const override {
-    return stream_ != nullptr ? stream_->local() : former_->local;
+    return stream_ != nullptr ? stream_->local() : saved_addresses_->local;
   }
   const TlsInfo* tls() const override { return stream_ != nullptr ? stream_->tls() : nullptr; }
   std::unique_ptr<ConnectionData>& connection_data() override { return data_; }
-  bool has_request_body() const override { return body_.present(); }
+  bool has_request_body() const override { return body_.has_body(); }
   std::optional<std::uint64_t> request_length() const override;
   void read_body() override;
   void send_informational(int status, std::string_view block) override;
   void send_head(const ResponseStart& start) override;
-  void send_body(Slice bytes) override;
+  void send_body(SharedBytes bytes) override;
   void finish(std::string_view trailer_block) override;
   std::size_t queued_bytes() const override { return out_.size(); }
-  void wait_for_room(std::size_t queued) override;
-  std::size_t take_back(std::size_t bytes) override;
+  void notify_when_drained_to(std::size_t queued) override;
+  std::size_t withdraw_body_bytes(std::size_t bytes) override;
   void abort() override;
-  void truncate() override;
-  void close_after() override { close_after_ = true; }
+  void truncate_response() override;
+  void close_after_response() override { close_after_ = true; }
   Tunnel upgrade(const ResponseStart& start) override;
   std::uint64_t bytes_sent() const override;
   std::uint64_t body_bytes_sent() const override;
@@ -80,21 +82,22 @@ class H1Connection final : public ServerConnection,
 
  private:
   // An object on the stack that shows whether the connection still exists.
-  class Guard {
+  class DestructionGuard {
    public:
-    explicit Guard(H1Connection& connection) : outer_(connection.guard_), connection_(&connection) {
+    explicit DestructionGuard(H1Connection& connection)
+        : outer_(connection.guard_), connection_(&connection) {
       connection.guard_ = this;
     }
-    ~Guard() {
+    ~DestructionGuard() {
       if (connection_ != nullptr) connection_->guard_ = outer_;
     }
-    Guard(const Guard&) = delete;
-    Guard& operator=(const Guard&) = delete;
-    bool gone() const { return connection_ == nullptr; }
+    DestructionGuard(const DestructionGuard&) = delete;
+    DestructionGuard& operator=(const DestructionGuard&) = delete;
+    bool is_destroyed() const { return connection_ == nullptr; }
 
    private:
     friend class H1Connection;
-    Guard* outer_;
+    DestructionGuard* outer_;
     H1Connection* connection_;
   };
 
@@ -105,11 +108,11 @@ class H1Connection final : public ServerConnection,
     kClosed,  // the stream is closed, or about to be
   };
   // How the exchange ends if its handler did not finish the response.
-  enum class Ending : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
-  enum class Step : std::uint8_t { kAgain, kWait, kGone };
+  enum class EarlyEnd : std::uint8_t { kNone, kAbort, kTruncate, kTunnel };
+  enum class StepResult : std::uint8_t { kAgain, kWait, kGone };
 
   // Addresses of a stream that has a new owner, for a handler that still writes its log.
-  struct Former {
+  struct SavedAddresses {
     SocketAddress peer;
     SocketAddress local;
   };
@@ -118,61 +121,61 @@ class H1Connection final : public ServerConnection,
   void on_readable() override;
   void on_writable() override;
   // BatchedSend::Owner
-  BatchedSend::Message to_send() override { return out_.front(); }
+  BatchedSend::Message pending_message() override { return out_.front(); }
   void on_sent(const IoResult& result) override;
   void on_timer();
 
   // The steps of a connection. Functions that return a Step or bool call handlers or the host: after kGone or
   // false nothing of the connection may be touched.
-  void run();
-  Step step();
-  bool settle();
-  Step next_request();
-  Step begin_exchange(std::size_t head_bytes);
-  Step deliver_body();
-  Step end_exchange();
-  bool complete(bool completed);
-  Step refuse(int status, std::string_view reason);
-  Step refuse(BadMessage reason) { return refuse(status_of(reason), token_of(reason)); }
-  Step fail_body(int status, std::string_view reason);
-  Step linger();
-  Step close();
-  Step hand_over();
-  Step read_deadline_passed();
-  void kick();
+  void run_state_machine();
+  StepResult run_one_step();
+  bool flush_and_update_events();
+  StepResult parse_next_request();
+  StepResult begin_exchange(std::size_t head_bytes);
+  StepResult deliver_body();
+  StepResult end_exchange();
+  bool complete_exchange(bool completed);
+  StepResult reject_request(int status, std::string_view reason);
+  StepResult reject_request(BadMessage reason) { return reject_request(status_of(reason), token_of(reason)); }
+  StepResult fail_body(int status, std::string_view reason);
+  StepResult continue_lingering_close();
+  StepResult close();
+  StepResult release_after_upgrade();
+  StepResult on_read_timeout();
+  void schedule_run();
 
-  bool open() const {
-    return phase_ == Phase::kExchange && ending_ == Ending::kNone && !response_.finished();
+  bool is_response_writable() const {
+    return phase_ == Phase::kExchange && ending_ == EarlyEnd::kNone && !response_.finished();
   }
-  bool worth_parsing() const;
+  bool should_parse_head() const;
   std::optional<BadMessage> check_request(const Framing& framing);
-  bool body_is_here() const;
+  bool is_body_fully_buffered() const;
   void skip_body();
-  void begin_linger();
+  void begin_lingering_close();
 
   // Bytes in and out.
-  void fill();
+  void read_input();
   bool read_once();
-  std::size_t read_max() const;
+  std::size_t max_buffered_input() const;
   bool wants_to_read() const;
   bool flush();
-  bool note_flushed(std::size_t before, IoResult::Kind how);
+  bool record_write_result(std::size_t before, IoResult::Kind how);
   void flush_batched();
-  void update_interest();
+  void update_poll_events();
 
   // Deadlines; zero: none. One timer serves all, and is moved only when it would come too late.
   void set_deadline(std::int64_t& deadline_ms, std::int64_t delay_ms);
-  void wake_at(std::int64_t deadline_ms);
-  void watch_for_leaving();
-  bool takes_what_was_written();
-  void tell_stalled();
+  void arm_timer_at(std::int64_t deadline_ms);
+  void update_half_close_deadline();
+  bool is_client_acknowledging();
+  void notify_if_stalled();
 
   EventLoop& loop_;
   std::unique_ptr<Stream> stream_;
-  std::unique_ptr<Former> former_;  // once stream_ is given away
+  std::unique_ptr<SavedAddresses> saved_addresses_;  // once stream_ is given away
   const ServerLimits limits_;
   ConnectionHost& host_;
-  Guard* guard_ = nullptr;
+  DestructionGuard* guard_ = nullptr;
   std::unique_ptr<ConnectionData> data_;
 
   InputBuffer in_;
@@ -180,14 +183,14 @@ class H1Connection final : public ServerConnection,
   BatchedSend batched_;   // of out_
   bool is_full_ = false;  // the stream took less than it was given
   Timer timer_;
-  Soon soon_;
+  DeferredCall soon_;
   std::int64_t wake_ms_ = 0;  // the timer's deadline
   std::int64_t read_deadline_ms_ = 0;
   std::int64_t write_deadline_ms_ = 0;
-  std::int64_t left_deadline_ms_ = 0;
-  std::int64_t look_ms_ = 0;           // when unconfirmed_bytes_ is to be read
+  std::int64_t half_close_deadline_ms_ = 0;
+  std::int64_t ack_sample_ms_ = 0;     // when unconfirmed_bytes_ is to be read
   std::int64_t stall_ms_ = 0;          // when on_stalled() is due
-  std::int64_t taken_ms_ = 0;          // when the client last accepted data, while more is queued
+  std::int64_t last_progress_ms_ = 0;  // when the client last accepted data, while more is queued
   std::size_t unconfirmed_bytes_ = 0;  // see takes_what_was_written()
 
   Phase phase_ = Phase::kHead;
@@ -205,15 +208,15 @@ class H1Connection final : public ServerConnection,
   std::size_t lingered_bytes_ = 0;
   std::uint64_t received_bytes_ = 0;  // not yet reported by take_bytes_received()
   std::uint64_t requests_ = 0;
-  Pace body_pace_;   // of the client's bodies
-  Pace write_pace_;  // of the client's reading
+  TransferRateMeter upload_rate_;    // of the client's bodies
+  TransferRateMeter download_rate_;  // of the client's reading
 
   // The exchange.
   RequestHead head_;
   ExchangeHandler* handler_ = nullptr;
-  RequestBody body_;
+  RequestBodyDecoder body_;
   ResponseWriter response_;
-  Ending ending_ = Ending::kNone;
+  EarlyEnd ending_ = EarlyEnd::kNone;
   bool keep_alive_ = true;
   bool close_after_ = false;
   bool expects_continue_ = false;

@@ -17,84 +17,85 @@ std::optional<std::uint64_t> H1Connection::request_length() const {
 }
 
 void H1Connection::read_body() {
-  if (phase_ != Phase::kExchange || ending_ != Ending::kNone) return;
+  if (phase_ != Phase::kExchange || ending_ != EarlyEnd::kNone) return;
   body_read_ = body_wanted_ = true;
   // A client that has begun with its body does not wait any more (RFC 9110 section 10.1.1).
   if (std::exchange(expects_continue_, false) && in_.empty()) send_informational(100, {});
-  kick();
+  schedule_run();
 }
 
 void H1Connection::send_informational(int status, std::string_view block) {
   // A client of HTTP/1.0 does not know them (RFC 9110 section 15.2); 101 is upgrade()'s.
-  if (!open() || response_.started() || head_.version == Version::kHttp10 || status < 100 || status > 199 ||
-      status == 101) {
+  if (!is_response_writable() || response_.started() || head_.version == Version::kHttp10 || status < 100 ||
+      status > 199 || status == 101) {
     return;
   }
   if (status == 100) expects_continue_ = false;
   const std::size_t before = out_.size();
   append_informational(status, block, out_);
   response_.add_bytes(out_.size() - before);
-  kick();
+  schedule_run();
 }
 
 void H1Connection::send_head(const ResponseStart& start) {
-  if (!open()) return;
+  if (!is_response_writable()) return;
   if (response_.started()) return BUG_COUNT();
-  const bool persists = keep_alive_ && !close_after_ && !draining_ && (body_read_ || body_is_here());
+  const bool persists =
+      keep_alive_ && !close_after_ && !draining_ && (body_read_ || is_body_fully_buffered());
   keep_alive_ = response_.write_head(start, persists, out_);
   is_event_stream_ = start.is_event_stream;
   // A head can be larger than the limit for queued data. The sender of the body then waits until the head is
   // sent.
-  if (out_.size() >= kHighWater) wait_for_room(kLowWater);
-  kick();
+  if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
+  schedule_run();
 }
 
-void H1Connection::send_body(Slice bytes) {
-  if (!open()) return;
+void H1Connection::send_body(SharedBytes bytes) {
+  if (!is_response_writable()) return;
   if (!response_.started()) return BUG_COUNT();
   response_.write_body(std::move(bytes), out_);
-  if (out_.size() >= kHighWater) wait_for_room(kLowWater);
-  kick();
+  if (out_.size() >= kHighWater) notify_when_drained_to(kLowWater);
+  schedule_run();
 }
 
-void H1Connection::wait_for_room(std::size_t queued) {
+void H1Connection::notify_when_drained_to(std::size_t queued) {
   above_water_ = true;
   low_water_ = queued;
 }
 
-std::size_t H1Connection::take_back(std::size_t bytes) {
-  if (phase_ != Phase::kExchange || ending_ != Ending::kNone || !response_.started()) return 0;
-  const std::size_t taken = response_.take_back(bytes, out_);
-  wait_for_room(out_.size() / 2);
+std::size_t H1Connection::withdraw_body_bytes(std::size_t bytes) {
+  if (phase_ != Phase::kExchange || ending_ != EarlyEnd::kNone || !response_.started()) return 0;
+  const std::size_t taken = response_.withdraw_body_bytes(bytes, out_);
+  notify_when_drained_to(out_.size() / 2);
   return taken;
 }
 
 void H1Connection::finish(std::string_view trailer_block) {
-  if (!open()) return;
+  if (!is_response_writable()) return;
   if (!response_.started()) {
     BUG_COUNT();
     return abort();
   }
   if (!response_.finish(trailer_block, out_)) return abort();
   if (close_after_) keep_alive_ = false;
-  kick();
+  schedule_run();
 }
 
 void H1Connection::abort() {
   if (phase_ != Phase::kExchange) return;
   stream_->reset_on_close();
-  ending_ = Ending::kAbort;
-  kick();
+  ending_ = EarlyEnd::kAbort;
+  schedule_run();
 }
 
-void H1Connection::truncate() {
-  if (!open()) return;
-  ending_ = Ending::kTruncate;
-  kick();
+void H1Connection::truncate_response() {
+  if (!is_response_writable()) return;
+  ending_ = EarlyEnd::kTruncate;
+  schedule_run();
 }
 
 Exchange::Tunnel H1Connection::upgrade(const ResponseStart& start) {
-  CHECK(open() && !response_.started());
+  CHECK(is_response_writable() && !response_.started());
   append_status_line(start.status, start.reason, out_);
   for (std::string_view block : start.blocks) out_.append(block);
   out_.append("\r\n");
@@ -104,17 +105,17 @@ Exchange::Tunnel H1Connection::upgrade(const ResponseStart& start) {
   else
     out_.flush(*stream_);
   Tunnel tunnel;
-  if (!out_.empty()) tunnel.unsent = out_.take_all();
-  if (!in_.empty()) tunnel.early = Slice::copy_of(in_.unread());
+  if (!out_.empty()) tunnel.unsent = out_.drain_to_buffer();
+  if (!in_.empty()) tunnel.early = SharedBytes::copy_of(in_.unread());
   stream_->set_handler(nullptr);
-  stream_->want(false, false);
-  former_ = std::make_unique<Former>(Former{stream_->peer(), stream_->local()});
+  stream_->set_interest(false, false);
+  saved_addresses_ = std::make_unique<SavedAddresses>(SavedAddresses{stream_->peer(), stream_->local()});
   tunnel.stream = std::move(stream_);
   timer_.cancel();
   handler_ = nullptr;
   phase_ = Phase::kClosed;
-  ending_ = Ending::kTunnel;
-  kick();
+  ending_ = EarlyEnd::kTunnel;
+  schedule_run();
   return tunnel;
 }
 

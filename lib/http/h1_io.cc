@@ -20,15 +20,15 @@ constexpr std::int64_t kStallMs = 1000;
 
 }  // namespace
 
-void H1Connection::begin_with(std::string_view bytes) {
+void H1Connection::prefill_input(std::string_view bytes) {
   if (bytes.empty()) return;
-  std::copy(bytes.begin(), bytes.end(), in_.room(read_max()).data());
+  std::copy(bytes.begin(), bytes.end(), in_.writable_space(max_buffered_input()).data());
   in_.commit(bytes.size());
   received_bytes_ += bytes.size();
-  kick();
+  schedule_run();
 }
 
-void H1Connection::fill() {
+void H1Connection::read_input() {
   for (int i = 0; i < kReadsPerTurn && wants_to_read() && read_once(); ++i) {
   }
 }
@@ -48,7 +48,7 @@ bool H1Connection::wants_to_read() const {
   return false;
 }
 
-std::size_t H1Connection::read_max() const {
+std::size_t H1Connection::max_buffered_input() const {
   if (phase_ == Phase::kHead) return limits_.request_line_bytes + limits_.header_bytes + kSlackBytes;
   if (phase_ == Phase::kLinger) return kBodyBufferBytes;
   return body_wanted_ ? std::max(kBodyBufferBytes, limits_.header_bytes + kSlackBytes) : kReadAheadBytes;
@@ -56,14 +56,15 @@ std::size_t H1Connection::read_max() const {
 
 // False: there is no more now.
 bool H1Connection::read_once() {
-  const std::span<char> room = in_.room(read_max());
+  const std::span<char> room = in_.writable_space(max_buffered_input());
   if (room.empty()) return false;
   const IoResult result = stream_->read(room.data(), room.size());
   if (result.kind == IoResult::Kind::kEof) client_ended_ = true;
   if (result.kind == IoResult::Kind::kError) {
     // A request that has arrived completely is delivered, however the connection ends behind it.
     const bool has_unparsed_request =
-        phase_ == Phase::kHead ? !in_.empty() : phase_ == Phase::kExchange && !body_.done() && body_is_here();
+        phase_ == Phase::kHead ? !in_.empty()
+                               : phase_ == Phase::kExchange && !body_.done() && is_body_fully_buffered();
     (has_unparsed_request ? client_ended_ : failed_) = true;
   }
   if (result.kind != IoResult::Kind::kOk) return false;
@@ -81,61 +82,61 @@ bool H1Connection::read_once() {
 // Writes what is queued, or has it sent with the batch of this turn. False: the stream is broken.
 bool H1Connection::flush() {
   if (out_.empty() || batched_.scheduled()) return true;
-  if (batched_.possible() && !is_full_ && out_.is_short(stream_->least_file_bytes())) {
+  if (batched_.can_batch() && !is_full_ && out_.fits_batched_send(stream_->min_sendfile_bytes())) {
     batched_.schedule();
     return true;
   }
   const std::size_t before = out_.size();
-  return note_flushed(before, out_.flush(*stream_));
+  return record_write_result(before, out_.flush(*stream_));
 }
 
 // For a connection that ends before its turn does.
 void H1Connection::flush_batched() {
   if (!batched_.scheduled()) return;
-  if (out_.note_sent(batched_.withdraw()) != IoResult::Kind::kError) out_.flush(*stream_);
+  if (out_.record_sent(batched_.cancel()) != IoResult::Kind::kError) out_.flush(*stream_);
 }
 
 // `before`: how much was queued. False: the stream is broken.
-bool H1Connection::note_flushed(std::size_t before, IoResult::Kind how) {
+bool H1Connection::record_write_result(std::size_t before, IoResult::Kind how) {
   if (how == IoResult::Kind::kError) {
     failed_ = true;
     return false;
   }
   is_full_ = how == IoResult::Kind::kWouldBlock;
-  if (out_.size() != before) left_deadline_ms_ = 0;  // it may still be reading
+  if (out_.size() != before) half_close_deadline_ms_ = 0;  // it may still be reading
   if (out_.empty()) {
-    write_deadline_ms_ = look_ms_ = 0;
-    if (write_pace_.waits()) {
-      static_cast<void>(write_pace_.moved(before, loop_.now_ms(), 0, limits_.write_timeout_ms));
-      write_pace_.rest(loop_.now_ms());
+    write_deadline_ms_ = ack_sample_ms_ = 0;
+    if (download_rate_.is_waiting()) {
+      static_cast<void>(download_rate_.record_transfer(before, loop_.now_ms(), 0, limits_.write_timeout_ms));
+      download_rate_.stop_waiting(loop_.now_ms());
     }
     return true;
   }
   const std::int64_t now_ms = loop_.now_ms();
-  const std::uint64_t least_bytes = is_event_stream_ ? 0 : limits_.write_rate_bytes;
-  if (!write_pace_.moved(before - out_.size(), now_ms, least_bytes, limits_.write_timeout_ms)) {
+  const std::uint64_t min_bytes = is_event_stream_ ? 0 : limits_.write_rate_bytes;
+  if (!download_rate_.record_transfer(before - out_.size(), now_ms, min_bytes, limits_.write_timeout_ms)) {
     failed_ = true;
     host_.on_silent_timeout(ConnectionHost::SilentTimeout::kWriteRate);
     return false;
   }
-  write_pace_.wait(now_ms);
+  download_rate_.start_waiting(now_ms);
   if (out_.size() != before || write_deadline_ms_ == 0) {
     set_deadline(write_deadline_ms_, limits_.write_timeout_ms);
-    set_deadline(look_ms_, limits_.write_timeout_ms / 2);
-    taken_ms_ = now_ms;
+    set_deadline(ack_sample_ms_, limits_.write_timeout_ms / 2);
+    last_progress_ms_ = now_ms;
     set_deadline(stall_ms_, kStallMs);
   }
   return true;
 }
 
-void H1Connection::update_interest() {
+void H1Connection::update_poll_events() {
   if (phase_ == Phase::kClosed) return;
   const bool read = wants_to_read();
   const bool write = !out_.empty() && !batched_.scheduled();
   if (read == want_read_ && write == want_write_) return;
   want_read_ = read;
   want_write_ = write;
-  stream_->want(read, write);
+  stream_->set_interest(read, write);
 }
 
 }  // namespace meridian::http

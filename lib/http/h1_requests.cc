@@ -15,23 +15,23 @@ constexpr std::size_t kParseAgainBytes = 1024;
 }  // namespace
 
 // Keeps a client that sends byte by byte from having its head parsed as often.
-bool H1Connection::worth_parsing() const {
+bool H1Connection::should_parse_head() const {
   const std::string_view unread = in_.unread();
   return parsed_bytes_ == 0 || unread.size() >= limits_.header_bytes ||
          unread.size() - parsed_bytes_ >= kParseAgainBytes ||
          unread.find('\n', parsed_bytes_) != std::string_view::npos;
 }
 
-H1Connection::Step H1Connection::next_request() {
+H1Connection::StepResult H1Connection::parse_next_request() {
   if (out_.size() > kHighWater) {
     if (!flush()) return close();
-    if (out_.size() > kHighWater) return Step::kWait;
+    if (out_.size() > kHighWater) return StepResult::kWait;
   }
-  if (!in_.empty() && worth_parsing()) {
+  if (!in_.empty() && should_parse_head()) {
     const HeadLimits limits{limits_.request_line_bytes, limits_.header_bytes, limits_.header_count};
     const ParseResult result = parse_request_head(in_.unread(), limits, head_);
     if (result.state == ParseState::kDone) return begin_exchange(result.consumed);
-    if (result.state == ParseState::kBad) return refuse(result.status, result.reason);
+    if (result.state == ParseState::kBad) return reject_request(result.status, result.reason);
     parsed_bytes_ = in_.size();
     if (!head_begun_) {
       head_begun_ = true;
@@ -44,10 +44,10 @@ H1Connection::Step H1Connection::next_request() {
     if (!flush()) return close();
     if (out_.empty()) return close();
   }
-  return Step::kWait;
+  return StepResult::kWait;
 }
 
-H1Connection::Step H1Connection::begin_exchange(std::size_t head_bytes) {
+H1Connection::StepResult H1Connection::begin_exchange(std::size_t head_bytes) {
   if (!head_begun_) started_ms_ = loop_.now_ms();
   head_begun_ = false;
   parsed_bytes_ = 0;
@@ -57,22 +57,22 @@ H1Connection::Step H1Connection::begin_exchange(std::size_t head_bytes) {
 
   Framing framing;
   const ParseResult framed = request_framing(head_, framing);
-  if (framed.state == ParseState::kBad) return refuse(framed.status, framed.reason);
-  if (const std::optional<BadMessage> bad = check_request(framing)) return refuse(*bad);
+  if (framed.state == ParseState::kBad) return reject_request(framed.status, framed.reason);
+  if (const std::optional<BadMessage> bad = check_request(framing)) return reject_request(*bad);
   if (head_.fields.has(FieldId::kConnection)) ConnectionOptions(head_.fields).remove_listed(head_.fields);
 
   phase_ = Phase::kExchange;
   body_.begin(framing);
   response_.begin(head_.method, head_.version);
-  ending_ = Ending::kNone;
+  ending_ = EarlyEnd::kNone;
   client_closes_ = !framing.keep_alive;
   const bool last = limits_.requests_per_connection != 0 && requests_ >= limits_.requests_per_connection;
   keep_alive_ = framing.keep_alive && !last;
   close_after_ = body_wanted_ = body_read_ = above_water_ = false;
 
-  Guard guard(*this);
+  DestructionGuard guard(*this);
   host_.on_request(*this);
-  return guard.gone() ? Step::kGone : Step::kAgain;
+  return guard.is_destroyed() ? StepResult::kGone : StepResult::kAgain;
 }
 
 // Checks whether a well-formed request can be served.
@@ -95,46 +95,46 @@ std::optional<BadMessage> H1Connection::check_request(const Framing& framing) {
 }
 
 // Hands one piece of the body to the handler that asked for it.
-H1Connection::Step H1Connection::deliver_body() {
-  const RequestBody::Step piece = body_.next(in_.unread());
+H1Connection::StepResult H1Connection::deliver_body() {
+  const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
   if (piece.state == ParseState::kBad) return fail_body(piece.status, piece.reason);
   in_.consume(piece.consumed);
   const bool last = piece.state == ParseState::kDone;
   if (piece.data.empty() && !last) {
-    if (piece.consumed != 0) return Step::kAgain;
+    if (piece.consumed != 0) return StepResult::kAgain;
     if (client_ended_) return close();  // the body will never be whole (RFC 9112 section 8)
     if (read_deadline_ms_ == 0) set_deadline(read_deadline_ms_, limits_.body_timeout_ms);
-    body_pace_.wait(loop_.now_ms());
-    return Step::kWait;
+    upload_rate_.start_waiting(loop_.now_ms());
+    return StepResult::kWait;
   }
   const std::int64_t now_ms = loop_.now_ms();
   // A body of unknown length may be made as it is sent.
-  const std::uint64_t least_bytes = body_.has_length() ? limits_.body_rate_bytes : 0;
-  if (!body_pace_.moved(piece.data.size(), now_ms, least_bytes, limits_.body_timeout_ms) && !last)
+  const std::uint64_t min_bytes = body_.has_length() ? limits_.body_rate_bytes : 0;
+  if (!upload_rate_.record_transfer(piece.data.size(), now_ms, min_bytes, limits_.body_timeout_ms) && !last)
     return fail_body(status_of(BadMessage::kBodyRate), token_of(BadMessage::kBodyRate));
-  body_pace_.rest(now_ms);
+  upload_rate_.stop_waiting(now_ms);
   body_wanted_ = false;
   read_deadline_ms_ = 0;
-  if (handler_ == nullptr) return Step::kAgain;
+  if (handler_ == nullptr) return StepResult::kAgain;
   static const FieldList kNoTrailers;
-  Guard guard(*this);
+  DestructionGuard guard(*this);
   handler_->on_request_body(piece.data, last, last ? body_.trailers() : kNoTrailers);
-  return guard.gone() ? Step::kGone : Step::kAgain;
+  return guard.is_destroyed() ? StepResult::kGone : StepResult::kAgain;
 }
 
 // The request's body broke its framing, a limit or a deadline.
-H1Connection::Step H1Connection::fail_body(int status, std::string_view reason) {
+H1Connection::StepResult H1Connection::fail_body(int status, std::string_view reason) {
   if (response_.started()) return close();
-  if (!complete(false)) return Step::kGone;
-  return refuse(status, reason);
+  if (!complete_exchange(false)) return StepResult::kGone;
+  return reject_request(status, reason);
 }
 
-bool H1Connection::body_is_here() const {
+bool H1Connection::is_body_fully_buffered() const {
   if (body_.done()) return true;
-  RequestBody probe = body_;
+  RequestBodyDecoder probe = body_;
   std::string_view rest = in_.unread();
   for (;;) {
-    const RequestBody::Step piece = probe.next(rest);
+    const RequestBodyDecoder::Step piece = probe.decode_next(rest);
     if (piece.state != ParseState::kNeedMore) return piece.state == ParseState::kDone;
     if (piece.consumed == 0) return false;
     rest.remove_prefix(piece.consumed);
@@ -145,7 +145,7 @@ bool H1Connection::body_is_here() const {
 // next request cannot be found, and the connection ends.
 void H1Connection::skip_body() {
   while (!body_.done()) {
-    const RequestBody::Step piece = body_.next(in_.unread());
+    const RequestBodyDecoder::Step piece = body_.decode_next(in_.unread());
     in_.consume(piece.consumed);
     if (piece.state == ParseState::kBad || (piece.consumed == 0 && !body_.done())) {
       keep_alive_ = false;
@@ -154,35 +154,35 @@ void H1Connection::skip_body() {
   }
 }
 
-H1Connection::Step H1Connection::end_exchange() {
+H1Connection::StepResult H1Connection::end_exchange() {
   body_wanted_ = false;
   skip_body();
-  const bool truncated = ending_ == Ending::kTruncate;
+  const bool truncated = ending_ == EarlyEnd::kTruncate;
   const bool persists = keep_alive_ && !truncated;
   const bool gather = persists && !in_.empty() && out_.size() <= kBatchBytes;
   if (!gather) {
     if (!flush()) return close();
-    if (!out_.empty()) return Step::kWait;
+    if (!out_.empty()) return StepResult::kWait;
   }
-  if (!complete(!truncated)) return Step::kGone;
-  if (persists) return Step::kAgain;
+  if (!complete_exchange(!truncated)) return StepResult::kGone;
+  if (persists) return StepResult::kAgain;
   // The client knows that it was its last request, so that it sends nothing that a plain close could answer
   // with RST.
   if (client_closes_ && in_.empty() && body_.done()) return close();
-  begin_linger();
-  return Step::kAgain;
+  begin_lingering_close();
+  return StepResult::kAgain;
 }
 
 // The exchange is over. False: the connection is gone.
-bool H1Connection::complete(bool completed) {
+bool H1Connection::complete_exchange(bool completed) {
   ExchangeHandler* handler = std::exchange(handler_, nullptr);
   if (handler != nullptr) {
-    Guard guard(*this);
+    DestructionGuard guard(*this);
     handler->on_closed(completed);
-    if (guard.gone()) return false;
+    if (guard.is_destroyed()) return false;
   }
   phase_ = Phase::kHead;
-  ending_ = Ending::kNone;
+  ending_ = EarlyEnd::kNone;
   in_.unpin();
   in_.shrink();
   set_deadline(read_deadline_ms_, limits_.idle_timeout_ms);

@@ -62,7 +62,7 @@ ConnectionOptions::ConnectionOptions(const FieldList& fields) {
   }
 }
 
-bool ConnectionOptions::finds(const Field& field) const {
+bool ConnectionOptions::contains_name(const Field& field) const {
   return std::any_of(names_.begin(), names_.end(),
                      [&](std::string_view name) { return equals_ignoring_case(name, field.name); });
 }
@@ -70,10 +70,10 @@ bool ConnectionOptions::finds(const Field& field) const {
 void append_end_to_end(const FieldList& from, const FieldSet& without,
                        std::span<const std::string> without_names, std::string& block) {
   const auto skip = [&](const Field& field) {
-    return (field.id != FieldId::kOther && without.has(field.id)) || is_named(field, without_names);
+    return (field.id != FieldId::kOther && without.has(field.id)) || has_name_in(field, without_names);
   };
-  FieldWriter to(block, bytes_of_lines(from));
-  write_passing(from, skip, to);
+  FieldWriter to(block, serialized_size(from));
+  write_end_to_end_fields(from, skip, to);
 }
 
 FieldNames::FieldNames(std::span<const std::string> names) {
@@ -87,7 +87,7 @@ void FieldNames::add(std::string_view name) {
     others_.emplace_back(name);
 }
 
-bool is_named(const Field& field, std::span<const std::string> names) {
+bool has_name_in(const Field& field, std::span<const std::string> names) {
   return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
     return name.size() == field.name.size() && equals_ignoring_case(name, field.name);
   });

@@ -34,9 +34,9 @@ inline bool is_hop_by_hop(FieldId id) { return kHopByHop.has(id); }
 class ConnectionOptions {
  public:
   explicit ConnectionOptions(const FieldList& fields);
-  bool lists(const Field& field) const { return !names_.empty() && finds(field); }
-  bool close() const { return close_; }
-  bool upgrade() const { return upgrade_; }
+  bool lists_field(const Field& field) const { return !names_.empty() && contains_name(field); }
+  bool has_close() const { return close_; }
+  bool has_upgrade() const { return upgrade_; }
   // Removes the listed fields that would not be forwarded, so that no variant is chosen by them.
   void remove_listed(FieldList& fields) const {
     for (const std::string_view name : names_) {
@@ -45,7 +45,7 @@ class ConnectionOptions {
   }
 
  private:
-  bool finds(const Field& field) const;
+  bool contains_name(const Field& field) const;
 
   std::vector<std::string_view> names_;  // empty, without memory, for most messages
   bool close_ = false;
@@ -57,7 +57,7 @@ void append_end_to_end(const FieldList& from, const FieldSet& without,
                        std::span<const std::string> without_names, std::string& block);
 
 // Is the field's name among these?
-bool is_named(const Field& field, std::span<const std::string> names);
+bool has_name_in(const Field& field, std::span<const std::string> names);
 
 // The same for names that many fields are compared with: known ones by their numbers.
 class FieldNames {
@@ -66,7 +66,7 @@ class FieldNames {
   explicit FieldNames(std::span<const std::string> names);
   void add(std::string_view name);
   bool has(const Field& field) const {
-    return field.id == FieldId::kOther ? is_named(field, others_) : known_.has(field.id);
+    return field.id == FieldId::kOther ? has_name_in(field, others_) : known_.has(field.id);
   }
 
  private:
@@ -76,15 +76,16 @@ class FieldNames {
 
 // Writes every end-to-end field of `from` that `skip(field)` does not take out.
 template <class Skip>
-void write_passing(const FieldList& from, const Skip& skip, FieldWriter& to) {
+void write_end_to_end_fields(const FieldList& from, const Skip& skip, FieldWriter& to) {
   const ConnectionOptions options(from);
   for (const Field& field : from) {
-    if (!is_hop_by_hop(field.id) && !options.lists(field) && !skip(field)) to.field(field.name, field.value);
+    if (!is_hop_by_hop(field.id) && !options.lists_field(field) && !skip(field))
+      to.write_field(field.name, field.value);
   }
 }
 
 // The size of all field lines.
-inline std::size_t bytes_of_lines(const FieldList& fields) {
+inline std::size_t serialized_size(const FieldList& fields) {
   constexpr std::size_t kPunctuation = 4;
   std::size_t total = 0;
   for (const Field& field : fields) total += field.name.size() + field.value.size() + kPunctuation;

@@ -41,7 +41,7 @@ struct Framing {
 // that is malformed or does not end in chunked, TE in HTTP/1.0.
 ParseResult request_framing(const RequestHead& head, Framing& framing);
 // `to_head`: the request was HEAD. 1xx, 204, 304 have no body.
-ParseResult response_framing(const ResponseHead& head, bool to_head, Framing& framing);
+ParseResult response_framing(const ResponseHead& head, bool is_head_request, Framing& framing);
 
 // White space between a chunk's size and the end of its line. Some servers pad the size with it.
 enum class SizePadding : bool { kRefuse, kSkip };
@@ -61,15 +61,15 @@ class ChunkDecoder {
   // Call again with the rest of the input until it consumes nothing. Trailers are parsed when they are whole
   // in the input: if `state` is kNeedMore and nothing is consumed, come back with more bytes behind the same
   // ones.
-  Step next(std::string_view input);
+  Step decode_next(std::string_view input);
   // Valid after kDone, as long as the input that held them.
   const FieldList& trailers() const { return trailers_; }
   void reset();
 
  private:
   enum class State : std::uint8_t { kSize, kData, kDataEnd, kTrailers, kDone };
-  static Step refuse(BadMessage reason);
-  static BadMessage fault_or(const char* at, BadMessage otherwise);
+  static Step error_step(BadMessage reason);
+  static BadMessage classify_bad_byte(const char* at, BadMessage otherwise);
   Step read_size(const char*& p, const char* end);
   Step read_trailers(const char*& p, const char* end);
 
@@ -83,7 +83,7 @@ class ChunkDecoder {
 };
 
 // Removes the fields that a trailer section must not have (RFC 9110 section 6.5.1).
-void sift_trailers(FieldList& trailers);
+void remove_forbidden_trailers(FieldList& trailers);
 
 bool is_token(std::string_view text);
 // Field values: visible ASCII, obs-text, space and tab inside.

@@ -8,7 +8,7 @@
 
 namespace meridian::http {
 
-inline constexpr std::size_t kMostIdempotencyKeyBytes = 128;
+inline constexpr std::size_t kMaxIdempotencyKeyBytes = 128;
 
 // Parses an Idempotency-Key field (draft-ietf-httpapi-idempotency-key-header): a quoted string, or a bare
 // value; "" when there is none.

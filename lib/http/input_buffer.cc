@@ -23,22 +23,22 @@ void InputBuffer::consume_pinned(std::size_t bytes) {
 void InputBuffer::unpin() {
   pinned_ = false;
   floor_ = 0;
-  kept_.reset();
+  pinned_buffer_.reset();
   if (empty()) begin_ = end_ = 0;
 }
 
-void InputBuffer::move_to(std::unique_ptr<char[]> memory, std::size_t capacity) {
+void InputBuffer::reallocate(std::unique_ptr<char[]> memory, std::size_t capacity) {
   const std::size_t unread = size();
   if (unread != 0) std::memcpy(memory.get(), data_.get() + begin_, unread);
-  if (pinned_ && floor_ != 0) kept_ = std::move(data_);
+  if (pinned_ && floor_ != 0) pinned_buffer_ = std::move(data_);
   data_ = std::move(memory);
   capacity_ = capacity;
   floor_ = begin_ = 0;
   end_ = unread;
 }
 
-std::span<char> InputBuffer::room(std::size_t capacity_max) {
-  if (capacity_ == 0) move_to(std::make_unique_for_overwrite<char[]>(kFirstCapacity), kFirstCapacity);
+std::span<char> InputBuffer::writable_space(std::size_t capacity_max) {
+  if (capacity_ == 0) reallocate(std::make_unique_for_overwrite<char[]>(kFirstCapacity), kFirstCapacity);
   if (capacity_ - end_ < capacity_ / 4 && begin_ != floor_) {
     std::memmove(data_.get() + floor_, data_.get() + begin_, size());
     end_ = floor_ + size();
@@ -46,7 +46,7 @@ std::span<char> InputBuffer::room(std::size_t capacity_max) {
   }
   if (capacity_ - end_ < capacity_ / 4 && size() < capacity_max) {
     const std::size_t wanted = std::max(std::min(capacity_ * 2, capacity_max), kFirstCapacity);
-    if (wanted > capacity_ || floor_ != 0) move_to(std::make_unique_for_overwrite<char[]>(wanted), wanted);
+    if (wanted > capacity_ || floor_ != 0) reallocate(std::make_unique_for_overwrite<char[]>(wanted), wanted);
   }
   return {data_.get() + end_, std::min(capacity_ - end_, capacity_max > size() ? capacity_max - size() : 0)};
 }

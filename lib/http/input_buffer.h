@@ -23,7 +23,7 @@ class InputBuffer {
 
   // Room to read into: at least one byte, unless `capacity_max` bytes are unread. Moves what is unread, and
   // grows by doubling, when less than a quarter of the memory is free.
-  std::span<char> room(std::size_t capacity_max);
+  std::span<char> writable_space(std::size_t capacity_max);
   void commit(std::size_t bytes) { end_ += bytes; }
 
   // Frees a large buffer while no unread bytes are in it.
@@ -33,10 +33,11 @@ class InputBuffer {
   static constexpr std::size_t kKeptCapacity = 16384;
 
  private:
-  void move_to(std::unique_ptr<char[]> memory, std::size_t capacity);
+  void reallocate(std::unique_ptr<char[]> memory, std::size_t capacity);
 
   std::unique_ptr<char[]> data_;
-  std::unique_ptr<char[]> kept_;  // the pinned bytes, once the unread ones have moved to other memory
+  std::unique_ptr<char[]>
+      pinned_buffer_;  // the pinned bytes, once the unread ones have moved to other memory
   std::size_t capacity_ = 0;
   std::size_t floor_ = 0;  // bytes below are pinned
   std::size_t begin_ = 0;

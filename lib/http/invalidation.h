@@ -10,7 +10,7 @@
 namespace meridian::http {
 
 // An unsafe (or unknown) method, and a status of 2xx or 3xx.
-bool invalidates(Method method, int status);
+bool invalidates_cache(Method method, int status);
 
 // The keys to invalidate: the target's, and those of Location, Content-Location and the Destination of a
 // WebDAV request when they have the same origin (scheme, host and port). Each key once. Empty when

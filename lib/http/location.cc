@@ -31,24 +31,24 @@ bool split_url(std::string_view text, Url& to) {
 
 }  // namespace
 
-std::optional<std::string_view> behind_origin_name(std::string_view location, std::string_view origin_url,
-                                                   std::string_view client_authority) {
-  Url said;
+std::optional<std::string_view> strip_origin_prefix(std::string_view location, std::string_view origin_url,
+                                                    std::string_view client_authority) {
+  Url target;
   Url origin;
   std::string_view client_host;
   std::string_view client_port;
-  if (!split_url(location, said) || !split_url(origin_url, origin)) return std::nullopt;
-  if (!equals_ignoring_case(said.scheme, origin.scheme) || said.port_number() != origin.port_number())
+  if (!split_url(location, target) || !split_url(origin_url, origin)) return std::nullopt;
+  if (!equals_ignoring_case(target.scheme, origin.scheme) || target.port_number() != origin.port_number())
     return std::nullopt;
   // A port that is not named may be the client's: then an origin means what it says.
-  const bool is_client_host = !said.port.empty() &&
+  const bool is_client_host = !target.port.empty() &&
                               split_authority(client_authority, client_host, client_port) &&
-                              equals_ignoring_case(said.host, client_host);
-  if (!is_client_host && !equals_ignoring_case(said.host, origin.host)) return std::nullopt;
+                              equals_ignoring_case(target.host, client_host);
+  if (!is_client_host && !equals_ignoring_case(target.host, origin.host)) return std::nullopt;
   const std::string_view base =
       origin.rest.ends_with('/') ? origin.rest.substr(0, origin.rest.size() - 1) : origin.rest;
-  if (!said.rest.starts_with(base)) return std::nullopt;
-  const std::string_view behind = said.rest.substr(base.size());
+  if (!target.rest.starts_with(base)) return std::nullopt;
+  const std::string_view behind = target.rest.substr(base.size());
   const bool ends_name = behind.empty() || behind[0] == '/' || behind[0] == '?' || behind[0] == '#';
   return ends_name ? std::optional(behind) : std::nullopt;
 }

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 
-bool can_be_mended(std::string_view reason) {
+bool is_repairable(std::string_view reason) {
   constexpr BadMessage kFaults[] = {BadMessage::kBareLf,    BadMessage::kObsFold, BadMessage::kControl,
                                     BadMessage::kEmptyName, BadMessage::kBadName, BadMessage::kNoColon};
   return std::any_of(std::begin(kFaults), std::end(kFaults),
@@ -36,7 +36,7 @@ void append_clean(std::string_view text, std::string& to) {
 // The lines of one head, written one after the other.
 class HeadWriter {
  public:
-  HeadWriter(MendedHead& mended, std::string& to) : mended_(mended), to_(to) { to_.clear(); }
+  HeadWriter(HeadRepairResult& repaired, std::string& to) : mended_(repaired), to_(to) { to_.clear(); }
 
   void add_status(std::string_view line) {
     append_clean(line, to_);
@@ -75,24 +75,24 @@ class HeadWriter {
     return true;
   }
 
-  MendedHead& mended_;
+  HeadRepairResult& mended_;
   std::string& to_;
   Last last_ = Last::kStatus;
 };
 
 }  // namespace
 
-MendedHead mend_response_head(std::string_view bytes, const ParseResult& refused, const HeadLimits& limits,
-                              std::string& to) {
-  constexpr MendedHead kHopeless = {ParseState::kBad};
-  if (!can_be_mended(refused.reason)) return kHopeless;
-  MendedHead mended;
-  HeadWriter writer(mended, to);
+HeadRepairResult repair_response_head(std::string_view bytes, const ParseResult& parse_error,
+                                      const HeadLimits& limits, std::string& to) {
+  constexpr HeadRepairResult kHopeless = {ParseState::kBad};
+  if (!is_repairable(parse_error.reason)) return kHopeless;
+  HeadRepairResult repaired;
+  HeadWriter writer(repaired, to);
   for (std::size_t at = 0;;) {
     const std::size_t end = bytes.find('\n', at);
     if (end == std::string_view::npos) {
       const bool is_too_long = bytes.size() > limits.line_bytes + limits.header_bytes;
-      return is_too_long ? kHopeless : MendedHead();
+      return is_too_long ? kHopeless : HeadRepairResult();
     }
     std::string_view line = bytes.substr(at, end - at);
     if (line.ends_with('\r')) line.remove_suffix(1);
@@ -104,9 +104,9 @@ MendedHead mend_response_head(std::string_view bytes, const ParseResult& refused
       writer.add_status(line);
     } else if (line.empty()) {
       to += kLineEnd;
-      mended.state = ParseState::kDone;
-      mended.consumed = at;
-      return mended;
+      repaired.state = ParseState::kDone;
+      repaired.consumed = at;
+      return repaired;
     } else if (!writer.add_field(line)) {
       return kHopeless;
     }

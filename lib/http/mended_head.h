@@ -11,7 +11,7 @@
 // that are no field. A request with any of these is refused.
 namespace meridian::http {
 
-struct MendedHead {
+struct HeadRepairResult {
   ParseState state = ParseState::kNeedMore;  // kBad: it cannot be mended
   std::size_t consumed = 0;                  // bytes of the head as it came, when done
   std::size_t dropped = 0;                   // lines that were no field
@@ -19,7 +19,7 @@ struct MendedHead {
 
 // Writes the head at the start of `bytes`, which parse_response_head() has `refused`, into `to` in such a way
 // that it can be parsed. Nothing that concerns the length of the message is guessed.
-MendedHead mend_response_head(std::string_view bytes, const ParseResult& refused, const HeadLimits& limits,
-                              std::string& to);
+HeadRepairResult repair_response_head(std::string_view bytes, const ParseResult& parse_error,
+                                      const HeadLimits& limits, std::string& to);
 
 }  // namespace meridian::http

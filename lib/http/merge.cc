@@ -19,7 +19,7 @@ bool same_date(std::string_view a, std::string_view b, std::int64_t now_s) {
 
 }  // namespace
 
-bool kept_on_update(FieldId id) {
+bool is_preserved_on_update(FieldId id) {
   return id == FieldId::kContentLength || id == FieldId::kContentEncoding || id == FieldId::kContentRange ||
          id == FieldId::kAge;
 }
@@ -28,20 +28,20 @@ void merge_fields(const FieldList& stored, const FieldList& update, std::span<co
                   std::string& block) {
   const ConnectionOptions options(update);
   const auto taken = [&](const Field& field) {
-    return !kept_on_update(field.id) && !is_hop_by_hop(field.id) && !options.lists(field) &&
-           !is_named(field, strip);
+    return !is_preserved_on_update(field.id) && !is_hop_by_hop(field.id) && !options.lists_field(field) &&
+           !has_name_in(field, strip);
   };
   for (const Field& field : stored) {
     const bool replaced = has_name(update, field) && taken(field);
-    if (!replaced && !is_named(field, strip)) append_field(block, field.name, field.value);
+    if (!replaced && !has_name_in(field, strip)) append_field(block, field.name, field.value);
   }
   for (const Field& field : update) {
     if (taken(field)) append_field(block, field.name, field.value);
   }
 }
 
-bool selects(const FieldList& not_modified, const Validators& stored, bool only_candidate,
-             std::int64_t now_s) {
+bool matches_not_modified(const FieldList& not_modified, const Validators& stored, bool only_candidate,
+                          std::int64_t now_s) {
   if (not_modified.has(FieldId::kEtag)) {
     const std::string_view etag = not_modified.value(FieldId::kEtag);
     const std::optional<EntityTag> theirs = parse_etag(etag);
@@ -55,18 +55,18 @@ bool selects(const FieldList& not_modified, const Validators& stored, bool only_
   return only_candidate;
 }
 
-HeadEffect head_effect(const ResponseHead& head_response, const Validators& stored,
-                       std::uint64_t stored_length) {
-  if (head_response.status != 200 || stored.status != 200) return HeadEffect::kNone;
+HeadResponseEffect evaluate_head_response(const ResponseHead& head_response, const Validators& stored,
+                                          std::uint64_t stored_length) {
+  if (head_response.status != 200 || stored.status != 200) return HeadResponseEffect::kNone;
   const FieldList& fields = head_response.fields;
   const auto differs = [&](FieldId id, std::string_view own) {
     return fields.has(id) && fields.value(id) != own;
   };
   if (differs(FieldId::kEtag, stored.etag) || differs(FieldId::kLastModified, stored.last_modified) ||
       differs(FieldId::kContentLength, std::to_string(stored_length))) {
-    return HeadEffect::kInvalidate;
+    return HeadResponseEffect::kInvalidate;
   }
-  return HeadEffect::kUpdate;
+  return HeadResponseEffect::kUpdate;
 }
 
 }  // namespace meridian::http

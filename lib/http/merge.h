@@ -19,21 +19,21 @@ void merge_fields(const FieldList& stored, const FieldList& update, std::span<co
 
 // Never taken from an update (section 3.2): Content-Length, and Content-Encoding and Content-Range, which
 // describe the stored bytes. Age is computed by this cache.
-bool kept_on_update(FieldId id);
+bool is_preserved_on_update(FieldId id);
 
 // Does this 304 refer to that stored response (section 4.3.4)? With a strong validator it must match; with a
 // weak one, it must match too; with none, the stored response must have none either or be the only candidate,
 // `only_candidate`.
-bool selects(const FieldList& not_modified, const Validators& stored, bool only_candidate,
-             std::int64_t now_s);
+bool matches_not_modified(const FieldList& not_modified, const Validators& stored, bool only_candidate,
+                          std::int64_t now_s);
 
 // The effect of a 200 to HEAD on the stored GET response (section 4.3.5).
-enum class HeadEffect : std::uint8_t {
+enum class HeadResponseEffect : std::uint8_t {
   kNone,        // no conclusion is possible
   kUpdate,      // the same representation: merge_fields
   kInvalidate,  // the representation has changed
 };
-HeadEffect head_effect(const ResponseHead& head_response, const Validators& stored,
-                       std::uint64_t stored_length);
+HeadResponseEffect evaluate_head_response(const ResponseHead& head_response, const Validators& stored,
+                                          std::uint64_t stored_length);
 
 }  // namespace meridian::http

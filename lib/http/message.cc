@@ -34,22 +34,22 @@ std::string_view joined(const FieldList& fields, const Field* first, std::string
 }
 
 // Copies what views show into one string and points them there. Known names need no copy: they are static.
-class Keeper {
+class ViewCopier {
  public:
-  explicit Keeper(std::string& to) : to_(to) {}
-  void keep(std::string_view& view) {
+  explicit ViewCopier(std::string& to) : to_(to) {}
+  void copy(std::string_view& view) {
     const std::size_t offset = to_.size();
     to_.append(view);
     view = std::string_view(to_.data() + offset, view.size());
   }
-  void keep(FieldList& fields) {
+  void copy(FieldList& fields) {
     for (std::size_t i = 0; i < fields.size(); ++i) {
       Field& field = fields.at(i);
       if (field.id != FieldId::kOther && field.name == field_name(field.id))
         field.name = field_name(field.id);
       else
-        keep(field.name);
-      keep(field.value);
+        copy(field.name);
+      copy(field.value);
     }
   }
 
@@ -102,19 +102,19 @@ std::size_t FieldList::count(FieldId id) const {
       std::count_if(fields_.begin(), fields_.end(), [id](const Field& field) { return field.id == id; }));
 }
 
-std::string_view FieldList::combined(FieldId id, std::string& scratch) const {
+std::string_view FieldList::combined_value(FieldId id, std::string& scratch) const {
   return joined(*this, find(id), scratch, [id](const Field& field) { return field.id == id; });
 }
 
-std::string_view FieldList::combined(std::string_view name, std::string& scratch) const {
+std::string_view FieldList::combined_value(std::string_view name, std::string& scratch) const {
   const FieldId id = field_id(name);
-  if (id != FieldId::kOther) return combined(id, scratch);
+  if (id != FieldId::kOther) return combined_value(id, scratch);
   return joined(*this, find(name), scratch, [name](const Field& field) {
     return field.id == FieldId::kOther && equals_ignoring_case(field.name, name);
   });
 }
 
-Method method_of(std::string_view name) {
+Method parse_method(std::string_view name) {
   for (const KnownMethod& known : kMethods) {
     if (known.name == name) return known.method;
   }
@@ -134,19 +134,19 @@ bool is_idempotent(Method method) {
 OwnedRequest::OwnedRequest(const RequestHead& head) : head_(head) {
   bytes_.reserve(head.method_name.size() + head.scheme.size() + head.authority.size() + head.path.size() +
                  bytes_of(head.fields));
-  Keeper keeper(bytes_);
-  keeper.keep(head_.method_name);
-  keeper.keep(head_.scheme);
-  keeper.keep(head_.authority);
-  keeper.keep(head_.path);
-  keeper.keep(head_.fields);
+  ViewCopier copier(bytes_);
+  copier.copy(head_.method_name);
+  copier.copy(head_.scheme);
+  copier.copy(head_.authority);
+  copier.copy(head_.path);
+  copier.copy(head_.fields);
 }
 
 OwnedResponse::OwnedResponse(const ResponseHead& head) : head_(head) {
   bytes_.reserve(head.reason.size() + bytes_of(head.fields));
-  Keeper keeper(bytes_);
-  keeper.keep(head_.reason);
-  keeper.keep(head_.fields);
+  ViewCopier copier(bytes_);
+  copier.copy(head_.reason);
+  copier.copy(head_.fields);
 }
 
 void append_field(std::string& block, std::string_view name, std::string_view value) {
@@ -170,7 +170,7 @@ std::string_view version_name(Version version) {
   return "";
 }
 
-void parse_block(std::string_view block, FieldList& to) {
+void parse_header_block(std::string_view block, FieldList& to) {
   while (!block.empty()) {
     const std::size_t colon = block.find(':');
     if (colon == std::string_view::npos) return;
@@ -207,7 +207,7 @@ std::size_t end_of_quoted_member(std::string_view list, std::size_t begin) {
   return list.size();
 }
 
-bool list_has(std::string_view list, std::string_view token) {
+bool list_contains(std::string_view list, std::string_view token) {
   bool found = false;
   for_each_member(list, [&](std::string_view member) {
     found = equals_ignoring_case(member, token);

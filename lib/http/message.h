@@ -73,7 +73,7 @@ class FieldList {
   }
 
   bool has(FieldId id) const { return present_.has(id); }
-  const FieldSet& present() const { return present_; }
+  const FieldSet& present_ids() const { return present_; }
   // The first of that name; nullptr when absent.
   const Field* find(FieldId id) const;
   const Field* find(std::string_view name) const;
@@ -84,8 +84,8 @@ class FieldList {
   std::size_t count(FieldId id) const;
   // All values of one name joined by ", " (RFC 9110 section 5.3); the view is of `scratch` unless there is
   // just one.
-  std::string_view combined(FieldId id, std::string& scratch) const;
-  std::string_view combined(std::string_view name, std::string& scratch) const;
+  std::string_view combined_value(FieldId id, std::string& scratch) const;
+  std::string_view combined_value(std::string_view name, std::string& scratch) const;
 
   auto begin() const { return fields_.begin(); }
   auto end() const { return fields_.end(); }
@@ -111,9 +111,9 @@ enum class Method : std::uint8_t {
   kPurge,
   kOther
 };
-Method method_of(std::string_view name);  // case-sensitive (RFC 9110 section 9.1)
-bool is_safe(Method method);              // RFC 9110 section 9.2.1; kOther is not
-bool is_idempotent(Method method);        // RFC 9110 section 9.2.2
+Method parse_method(std::string_view name);  // case-sensitive (RFC 9110 section 9.1)
+bool is_safe(Method method);                 // RFC 9110 section 9.2.1; kOther is not
+bool is_idempotent(Method method);           // RFC 9110 section 9.2.2
 
 enum class Version : std::uint8_t { kHttp10, kHttp11, kHttp2 };
 std::string_view version_name(Version version);  // "HTTP/1.1"
@@ -167,7 +167,7 @@ class OwnedResponse {
 // they were parsed.
 void append_field(std::string& block, std::string_view name, std::string_view value);
 // Views into `block`.
-void parse_block(std::string_view block, FieldList& to);
+void parse_header_block(std::string_view block, FieldList& to);
 
 std::string_view reason_phrase(int status);
 
@@ -188,6 +188,6 @@ void for_each_member(std::string_view list, Fn&& fn) {
     if (!member.empty() && !fn(member)) return;
   }
 }
-bool list_has(std::string_view list, std::string_view token);  // case-insensitive
+bool list_contains(std::string_view list, std::string_view token);  // case-insensitive
 
 }  // namespace meridian::http

@@ -13,13 +13,13 @@ constexpr std::string_view kGzipFields = "Vary: Accept, Accept-Encoding\r\nConte
 
 // The weight of a member in thousandths (RFC 9110 section 12.4.2); one that cannot be read counts in full.
 int quality_of(std::string_view member) {
-  constexpr int kMost = 1000;
+  constexpr int kMax = 1000;
   for (std::size_t at = member.find(';'); at != std::string_view::npos; at = member.find(';', at + 1)) {
     const std::string_view parameter = trim(member.substr(at + 1, member.find(';', at + 1) - at - 1));
     if (parameter.size() < 3 || (parameter[0] != 'q' && parameter[0] != 'Q') || parameter[1] != '=') continue;
-    if (parameter[2] != '0') return kMost;
+    if (parameter[2] != '0') return kMax;
     int weight = 0;
-    int scale = kMost / 10;
+    int scale = kMax / 10;
     for (const char digit : parameter.substr(std::min<std::size_t>(parameter.size(), 4))) {
       if (digit < '0' || digit > '9') break;
       weight += (digit - '0') * scale;
@@ -27,7 +27,7 @@ int quality_of(std::string_view member) {
     }
     return weight;
   }
-  return kMost;
+  return kMax;
 }
 
 std::string_view name_of(std::string_view member) { return trim(member.substr(0, member.find(';'))); }
@@ -40,52 +40,52 @@ bool has_our_version(std::string_view member) {
          trim(member.substr(at + kVersion.size(), member.find(';', at) - at - kVersion.size())) == "1.0.0";
 }
 
-struct Made {
-  MetricsKind kind;
+struct RenderedPage {
+  MetricsFormat kind;
   MetricsPage page;
 };
 
-std::vector<Made> make_pages(stats::Registry& registry, stats::Reading reading,
-                             const std::vector<MetricsKind>& kinds) {
-  registry.read_threads(reading);
-  std::vector<Made> pages;
+std::vector<RenderedPage> make_pages(stats::Registry& registry, stats::MetricsSnapshot reading,
+                                     const std::vector<MetricsFormat>& kinds) {
+  registry.read_thread_counters(reading);
+  std::vector<RenderedPage> pages;
   for (const stats::TextFormat format : {stats::TextFormat::kPrometheus, stats::TextFormat::kOpenMetrics}) {
     const auto is_wanted = [&](bool has_gzip) {
-      return std::find(kinds.begin(), kinds.end(), MetricsKind{format, has_gzip}) != kinds.end();
+      return std::find(kinds.begin(), kinds.end(), MetricsFormat{format, has_gzip}) != kinds.end();
     };
     if (!is_wanted(false) && !is_wanted(true)) continue;
     const std::string text = stats::to_text(reading, format);
     const std::string packed = is_wanted(true) ? gzip(text) : std::string();
     const std::string_view type = stats::content_type(format);
     if (is_wanted(false) || packed.empty())
-      pages.push_back({{format, false}, {Slice::copy_of(text), type, kPlainFields}});
-    if (!packed.empty()) pages.push_back({{format, true}, {Slice::copy_of(packed), type, kGzipFields}});
+      pages.push_back({{format, false}, {SharedBytes::copy_of(text), type, kPlainFields}});
+    if (!packed.empty()) pages.push_back({{format, true}, {SharedBytes::copy_of(packed), type, kGzipFields}});
   }
   return pages;
 }
 
 // Without memory for gzip there is only the plain text.
-const MetricsPage& page_of(const std::vector<Made>& pages, MetricsKind kind) {
+const MetricsPage& page_of(const std::vector<RenderedPage>& pages, MetricsFormat kind) {
   const auto same =
-      std::find_if(pages.begin(), pages.end(), [&](const Made& made) { return made.kind == kind; });
+      std::find_if(pages.begin(), pages.end(), [&](const RenderedPage& made) { return made.kind == kind; });
   return same != pages.end() ? same->page : page_of(pages, {kind.format, false});
 }
 
 }  // namespace
 
-MetricsKind metrics_kind(const FieldList& fields) {
+MetricsFormat negotiate_metrics_format(const FieldList& fields) {
   std::string scratch;
   int open = 0, plain = 0;
-  for_each_member(fields.combined(FieldId::kAccept, scratch), [&](std::string_view member) {
+  for_each_member(fields.combined_value(FieldId::kAccept, scratch), [&](std::string_view member) {
     const std::string_view name = name_of(member);
     if (equals_ignoring_case(name, "application/openmetrics-text") && has_our_version(member))
       open = std::max(open, quality_of(member));
     if (equals_ignoring_case(name, "text/plain")) plain = std::max(plain, quality_of(member));
     return true;
   });
-  MetricsKind kind;
+  MetricsFormat kind;
   if (open > 0 && open >= plain) kind.format = stats::TextFormat::kOpenMetrics;
-  for_each_member(fields.combined(FieldId::kAcceptEncoding, scratch), [&](std::string_view member) {
+  for_each_member(fields.combined_value(FieldId::kAcceptEncoding, scratch), [&](std::string_view member) {
     const std::string_view name = name_of(member);
     if (equals_ignoring_case(name, "gzip") || equals_ignoring_case(name, "x-gzip"))
       kind.has_gzip = quality_of(member) > 0;
@@ -94,27 +94,27 @@ MetricsKind metrics_kind(const FieldList& fields) {
   return kind;
 }
 
-void MetricsPages::ask(MetricsKind kind, Ready ready) {
+void MetricsRenderer::request_page(MetricsFormat kind, PageCallback ready) {
   waiting_.push_back({kind, std::move(ready)});
   if (!is_running_) scrape();
 }
 
-void MetricsPages::scrape() {
+void MetricsRenderer::scrape() {
   is_running_ = true;
   if (!thread_) thread_ = std::make_unique<BlockingThread>(loop_);
-  std::vector<MetricsKind> kinds;
-  for (const Asked& each : waiting_) kinds.push_back(each.kind);
-  auto reading = std::make_shared<stats::Reading>(registry_.read_sources());
-  thread_->ask(
+  std::vector<MetricsFormat> kinds;
+  for (const PendingScrape& each : waiting_) kinds.push_back(each.kind);
+  auto reading = std::make_shared<stats::MetricsSnapshot>(registry_.read_sources());
+  thread_->submit_job(
       [this, reading, kinds = std::move(kinds)] { return make_pages(registry_, std::move(*reading), kinds); },
-      [this, asked = std::exchange(waiting_, {})](const std::vector<Made>& pages) {
+      [this, asked = std::exchange(waiting_, {})](const std::vector<RenderedPage>& pages) {
         is_running_ = false;
         if (!waiting_.empty()) scrape();
-        for (const Asked& each : asked) each.ready(page_of(pages, each.kind));
+        for (const PendingScrape& each : asked) each.ready(page_of(pages, each.kind));
       });
 }
 
-void send_page(Exchange& exchange, const MetricsPage& page) {
+void send_metrics_page(Exchange& exchange, const MetricsPage& page) {
   std::string fields(page.fields);
   append_field(fields, "Content-Type", page.type);
   append_field(fields, "Cache-Control", "no-store");

@@ -15,17 +15,17 @@
 namespace meridian::http {
 
 // The format of /metrics that a client wants, by its Accept and Accept-Encoding (RFC 9110 section 12.5).
-struct MetricsKind {
+struct MetricsFormat {
   stats::TextFormat format = stats::TextFormat::kPrometheus;
   bool has_gzip = false;
-  bool operator==(const MetricsKind&) const = default;
+  bool operator==(const MetricsFormat&) const = default;
 };
 // The Prometheus text format is for everybody who does not prefer OpenMetrics.
-MetricsKind metrics_kind(const FieldList& fields);
+MetricsFormat negotiate_metrics_format(const FieldList& fields);
 
 // An answer with all metrics of a program.
 struct MetricsPage {
-  Slice text;
+  SharedBytes text;
   std::string_view type;
   std::string_view fields;  // further ones (append_field)
 };
@@ -34,32 +34,32 @@ struct MetricsPage {
 // thread of its own, which begins with the first scrape, so that the loop is not blocked. Scrapes that come
 // while one runs share the next one, so there is never more than one at a time, and no client gets numbers
 // from before it asked. On one loop; the registry outlives it.
-class MetricsPages {
+class MetricsRenderer {
  public:
-  using Ready = std::function<void(const MetricsPage&)>;
+  using PageCallback = std::function<void(const MetricsPage&)>;
 
-  MetricsPages(EventLoop& loop, stats::Registry& registry) : loop_(loop), registry_(registry) {}
-  MetricsPages(const MetricsPages&) = delete;
-  MetricsPages& operator=(const MetricsPages&) = delete;
+  MetricsRenderer(EventLoop& loop, stats::Registry& registry) : loop_(loop), registry_(registry) {}
+  MetricsRenderer(const MetricsRenderer&) = delete;
+  MetricsRenderer& operator=(const MetricsRenderer&) = delete;
 
   // Calls `ready` once, later, on the loop; never when this has been destroyed.
-  void ask(MetricsKind kind, Ready ready);
+  void request_page(MetricsFormat kind, PageCallback ready);
 
  private:
-  struct Asked {
-    MetricsKind kind;
-    Ready ready;
+  struct PendingScrape {
+    MetricsFormat kind;
+    PageCallback ready;
   };
   void scrape();
 
   EventLoop& loop_;
   stats::Registry& registry_;
-  std::vector<Asked> waiting_;
+  std::vector<PendingScrape> waiting_;
   bool is_running_ = false;
   std::unique_ptr<BlockingThread> thread_;
 };
 
 // Sends the page as the whole answer of an exchange.
-void send_page(Exchange& exchange, const MetricsPage& page);
+void send_metrics_page(Exchange& exchange, const MetricsPage& page);
 
 }  // namespace meridian::http

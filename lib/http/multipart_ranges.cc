@@ -6,7 +6,7 @@ MultipartRanges::MultipartRanges(std::vector<ByteRange> ranges, std::uint64_t le
                                  std::string_view content_type, std::string_view boundary)
     : ranges_(std::move(ranges)), length_(length), content_type_(content_type), boundary_(boundary) {}
 
-std::string MultipartRanges::part_head(std::size_t i) const {
+std::string MultipartRanges::part_header(std::size_t i) const {
   char buffer[70];
   std::string head = i == 0 ? "--" : "\r\n--";
   head += boundary_;
@@ -17,11 +17,11 @@ std::string MultipartRanges::part_head(std::size_t i) const {
   return head;
 }
 
-std::string MultipartRanges::closing() const { return "\r\n--" + boundary_ + "--\r\n"; }
+std::string MultipartRanges::closing_boundary() const { return "\r\n--" + boundary_ + "--\r\n"; }
 
 std::uint64_t MultipartRanges::total_bytes() const {
-  std::uint64_t total = closing().size();
-  for (std::size_t i = 0; i < ranges_.size(); ++i) total += part_head(i).size() + ranges_[i].size();
+  std::uint64_t total = closing_boundary().size();
+  for (std::size_t i = 0; i < ranges_.size(); ++i) total += part_header(i).size() + ranges_[i].size();
   return total;
 }
 

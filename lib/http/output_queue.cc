@@ -10,7 +10,7 @@ namespace meridian::http {
 void OutputQueue::append(std::string_view text) {
   if (text.empty()) return;
   text_.append(text);
-  note_text(text.size());
+  record_copied_bytes(text.size());
 }
 
 void OutputQueue::append_head(std::string_view line, std::span<const std::string_view> blocks,
@@ -22,10 +22,10 @@ void OutputQueue::append_head(std::string_view line, std::span<const std::string
   char* to = copy_text(text_.data() + before, line);
   for (const std::string_view block : blocks) to = std::copy_n(block.data(), block.size(), to);
   copy_text(to, end);
-  note_text(bytes);
+  record_copied_bytes(bytes);
 }
 
-void OutputQueue::note_text(std::size_t bytes) {
+void OutputQueue::record_copied_bytes(std::size_t bytes) {
   size_ += bytes;
   if (first_ < parts_.size() && parts_.back().slice.data == nullptr) {
     parts_.back().slice.size += bytes;
@@ -34,24 +34,24 @@ void OutputQueue::note_text(std::size_t bytes) {
   }
 }
 
-void OutputQueue::append(Slice slice) {
+void OutputQueue::append(SharedBytes slice) {
   if (slice.size == 0) return;
   if (slice.size <= kCopyBytes && text_.size() < kTextCopyMax) return append(slice.view());
   size_ += slice.size;
-  FilePlace file;
-  if (slice.owner) file = slice.owner->file_place(slice.data);
+  FileLocation file;
+  if (slice.owner) file = slice.owner->file_location(slice.data);
   parts_.push_back({std::move(slice), file});
 }
 
-int OutputQueue::fill(iovec* parts, std::size_t& bytes, std::size_t least_file_bytes,
-                      const Part*& file) const {
+int OutputQueue::gather_iovecs(iovec* parts, std::size_t& bytes, std::size_t min_file_bytes,
+                               const Part*& file) const {
   std::size_t text_at = text_sent_;
   int count = 0;
   bytes = 0;
   file = nullptr;
   for (std::size_t i = first_; i < parts_.size() && count < kVectorParts; ++i, ++count) {
-    const Slice& slice = parts_[i].slice;
-    if (parts_[i].file.fd >= 0 && slice.size >= least_file_bytes) {
+    const SharedBytes& slice = parts_[i].slice;
+    if (parts_[i].file.fd >= 0 && slice.size >= min_file_bytes) {
       file = &parts_[i];
       bytes += slice.size;
       break;
@@ -72,26 +72,26 @@ IoResult::Kind OutputQueue::flush(Stream& stream) {
     iovec parts[kVectorParts];
     std::size_t offered = 0;
     const Part* file = nullptr;
-    const int count = fill(parts, offered, stream.least_file_bytes(), file);
+    const int count = gather_iovecs(parts, offered, stream.min_sendfile_bytes(), file);
     const IoResult result = file == nullptr ? stream.write(parts, count)
                                             : stream.write_file(parts, count, file->file, file->slice.size);
     if (result.kind != IoResult::Kind::kOk) {
       return result.kind == IoResult::Kind::kWouldBlock ? result.kind : IoResult::Kind::kError;
     }
     advance(result.bytes);
-    if (result.bytes < offered) return keep_rest();
+    if (result.bytes < offered) return on_partial_write();
   }
   return IoResult::Kind::kOk;
 }
 
-bool OutputQueue::is_short(std::size_t least_file_bytes) const {
+bool OutputQueue::fits_batched_send(std::size_t min_file_bytes) const {
   const std::size_t count = parts_.size() - first_;
   if (count == 0 || count > 2) return false;
   const Part& text = parts_[first_];
   if (text.slice.data != nullptr || text.slice.size > kShortTextBytes) return false;
   if (count == 1) return true;
   const Part& body = parts_.back();
-  return body.slice.size <= kShortSliceBytes && (body.file.fd < 0 || body.slice.size < least_file_bytes);
+  return body.slice.size <= kShortSliceBytes && (body.file.fd < 0 || body.slice.size < min_file_bytes);
 }
 
 BatchedSend::Message OutputQueue::front() const {
@@ -102,22 +102,22 @@ BatchedSend::Message OutputQueue::front() const {
   return message;
 }
 
-IoResult::Kind OutputQueue::note_sent(const IoResult& result) {
+IoResult::Kind OutputQueue::record_sent(const IoResult& result) {
   if (result.kind != IoResult::Kind::kOk) return result.kind;
   advance(result.bytes);
-  return size_ == 0 ? IoResult::Kind::kOk : keep_rest();
+  return size_ == 0 ? IoResult::Kind::kOk : on_partial_write();
 }
 
 // Senders queue more behind a small rest. By reference, that rest would hold a whole block besides.
-IoResult::Kind OutputQueue::keep_rest() {
-  if (size_ <= kCopyBytes && parts_[first_].slice.data != nullptr) take_back(0);
+IoResult::Kind OutputQueue::on_partial_write() {
+  if (size_ <= kCopyBytes && parts_[first_].slice.data != nullptr) drop_tail(0);
   return IoResult::Kind::kWouldBlock;
 }
 
 void OutputQueue::advance(std::size_t bytes) {
   size_ -= bytes;
   while (bytes != 0) {
-    Slice& slice = parts_[first_].slice;
+    SharedBytes& slice = parts_[first_].slice;
     const std::size_t step = std::min(bytes, slice.size);
     if (slice.data == nullptr) {
       text_sent_ += step;
@@ -155,7 +155,7 @@ void OutputQueue::compact() {
 
 void OutputQueue::move_to(std::string& to, std::size_t bytes) {
   while (bytes != 0) {
-    const Slice& slice = parts_[first_].slice;
+    const SharedBytes& slice = parts_[first_].slice;
     const std::size_t step = std::min(bytes, slice.size);
     to.append(slice.data != nullptr ? slice.data : text_.data() + text_sent_, step);
     advance(step);
@@ -163,24 +163,24 @@ void OutputQueue::move_to(std::string& to, std::size_t bytes) {
   }
 }
 
-Slice OutputQueue::take_all() {
+SharedBytes OutputQueue::drain_to_buffer() {
   std::string all;
   all.reserve(size_);
   move_to(all, size_);
-  return Slice::copy_of(all);
+  return SharedBytes::copy_of(all);
 }
 
-void OutputQueue::take_back(std::size_t bytes) {
+void OutputQueue::drop_tail(std::size_t bytes) {
   size_ -= bytes;
   while (bytes != 0) {
-    Slice& last = parts_.back().slice;
+    SharedBytes& last = parts_.back().slice;
     const std::size_t step = std::min(bytes, last.size);
     if (last.data == nullptr) text_.resize(text_.size() - step);
     last.size -= step;
     bytes -= step;
     if (last.size == 0) parts_.pop_back();
   }
-  append(take_all());
+  append(drain_to_buffer());
 }
 
 }  // namespace meridian::http

@@ -22,7 +22,7 @@ class OutputQueue {
   // The head of a message: its first line, its blocks of field lines, and what ends it.
   void append_head(std::string_view line, std::span<const std::string_view> blocks, std::string_view end);
   // By reference, or copied when it is small.
-  void append(Slice slice);
+  void append(SharedBytes slice);
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
@@ -33,18 +33,18 @@ class OutputQueue {
   IoResult::Kind flush(Stream& stream);
 
   // Whether the queue holds a little text, perhaps with one slice behind it that is no file for this stream.
-  bool is_short(std::size_t least_file_bytes) const;
+  bool fits_batched_send(std::size_t min_file_bytes) const;
   // For a writer that sends such a queue by itself: the bytes to send, and then the result of sending them.
   // Returns what flush() would.
   BatchedSend::Message front() const;
-  IoResult::Kind note_sent(const IoResult& result);
+  IoResult::Kind record_sent(const IoResult& result);
 
   // Moves the first `bytes` to the end of `to`.
   void move_to(std::string& to, std::size_t bytes);
   // Returns everything that is left, as one piece; the queue is empty afterwards.
-  Slice take_all();
+  SharedBytes drain_to_buffer();
   // Drops the last `bytes`, and copies what is left, so that the queue holds no memory of others.
-  void take_back(std::size_t bytes);
+  void drop_tail(std::size_t bytes);
 
   static constexpr std::size_t kCopyBytes = 8192;        // slices up to this size are copied
   static constexpr std::size_t kShortTextBytes = 16384;  // see is_short()
@@ -52,18 +52,18 @@ class OutputQueue {
 
  private:
   struct Part {
-    Slice slice;          // without data: the next slice.size bytes of text_
-    FilePlace file = {};  // where the slice begins in a file, if it lies in one
+    SharedBytes slice;       // without data: the next slice.size bytes of text_
+    FileLocation file = {};  // where the slice begins in a file, if it lies in one
   };
   static constexpr int kVectorParts = 64;
   static constexpr std::size_t kTextCopyMax = 64 * 1024;  // with more text than this, slices are not copied
 
   // Collects what to write next, up to a part that is to be sent as a file, if there is one: `file`.
-  int fill(iovec* parts, std::size_t& bytes, std::size_t least_file_bytes, const Part*& file) const;
+  int gather_iovecs(iovec* parts, std::size_t& bytes, std::size_t min_file_bytes, const Part*& file) const;
   // Notes that this many bytes were added to text_.
-  void note_text(std::size_t bytes);
+  void record_copied_bytes(std::size_t bytes);
   // The stream has taken only a part. Returns kWouldBlock.
-  IoResult::Kind keep_rest();
+  IoResult::Kind on_partial_write();
   void advance(std::size_t bytes);
   void compact();
 

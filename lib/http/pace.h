@@ -7,27 +7,27 @@ namespace meridian::http {
 
 // How fast a client moves bytes while the connection waits for it. Time in which no bytes are expected does
 // not count. Owned by one connection.
-class Pace {
+class TransferRateMeter {
  public:
   // Notes that the connection waits for the client, from now on or still.
-  void wait(std::int64_t now_ms) {
-    if (!waits_) since_ms_ = now_ms;
-    waits_ = true;
+  void start_waiting(std::int64_t now_ms) {
+    if (!is_waiting_) since_ms_ = now_ms;
+    is_waiting_ = true;
   }
-  bool waits() const { return waits_; }
+  bool is_waiting() const { return is_waiting_; }
   // Notes that no bytes are expected from the client now.
-  void rest(std::int64_t now_ms) {
-    if (waits_) waited_ms_ += now_ms - since_ms_;
-    waits_ = false;
+  void stop_waiting(std::int64_t now_ms) {
+    if (is_waiting_) waited_ms_ += now_ms - since_ms_;
+    is_waiting_ = false;
   }
   // The client has moved so many bytes. False: in `span_ms` or more of waiting it has moved less than
   // `least_bytes` a second.
-  [[nodiscard]] bool moved(std::size_t bytes, std::int64_t now_ms, std::uint64_t least_bytes,
-                           std::int64_t span_ms) {
+  [[nodiscard]] bool record_transfer(std::size_t bytes, std::int64_t now_ms, std::uint64_t min_bytes,
+                                     std::int64_t span_ms) {
     bytes_ += bytes;
-    const std::int64_t waited_ms = waited_ms_ + (waits_ ? now_ms - since_ms_ : 0);
+    const std::int64_t waited_ms = waited_ms_ + (is_waiting_ ? now_ms - since_ms_ : 0);
     if (waited_ms < span_ms) return true;
-    const bool is_fast = bytes_ >= least_bytes * static_cast<std::uint64_t>(waited_ms) / 1000;
+    const bool is_fast = bytes_ >= min_bytes * static_cast<std::uint64_t>(waited_ms) / 1000;
     bytes_ = 0;
     waited_ms_ = 0;
     since_ms_ = now_ms;
@@ -38,7 +38,7 @@ class Pace {
   std::uint64_t bytes_ = 0;
   std::int64_t waited_ms_ = 0;  // before since_ms_
   std::int64_t since_ms_ = 0;
-  bool waits_ = false;
+  bool is_waiting_ = false;
 };
 
 }  // namespace meridian::http

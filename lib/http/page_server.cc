@@ -8,9 +8,9 @@
 namespace meridian::http {
 
 // One request, forgotten when it is closed.
-class PageServer::Call final : public ExchangeHandler {
+class PageServer::ActiveRequest final : public ExchangeHandler {
  public:
-  Call(PageServer& server, std::uint64_t id, Exchange& exchange)
+  ActiveRequest(PageServer& server, std::uint64_t id, Exchange& exchange)
       : server_(server), id_(id), exchange_(exchange) {
     exchange.set_handler(this);
   }
@@ -32,10 +32,10 @@ class PageServer::Call final : public ExchangeHandler {
     start.has_length = true;
     start.length = page.text.size();
     exchange_.send_head(start);
-    if (exchange_.request().method != Method::kHead) exchange_.send_body(Slice::copy_of(page.text));
+    if (exchange_.request().method != Method::kHead) exchange_.send_body(SharedBytes::copy_of(page.text));
     exchange_.finish();
   }
-  void answer(const MetricsPage& page) { send_page(exchange_, page); }
+  void answer(const MetricsPage& page) { send_metrics_page(exchange_, page); }
 
   std::size_t unread_bytes() const { return is_cut_ ? 0 : exchange_.queued_bytes(); }
   void cut() {
@@ -50,31 +50,31 @@ class PageServer::Call final : public ExchangeHandler {
   bool is_cut_ = false;
 };
 
-Page with_allow(Page page, std::string_view allowed) {
+Page method_not_allowed(Page page, std::string_view allowed) {
   page.status = 405;
   append_field(page.fields, "Allow", allowed);
   return page;
 }
 
-PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, Answer answer,
+PageServer::PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, RequestHandler answer,
                        std::shared_ptr<TlsServerContext> tls)
     : loop_(loop),
       socket_(std::move(socket)),
       answer_(std::move(answer)),
       metrics_(loop, registry),
       listener_(std::in_place, loop, socket_, std::move(tls),
-                [this](std::unique_ptr<Stream> stream) { add(std::move(stream)); }) {}
+                [this](std::unique_ptr<Stream> stream) { add_connection(std::move(stream)); }) {}
 
 // Connections tell their calls that they end.
 PageServer::~PageServer() { connections_.clear(); }
 
-void PageServer::hand_over() {
+void PageServer::stop_and_drain() {
   listener_.reset();
   for (const auto& [key, connection] : connections_) connection->drain();
 }
 
-void PageServer::add(std::unique_ptr<Stream> stream) {
-  if (connections_.size() >= kMostConnections) return;
+void PageServer::add_connection(std::unique_ptr<Stream> stream) {
+  if (connections_.size() >= kMaxConnections) return;
   auto made = ServerConnection::create(loop_, std::move(stream), ServerLimits(), *this);
   ServerConnection* const key = made.get();
   connections_.emplace(key, std::move(made));
@@ -82,28 +82,28 @@ void PageServer::add(std::unique_ptr<Stream> stream) {
 
 void PageServer::on_request(Exchange& exchange) {
   const std::uint64_t id = ++last_call_;
-  const auto call = std::make_shared<Call>(*this, id, exchange);
+  const auto call = std::make_shared<ActiveRequest>(*this, id, exchange);
   calls_.emplace(id, call);
   const Page page = answer_(exchange.request());
   if (!page.is_metrics) {
-    make_room(page.text.size());
+    abort_unread_responses(page.text.size());
     return call->answer(page);
   }
-  metrics_.ask(metrics_kind(exchange.request().fields),
-               [this, waiting = std::weak_ptr<Call>(call)](const MetricsPage& metrics) {
-                 const std::shared_ptr<Call> asked = waiting.lock();
-                 if (asked == nullptr) return;
-                 make_room(metrics.text.size);
-                 asked->answer(metrics);
-               });
+  metrics_.request_page(negotiate_metrics_format(exchange.request().fields),
+                        [this, waiting = std::weak_ptr<ActiveRequest>(call)](const MetricsPage& metrics) {
+                          const std::shared_ptr<ActiveRequest> asked = waiting.lock();
+                          if (asked == nullptr) return;
+                          abort_unread_responses(metrics.text.size);
+                          asked->answer(metrics);
+                        });
 }
 
 // For the bytes of another answer.
-void PageServer::make_room(std::size_t bytes) {
+void PageServer::abort_unread_responses(std::size_t bytes) {
   if (bytes <= Exchange::kHighWater) return;  // the number of connections bounds these
   for (const auto& [id, call] : calls_) bytes += call->unread_bytes();
   for (const auto& [id, call] : calls_) {
-    if (bytes <= kMostUnreadBytes) return;
+    if (bytes <= kMaxUnreadBytes) return;
     const std::size_t unread = call->unread_bytes();
     if (unread == 0) continue;
     bytes -= unread;
@@ -114,7 +114,7 @@ void PageServer::make_room(std::size_t bytes) {
 void PageServer::on_connection_closed(ServerConnection& connection) {
   const auto found = connections_.find(&connection);
   CHECK(found != connections_.end());
-  loop_.at_end_of_turn([dead = std::shared_ptr<ServerConnection>(std::move(found->second))] {});
+  loop_.at_end_of_iteration([dead = std::shared_ptr<ServerConnection>(std::move(found->second))] {});
   connections_.erase(found);
 }
 

@@ -27,20 +27,20 @@ struct Page {
   bool is_metrics = false;
 };
 // 405; `allowed` as the header Allow has it.
-Page with_allow(Page page, std::string_view allowed);
+Page method_not_allowed(Page page, std::string_view allowed);
 
 // A listener for the operators of a program. Answers each request at once, and no answer is stored. Bodies
 // of requests are not read. On one loop; the registry outlives it.
 class PageServer final : ConnectionHost {
  public:
   // Connections that operators and scrapers may have open at once.
-  static constexpr std::size_t kMostConnections = 256;
+  static constexpr std::size_t kMaxConnections = 256;
   // Bytes of answers that clients have not read yet, all together. Beyond them the oldest answer is cut off:
   // a client that keeps reading has received its answer long before.
-  static constexpr std::size_t kMostUnreadBytes = 32 * 1024 * 1024;
+  static constexpr std::size_t kMaxUnreadBytes = 32 * 1024 * 1024;
 
-  using Answer = std::function<Page(const RequestHead&)>;
-  PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, Answer answer,
+  using RequestHandler = std::function<Page(const RequestHead&)>;
+  PageServer(EventLoop& loop, ListenSocket socket, stats::Registry& registry, RequestHandler answer,
              std::shared_ptr<TlsServerContext> tls = nullptr);
   ~PageServer();
   PageServer(const PageServer&) = delete;
@@ -49,22 +49,22 @@ class PageServer final : ConnectionHost {
   const SocketAddress& address() const { return socket_.address(); }
   const ListenSocket& socket() const { return socket_; }
   // Another process answers at this socket from now on: stops accepting, and closes the connections.
-  void hand_over();
+  void stop_and_drain();
 
  private:
-  class Call;
-  void add(std::unique_ptr<Stream> stream);
-  void make_room(std::size_t bytes);
+  class ActiveRequest;
+  void add_connection(std::unique_ptr<Stream> stream);
+  void abort_unread_responses(std::size_t bytes);
   void on_request(Exchange& exchange) override;
   std::string_view on_bad_request(const BadRequest&, const SocketAddress&) override { return {}; }
   void on_connection_closed(ServerConnection& connection) override;
 
   EventLoop& loop_;
   const ListenSocket socket_;
-  const Answer answer_;
-  MetricsPages metrics_;
+  const RequestHandler answer_;
+  MetricsRenderer metrics_;
   std::uint64_t last_call_ = 0;
-  std::map<std::uint64_t, std::shared_ptr<Call>> calls_;  // the oldest first
+  std::map<std::uint64_t, std::shared_ptr<ActiveRequest>> calls_;  // the oldest first
   std::unordered_map<ServerConnection*, std::unique_ptr<ServerConnection>> connections_;
   std::optional<Listener> listener_;  // until hand_over()
 };

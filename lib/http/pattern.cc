@@ -30,7 +30,8 @@ bool matches_pattern(std::string_view pattern, std::string_view text) {
   return p == pattern.size();
 }
 
-bool match_pattern(std::string_view pattern, std::string_view text, std::vector<std::string_view>& stars) {
+bool match_pattern_with_captures(std::string_view pattern, std::string_view text,
+                                 std::vector<std::string_view>& stars) {
   stars.clear();
   const std::size_t first = pattern.find('*');
   if (first == std::string_view::npos) return pattern == text;

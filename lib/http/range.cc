@@ -45,7 +45,7 @@ std::optional<RangeSpec> parse_spec(std::string_view text) {
 }
 
 // Takes "bytes" and the separator off; false for another unit.
-bool take_unit(std::string_view& value, char separator) {
+bool consume_bytes_unit(std::string_view& value, char separator) {
   static constexpr std::string_view kUnit = "bytes";
   if (value.size() <= kUnit.size() || value[kUnit.size()] != separator) return false;
   if (!equals_ignoring_case(value.substr(0, kUnit.size()), kUnit)) return false;
@@ -106,7 +106,7 @@ bool share_strong_validator(const Validators& a, const Validators& b) {
 }  // namespace
 
 std::optional<std::vector<RangeSpec>> parse_range(std::string_view value, const RangeLimits& limits) {
-  if (!take_unit(value, '=')) return std::nullopt;
+  if (!consume_bytes_unit(value, '=')) return std::nullopt;
   std::vector<RangeSpec> specs;
   bool good = true;
   for_each_member(value, [&](std::string_view member) {
@@ -119,7 +119,7 @@ std::optional<std::vector<RangeSpec>> parse_range(std::string_view value, const 
   return specs;
 }
 
-std::optional<ByteRange> satisfy(const RangeSpec& spec, std::uint64_t length) {
+std::optional<ByteRange> resolve_range_spec(const RangeSpec& spec, std::uint64_t length) {
   if (length == 0) return std::nullopt;
   if (spec.is_suffix) {
     if (spec.first == 0) return std::nullopt;
@@ -129,22 +129,24 @@ std::optional<ByteRange> satisfy(const RangeSpec& spec, std::uint64_t length) {
   return ByteRange{spec.first, std::min(spec.last, length - 1)};
 }
 
-RangeAnswer answer_range(std::string_view range_value, std::uint64_t length, const RangeLimits& limits) {
-  RangeAnswer answer;
+RangeSelection select_ranges(std::string_view range_value, std::uint64_t length, const RangeLimits& limits) {
+  RangeSelection answer;
   const std::optional<std::vector<RangeSpec>> specs = parse_range(range_value, limits);
   if (!specs) return answer;
   bool all_suffixes = true;
   for (const RangeSpec& spec : *specs) {
     all_suffixes = all_suffixes && spec.is_suffix && spec.first > 0;
-    if (const std::optional<ByteRange> range = satisfy(spec, length)) coalesce(answer.ranges, *range);
+    if (const std::optional<ByteRange> range = resolve_range_spec(spec, length))
+      coalesce(answer.ranges, *range);
   }
   if (answer.ranges.empty()) {
     // The last bytes of an empty representation are the whole of it, and no Content-Range can say so.
-    answer.kind = length == 0 && all_suffixes ? RangeAnswer::Kind::kWhole : RangeAnswer::Kind::kUnsatisfiable;
+    answer.kind =
+        length == 0 && all_suffixes ? RangeSelection::Kind::kWhole : RangeSelection::Kind::kUnsatisfiable;
     return answer;
   }
-  answer.kind = answer.ranges.size() == 1 ? RangeAnswer::Kind::kSingle : RangeAnswer::Kind::kMultiple;
-  if (answer.kind == RangeAnswer::Kind::kSingle) {
+  answer.kind = answer.ranges.size() == 1 ? RangeSelection::Kind::kSingle : RangeSelection::Kind::kMultiple;
+  if (answer.kind == RangeSelection::Kind::kSingle) {
     answer.single = answer.ranges.front();
     answer.ranges.clear();
   }
@@ -152,7 +154,7 @@ RangeAnswer answer_range(std::string_view range_value, std::uint64_t length, con
 }
 
 std::optional<ContentRange> parse_content_range(std::string_view value) {
-  if (!take_unit(value, ' ')) return std::nullopt;
+  if (!consume_bytes_unit(value, ' ')) return std::nullopt;
   const std::size_t slash = value.find('/');
   if (slash == std::string_view::npos) return std::nullopt;
   const std::string_view range = value.substr(0, slash);
@@ -186,7 +188,7 @@ std::string_view format_unsatisfied_range(std::uint64_t length, std::span<char, 
   return {out.data(), static_cast<std::size_t>(end - out.data())};
 }
 
-bool may_combine(const FieldList& a, const FieldList& b) {
+bool may_combine_ranges(const FieldList& a, const FieldList& b) {
   if (!share_strong_validator(validators_of(206, a), validators_of(206, b))) return false;
   const std::optional<std::uint64_t> left = complete_length(a);
   const std::optional<std::uint64_t> right = complete_length(b);

@@ -37,10 +37,10 @@ struct ByteRange {
 std::optional<std::vector<RangeSpec>> parse_range(std::string_view value, const RangeLimits& limits);
 
 // A single spec against a length; nullopt when not satisfiable.
-std::optional<ByteRange> satisfy(const RangeSpec& spec, std::uint64_t length);
+std::optional<ByteRange> resolve_range_spec(const RangeSpec& spec, std::uint64_t length);
 
 // The answer to a request's Range for a representation of a known length.
-struct RangeAnswer {
+struct RangeSelection {
   enum class Kind : std::uint8_t {
     kWhole,          // 200: no Range, or one that is ignored
     kSingle,         // 206 with Content-Range
@@ -52,7 +52,7 @@ struct RangeAnswer {
 };
 // For GET only; the caller has checked If-Range. Overlapping and adjacent ranges are coalesced where the
 // order allows (section 15.3.7.2), so the answer is never larger than the representation.
-RangeAnswer answer_range(std::string_view range_value, std::uint64_t length, const RangeLimits& limits);
+RangeSelection select_ranges(std::string_view range_value, std::uint64_t length, const RangeLimits& limits);
 
 // Content-Range (section 14.4).
 struct ContentRange {
@@ -74,8 +74,8 @@ class MultipartRanges {
                   std::string_view boundary);
   std::size_t count() const { return ranges_.size(); }
   const ByteRange& range(std::size_t i) const { return ranges_[i]; }
-  std::string part_head(std::size_t i) const;  // the text before the bytes of part i
-  std::string closing() const;
+  std::string part_header(std::size_t i) const;  // the text before the bytes of part i
+  std::string closing_boundary() const;
   std::uint64_t total_bytes() const;  // for Content-Length
   std::string media_type() const;     // for Content-Type
 
@@ -88,7 +88,7 @@ class MultipartRanges {
 
 // Two parts (or a part and a whole) are of one representation if both have the same strong ETag, or, lacking
 // ETags, the same strong Last-Modified; and do not disagree on the complete length (RFC 9111 section 3.4).
-bool may_combine(const FieldList& a, const FieldList& b);
+bool may_combine_ranges(const FieldList& a, const FieldList& b);
 
 // The ranges of `wanted` that `held` (sorted, not touching) lacks.
 std::vector<ByteRange> missing_ranges(std::span<const ByteRange> held, const ByteRange& wanted);

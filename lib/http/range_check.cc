@@ -26,14 +26,14 @@ RangeUnit range_unit_of(const FieldList& request) {
                                                                            : RangeUnit::kOther;
 }
 
-bool is_mislabelled_part(int status, const FieldList& fields) {
+bool is_partial_with_status_200(int status, const FieldList& fields) {
   if (status != 200 || !fields.has(FieldId::kContentRange)) return false;
   const std::optional<ContentRange> range = sole_content_range(fields);
   return range && range->has_range && !spans_representation(*range);
 }
 
-RangeCheck::Result RangeCheck::check_head(const ResponseHead& head, RangeUnit requested,
-                                          std::optional<std::uint64_t> length) {
+RangeResponseCheck::Result RangeResponseCheck::check_head(const ResponseHead& head, RangeUnit requested,
+                                                          std::optional<std::uint64_t> length) {
   // A 203 is a 200 that a proxy has transformed (RFC 9110 section 15.3.4).
   if (head.status != 200 && head.status != 203 && head.status != 206) return Result::kConsistent;
   if (head.status != 206 && requested == RangeUnit::kNone && !head.fields.has(FieldId::kContentRange))
@@ -41,8 +41,8 @@ RangeCheck::Result RangeCheck::check_head(const ResponseHead& head, RangeUnit re
   const std::optional<ContentRange> range = sole_content_range(head.fields);
   if (head.status != 206) {
     if (range && !range->has_range && range->complete_length == length) return Result::kConsistent;
-    if (!range || !range->has_range) return check_unparsed(head, requested);
-    return check_200(head, *range, requested, length);
+    if (!range || !range->has_range) return check_200_without_range(head, requested);
+    return check_200_with_range(head, *range, requested, length);
   }
   const Result result = range && range->has_range ? check_length(head, *range, length) : Result::kConsistent;
   // The client may have asked in another way, such as x-ms-range, and the status says what the body is.
@@ -50,11 +50,12 @@ RangeCheck::Result RangeCheck::check_head(const ResponseHead& head, RangeUnit re
 }
 
 // Handles a 200 without a usable byte range. APIs paginate with values such as "items 0-24/319".
-RangeCheck::Result RangeCheck::check_unparsed(const ResponseHead& head, RangeUnit requested) {
+RangeResponseCheck::Result RangeResponseCheck::check_200_without_range(const ResponseHead& head,
+                                                                       RangeUnit requested) {
   if (requested == RangeUnit::kNone) return Result::kConsistent;
   if (!head.fields.has(FieldId::kContentRange)) {
     if (has_prefix_ignoring_case(head.fields.value(FieldId::kContentType), "multipart/byteranges"))
-      correct(head, 206);
+      make_correction(head, 206);
     return Result::kConsistent;
   }
   const std::string_view value = head.fields.value(FieldId::kContentRange);
@@ -63,25 +64,28 @@ RangeCheck::Result RangeCheck::check_unparsed(const ResponseHead& head, RangeUni
   return requested == RangeUnit::kBytes && may_count_bytes ? Result::kInvalid : Result::kInconsistent;
 }
 
-RangeCheck::Result RangeCheck::check_200(const ResponseHead& head, const ContentRange& range,
-                                         RangeUnit requested, std::optional<std::uint64_t> length) {
+RangeResponseCheck::Result RangeResponseCheck::check_200_with_range(const ResponseHead& head,
+                                                                    const ContentRange& range,
+                                                                    RangeUnit requested,
+                                                                    std::optional<std::uint64_t> length) {
   const bool has_other_length = length && *length != range.range.size();
   if (spans_representation(range) && !has_other_length) return check_length(head, range, length);
   // The server has echoed the range and sent everything.
   if (has_other_length && length == range.complete_length) {
-    correct(head, head.status).head.fields.remove(FieldId::kContentRange);
+    make_correction(head, head.status).head.fields.remove(FieldId::kContentRange);
     return Result::kInconsistent;
   }
   if (requested == RangeUnit::kNone) {
     const bool may_be_whole = has_other_length || (range.range.first == 0 && !range.complete_length);
     return may_be_whole ? Result::kInconsistent : Result::kInvalid;
   }
-  correct(head, 206);
+  make_correction(head, 206);
   return check_length(head, range, length);
 }
 
-RangeCheck::Result RangeCheck::check_length(const ResponseHead& head, const ContentRange& range,
-                                            std::optional<std::uint64_t> length) {
+RangeResponseCheck::Result RangeResponseCheck::check_length(const ResponseHead& head,
+                                                            const ContentRange& range,
+                                                            std::optional<std::uint64_t> length) {
   if (length == range.range.size()) return Result::kConsistent;
   // A proxy that compresses on the fly leaves the range of the uncompressed bytes in place.
   if (head.fields.has(FieldId::kContentEncoding)) return length ? Result::kInconsistent : Result::kConsistent;
@@ -91,7 +95,7 @@ RangeCheck::Result RangeCheck::check_length(const ResponseHead& head, const Cont
   }
   if (*length == 0 || *length > range.range.size() || !range.complete_length) return Result::kInvalid;
   // The client learns which bytes it still lacks.
-  Correction& correction = correct(head, 206);
+  Correction& correction = make_correction(head, 206);
   const ByteRange sent{range.range.first, range.range.first + *length - 1};
   correction.head.fields.remove(FieldId::kContentRange);
   correction.head.fields.add(FieldId::kContentRange,
@@ -99,7 +103,7 @@ RangeCheck::Result RangeCheck::check_length(const ResponseHead& head, const Cont
   return Result::kInconsistent;
 }
 
-RangeCheck::Correction& RangeCheck::correct(const ResponseHead& head, int status) {
+RangeResponseCheck::Correction& RangeResponseCheck::make_correction(const ResponseHead& head, int status) {
   correction_ = std::make_unique<Correction>();
   correction_->head = head;
   if (status != head.status) correction_->head.reason = reason_phrase(status);

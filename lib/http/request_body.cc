@@ -4,28 +4,28 @@
 
 namespace meridian::http {
 
-void RequestBody::begin(const Framing& framing) {
+void RequestBodyDecoder::begin(const Framing& framing) {
   framing_ = framing;
   left_ = framing.length;
   seen_ = 0;
-  done_ = !present();
+  done_ = !has_body();
   chunks_.reset();
 }
 
-RequestBody::Step RequestBody::next(std::string_view input) {
+RequestBodyDecoder::Step RequestBodyDecoder::decode_next(std::string_view input) {
   if (done_) return {ParseState::kDone, 0, {}, {}};
-  return has_length() ? next_of_length(input) : next_chunk(input);
+  return has_length() ? next_fixed_length(input) : next_chunk(input);
 }
 
-RequestBody::Step RequestBody::next_of_length(std::string_view input) {
+RequestBodyDecoder::Step RequestBodyDecoder::next_fixed_length(std::string_view input) {
   const auto take = static_cast<std::size_t>(std::min<std::uint64_t>(left_, input.size()));
   left_ -= take;
   done_ = left_ == 0;
   return {done_ ? ParseState::kDone : ParseState::kNeedMore, take, input.substr(0, take), {}};
 }
 
-RequestBody::Step RequestBody::next_chunk(std::string_view input) {
-  const ChunkDecoder::Step step = chunks_.next(input);
+RequestBodyDecoder::Step RequestBodyDecoder::next_chunk(std::string_view input) {
+  const ChunkDecoder::Step step = chunks_.decode_next(input);
   if (step.state == ParseState::kBad) return {ParseState::kBad, 0, {}, step.reason};
   seen_ += step.data.size();
   if (limit_bytes_ != 0 && seen_ > limit_bytes_) {

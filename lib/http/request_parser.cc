@@ -15,16 +15,16 @@ constexpr std::size_t kVersionBytes = 8;  // "HTTP/1.1"
 
 ParseResult more_line(const char* line, const char* end, const HeadLimits& limits) {
   const bool too_long = static_cast<std::size_t>(end - line) > limits.line_bytes;
-  return too_long ? bad_result(BadMessage::kLineTooLong) : ParseResult{};
+  return too_long ? parse_error_result(BadMessage::kLineTooLong) : ParseResult{};
 }
 
 ParseResult fault_in_line(const char* p, const char* line, const char* end, const HeadLimits& limits,
                           BadMessage otherwise) {
   const auto c = static_cast<unsigned char>(*p);
-  if (c >= 0x20 && c != 0x7f) return bad_result(otherwise);
-  if (c == '\r' && end - p >= 2 && p[1] == '\n') return bad_result(otherwise);
-  const FieldsResult fault = fault_at(p, end);
-  return fault.state == ParseState::kBad ? bad_result(fault.bad) : more_line(line, end, limits);
+  if (c >= 0x20 && c != 0x7f) return parse_error_result(otherwise);
+  if (c == '\r' && end - p >= 2 && p[1] == '\n') return parse_error_result(otherwise);
+  const FieldsResult fault = error_at_byte(p, end);
+  return fault.state == ParseState::kBad ? parse_error_result(fault.bad) : more_line(line, end, limits);
 }
 
 // RFC 9112 section 2.3. HTTP/1.x with a greater x is read as HTTP/1.1 (RFC 9110 section 2.5).
@@ -40,17 +40,19 @@ ParseState parse_version(const char* p, Version& version, BadMessage& bad) {
   return ParseState::kDone;
 }
 
-Method method_at(std::string_view name) { return same_text(name, "GET") ? Method::kGet : method_of(name); }
+Method method_at(std::string_view name) {
+  return fast_equals(name, "GET") ? Method::kGet : parse_method(name);
+}
 
 // Host (RFC 9112 section 3.2) and the form of the target.
 ParseResult check_routing(std::string_view target, RequestHead& head) {
   if (head.fields.has(FieldId::kHost)) {
-    if (head.fields.count(FieldId::kHost) > 1) return bad_result(BadMessage::kSeveralHosts);
+    if (head.fields.count(FieldId::kHost) > 1) return parse_error_result(BadMessage::kSeveralHosts);
   } else if (head.version == Version::kHttp11) {
-    return bad_result(BadMessage::kMissingHost);
+    return parse_error_result(BadMessage::kMissingHost);
   }
   BadMessage bad{};
-  if (!resolve_target(target, head, bad)) return bad_result(bad);
+  if (!resolve_target(target, head, bad)) return parse_error_result(bad);
   return {ParseState::kDone};
 }
 
@@ -68,16 +70,16 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   p = skip_token(line, end);
   if (p == end) return more_line(line, end, limits);
   if (*p != ' ' || p == line) return fault_in_line(p, line, end, limits, BadMessage::kBadMethod);
-  head.method_name = between(line, p);
+  head.method_name = view_between(line, p);
   head.method = method_at(head.method_name);
 
   const char* const target = ++p;
   p = skip_target(p, end);
   if (p == end) return more_line(line, end, limits);
-  if (*p == '#') return bad_result(BadMessage::kFragment);
+  if (*p == '#') return parse_error_result(BadMessage::kFragment);
   if (*p == '\r') return fault_in_line(p, line, end, limits, BadMessage::kBadVersion);  // as in HTTP/0.9
   if (*p != ' ' || p == target) return fault_in_line(p, line, end, limits, BadMessage::kBadTarget);
-  const std::string_view target_text = between(target, p);
+  const std::string_view target_text = view_between(target, p);
 
   ++p;
   if (static_cast<std::size_t>(end - p) < kVersionBytes + 2) {
@@ -89,16 +91,17 @@ ParseResult parse_request_head(std::string_view bytes, const HeadLimits& limits,
   if (parse_version(p, head.version, bad) == ParseState::kBad) {
     const char* stop = skip_value(p, p + kVersionBytes);
     if (stop != p + kVersionBytes) return fault_in_line(stop, line, end, limits, bad);
-    return bad_result(bad);
+    return parse_error_result(bad);
   }
   p += kVersionBytes;
   if (p[0] != '\r' || p[1] != '\n') return fault_in_line(p, line, end, limits, BadMessage::kBadVersion);
   p += 2;
-  if (static_cast<std::size_t>(p - line) > limits.line_bytes) return bad_result(BadMessage::kLineTooLong);
+  if (static_cast<std::size_t>(p - line) > limits.line_bytes)
+    return parse_error_result(BadMessage::kLineTooLong);
 
   const FieldsResult fields = parse_fields(p, end, limits, SpaceBeforeColon::kRefuse, head.fields);
   if (fields.state == ParseState::kNeedMore) return {};
-  if (fields.state == ParseState::kBad) return bad_result(fields.bad);
+  if (fields.state == ParseState::kBad) return parse_error_result(fields.bad);
   ParseResult result = check_routing(target_text, head);
   result.consumed = static_cast<std::size_t>(fields.end - begin);
   return result;

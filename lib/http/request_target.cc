@@ -18,14 +18,14 @@ struct NameBits {
   unsigned others;
 };
 
-NameBits look_at_name(const char* p) {
+NameBits classify_name_bytes(const char* p) {
   const auto same = [](__m128i bytes, char c) { return _mm_cmpeq_epi8(bytes, _mm_set1_epi8(c)); };
   const auto among = [](__m128i bytes, char first, char last) {
     const __m128i from_first = _mm_sub_epi8(bytes, _mm_set1_epi8(first));
     return _mm_cmpeq_epi8(_mm_min_epu8(from_first, _mm_set1_epi8(static_cast<char>(last - first))),
                           from_first);
   };
-  const __m128i bytes = detail::load(p);
+  const __m128i bytes = detail::load_16_bytes(p);
   const __m128i dots = same(bytes, '.');
   const __m128i letters = among(_mm_or_si128(bytes, _mm_set1_epi8(0x20)), 'a', 'z');
   const __m128i marks = _mm_or_si128(same(bytes, '-'), same(bytes, '_'));
@@ -41,7 +41,7 @@ bool is_plain_name(std::string_view text) {
   for (; !text.empty(); text.remove_prefix(std::min<std::size_t>(text.size(), 16))) {
     char last[16] = {'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a', 'a'};
     if (text.size() < 16) std::memcpy(last, text.data(), text.size());
-    const NameBits bits = look_at_name(text.size() < 16 ? last : text.data());
+    const NameBits bits = classify_name_bytes(text.size() < 16 ? last : text.data());
     if ((bits.others | (bits.dots & (bits.dots << 1U | after_dot))) != 0) return false;
     after_dot = bits.dots >> 15U;
   }
@@ -84,7 +84,7 @@ bool fail(BadMessage& bad, BadMessage reason) {
 }
 
 // Takes "http://" or "https://" off the front; the scheme has no case (RFC 3986 section 3.1).
-std::string_view take_scheme(std::string_view& target) {
+std::string_view consume_scheme(std::string_view& target) {
   for (std::string_view scheme : {std::string_view("http"), std::string_view("https")}) {
     if (target.size() > scheme.size() + 3 && equals_ignoring_case(target.substr(0, scheme.size()), scheme) &&
         target.substr(scheme.size(), 3) == "://") {
@@ -109,7 +109,7 @@ bool check_authority(std::string_view authority, const RequestHead& head, std::s
 // RFC 9112 section 3.2.2. Host would count for nothing; one that differs is refused, as others might heed it.
 // A query right behind the authority is refused, as its path could not be shown without rewriting.
 bool resolve_absolute(std::string_view target, RequestHead& head, BadMessage& bad) {
-  const std::string_view scheme = take_scheme(target);
+  const std::string_view scheme = consume_scheme(target);
   if (scheme.empty()) return fail(bad, BadMessage::kBadTarget);
   const std::size_t path = target.find_first_of("/?");
   const std::string_view authority = target.substr(0, path);

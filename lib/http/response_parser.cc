@@ -46,10 +46,10 @@ StatusLine parse_status_line(const char* begin, const char* end, std::size_t lim
   p = skip_value(reason, end);
   if (p == end) return more();
   if (*p != '\r' || end - p < 2 || p[1] != '\n') {
-    const FieldsResult fault = fault_at(p, end);
+    const FieldsResult fault = error_at_byte(p, end);
     return fault.state == ParseState::kBad ? refuse(fault.bad) : more();
   }
-  head.reason = between(reason, p);
+  head.reason = view_between(reason, p);
   if (static_cast<std::size_t>(p + 2 - begin) > limit) return refuse(BadMessage::kLineTooLong);
   return {ParseState::kDone, {}, p + 2};
 }
@@ -62,10 +62,10 @@ ParseResult parse_response_head(std::string_view bytes, const HeadLimits& limits
   const char* const end = begin + bytes.size();
   const StatusLine line = parse_status_line(begin, end, limits.line_bytes, head);
   if (line.state == ParseState::kNeedMore) return {};
-  if (line.state == ParseState::kBad) return bad_result(line.bad);
+  if (line.state == ParseState::kBad) return parse_error_result(line.bad);
   const FieldsResult fields = parse_fields(line.end, end, limits, SpaceBeforeColon::kRemove, head.fields);
   if (fields.state == ParseState::kNeedMore) return {};
-  if (fields.state == ParseState::kBad) return bad_result(fields.bad);
+  if (fields.state == ParseState::kBad) return parse_error_result(fields.bad);
   return {ParseState::kDone, static_cast<std::size_t>(fields.end - begin)};
 }
 

@@ -81,22 +81,22 @@ void append_informational(int status, std::string_view block, OutputQueue& out) 
   out.append(kEnd);
 }
 
-ResponseWriter::Body ResponseWriter::choose_body(const ResponseStart& start) const {
-  if (to_head_ || start.status < 200 || start.status == 204 || start.status == 304) return Body::kNone;
-  if (start.has_length) return Body::kLength;
-  return version_ == Version::kHttp10 ? Body::kUntilClose : Body::kChunked;
+ResponseWriter::BodyFraming ResponseWriter::choose_framing(const ResponseStart& start) const {
+  if (to_head_ || start.status < 200 || start.status == 204 || start.status == 304) return BodyFraming::kNone;
+  if (start.has_length) return BodyFraming::kLength;
+  return version_ == Version::kHttp10 ? BodyFraming::kUntilClose : BodyFraming::kChunked;
 }
 
 bool ResponseWriter::write_head(const ResponseStart& start, bool keep_alive, OutputQueue& out) {
   DCHECK(!started());
   const std::size_t before = out.size();
-  framing_ = choose_body(start);
-  left_ = framing_ == Body::kLength ? start.length : 0;
-  if (framing_ == Body::kUntilClose) keep_alive = false;
+  framing_ = choose_framing(start);
+  left_ = framing_ == BodyFraming::kLength ? start.length : 0;
+  if (framing_ == BodyFraming::kUntilClose) keep_alive = false;
   FramingLines framing;
   // No length in a 1xx or 204 (RFC 9110 section 8.6).
   if (start.has_length && start.status >= 200 && start.status != 204) framing.add_length(start.length);
-  if (framing_ == Body::kChunked) framing.add(kChunked);
+  if (framing_ == BodyFraming::kChunked) framing.add(kChunked);
   if (!keep_alive) {
     framing.add(kClose);
   } else if (version_ == Version::kHttp10) {
@@ -110,18 +110,18 @@ bool ResponseWriter::write_head(const ResponseStart& start, bool keep_alive, Out
   return keep_alive;
 }
 
-void ResponseWriter::write_body(Slice bytes, OutputQueue& out) {
+void ResponseWriter::write_body(SharedBytes bytes, OutputQueue& out) {
   DCHECK(started() && !finished_);
-  if (bytes.size == 0 || framing_ == Body::kNone || framing_ == Body::kNotStarted) return;
+  if (bytes.size == 0 || framing_ == BodyFraming::kNone || framing_ == BodyFraming::kNotStarted) return;
   const std::size_t before = out.size();
-  if (framing_ == Body::kLength) {
+  if (framing_ == BodyFraming::kLength) {
     if (bytes.size > left_) {
       overflown_ = true;
-      bytes = bytes.sub(0, static_cast<std::size_t>(left_));
+      bytes = bytes.subrange(0, static_cast<std::size_t>(left_));
     }
     left_ -= bytes.size;
     out.append(std::move(bytes));
-  } else if (framing_ == Body::kChunked) {
+  } else if (framing_ == BodyFraming::kChunked) {
     append_chunk_size(bytes.size, out);
     out.append(std::move(bytes));
     out.append(kEnd);
@@ -134,7 +134,7 @@ void ResponseWriter::write_body(Slice bytes, OutputQueue& out) {
 bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
   DCHECK(started() && !finished_);
   finished_ = true;
-  if (framing_ == Body::kChunked) {
+  if (framing_ == BodyFraming::kChunked) {
     const std::size_t before = out.size();
     out.append("0\r\n");
     out.append(trailer_block);
@@ -144,15 +144,15 @@ bool ResponseWriter::finish(std::string_view trailer_block, OutputQueue& out) {
   return left_ == 0 && !overflown_;
 }
 
-std::size_t ResponseWriter::take_back(std::size_t bytes, OutputQueue& out) {
+std::size_t ResponseWriter::withdraw_body_bytes(std::size_t bytes, OutputQueue& out) {
   // A chunk's size is out before its bytes are.
   const std::uint64_t body_bytes =
-      framing_ == Body::kChunked ? 0 : std::min<std::uint64_t>(bytes_ - head_bytes_, out.size());
+      framing_ == BodyFraming::kChunked ? 0 : std::min<std::uint64_t>(bytes_ - head_bytes_, out.size());
   bytes = static_cast<std::size_t>(std::min<std::uint64_t>(bytes, body_bytes));
-  out.take_back(bytes);
+  out.drop_tail(bytes);
   if (bytes > 0) finished_ = false;
   bytes_ -= bytes;
-  if (framing_ == Body::kLength) left_ += bytes;
+  if (framing_ == BodyFraming::kLength) left_ += bytes;
   return bytes;
 }
 

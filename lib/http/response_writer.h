@@ -20,15 +20,15 @@ class ResponseWriter {
   }
   // Returns whether the connection persists: false also where only its end can delimit the body.
   bool write_head(const ResponseStart& start, bool keep_alive, OutputQueue& out);
-  void write_body(Slice bytes, OutputQueue& out);
+  void write_body(SharedBytes bytes, OutputQueue& out);
   // Returns false if the body's length differs from the announced one. Only cutting the connection then tells
   // the client.
   bool finish(std::string_view trailer_block, OutputQueue& out);
   // Takes up to so many bytes of the body out of the queue again, and copies what is left there. Returns how
   // many have to be written anew, before finish(), which may have been called.
-  std::size_t take_back(std::size_t bytes, OutputQueue& out);
+  std::size_t withdraw_body_bytes(std::size_t bytes, OutputQueue& out);
 
-  bool started() const { return framing_ != Body::kNotStarted; }
+  bool started() const { return framing_ != BodyFraming::kNotStarted; }
   bool finished() const { return finished_; }
   // Everything that this response put into the queue.
   std::uint64_t bytes() const { return bytes_; }
@@ -37,10 +37,10 @@ class ResponseWriter {
   std::uint64_t head_bytes() const { return head_bytes_; }
 
  private:
-  enum class Body : std::uint8_t { kNotStarted, kNone, kLength, kChunked, kUntilClose };
-  Body choose_body(const ResponseStart& start) const;
+  enum class BodyFraming : std::uint8_t { kNotStarted, kNone, kLength, kChunked, kUntilClose };
+  BodyFraming choose_framing(const ResponseStart& start) const;
 
-  Body framing_ = Body::kNotStarted;
+  BodyFraming framing_ = BodyFraming::kNotStarted;
   Version version_ = Version::kHttp11;
   bool to_head_ = false;
   bool finished_ = false;

@@ -16,7 +16,7 @@ enum class MissReason : std::uint8_t {
 #undef MISS
 };
 std::string_view token_of(MissReason reason);
-std::string_view fwd_of(MissReason reason);  // RFC 9211 section 2.2
+std::string_view cache_status_fwd_token(MissReason reason);  // RFC 9211 section 2.2
 std::string_view explanation_of(MissReason reason);
 
 struct ReusePolicy {
@@ -27,34 +27,35 @@ struct ReusePolicy {
   std::int64_t stale_while_revalidate_s = 0;  // the same for stale-while-revalidate
 };
 
-struct Reuse {
-  enum class Verdict : std::uint8_t {
+struct ReuseDecision {
+  enum class Action : std::uint8_t {
     kFresh,
     kStaleAllowed,          // stale, but allowed by the client's max-stale
     kStaleWhileRevalidate,  // stale: serve it and revalidate in the background
     kValidate,              // ask the origin first
     kOnlyIfCached,          // the request forbids asking: 504 (RFC 9111 section 5.2.1.7)
-  } verdict = Verdict::kFresh;
+  } action = Action::kFresh;
   bool stale_if_error = false;  // for kValidate: if the origin fails, the stored response may be served
   MissReason reason = MissReason::kNone;
   std::int64_t age_s = 0;
   std::int64_t ttl_s = 0;  // negative once stale
 
-  bool serve() const { return verdict <= Verdict::kStaleWhileRevalidate; }
+  bool can_serve() const { return action <= Action::kStaleWhileRevalidate; }
 };
 
-Reuse decide_reuse_with_directives(const StoredTimes& stored, const CacheControl& request, std::int64_t now_s,
-                                   const ReusePolicy& policy);
-Reuse decide_reuse_slow(const StoredTimes& stored, const FieldList& request, std::int64_t now_s,
-                        const ReusePolicy& policy);
+ReuseDecision decide_reuse_with_directives(const StoredFreshness& stored, const CacheControl& request,
+                                           std::int64_t now_s, const ReusePolicy& policy);
+ReuseDecision decide_reuse_slow(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
+                                const ReusePolicy& policy);
 
 // The hit path: a fresh response and a request without Cache-Control or Pragma cost a few compares.
-inline Reuse decide_reuse(const StoredTimes& stored, const FieldList& request, std::int64_t now_s,
-                          const ReusePolicy& policy) {
+inline ReuseDecision decide_reuse(const StoredFreshness& stored, const FieldList& request, std::int64_t now_s,
+                                  const ReusePolicy& policy) {
   const std::int64_t age = stored.age_at(now_s);
   if (age < std::int64_t{stored.lifetime_s} && !stored.has(kStoredNoCache) &&
-      !request.present().intersects(kRequestDirectiveFields)) {
-    return {Reuse::Verdict::kFresh, false, MissReason::kNone, age, std::int64_t{stored.lifetime_s} - age};
+      !request.present_ids().intersects(kRequestDirectiveFields)) {
+    return {ReuseDecision::Action::kFresh, false, MissReason::kNone, age,
+            std::int64_t{stored.lifetime_s} - age};
   }
   return decide_reuse_slow(stored, request, now_s, policy);
 }
@@ -62,7 +63,7 @@ inline Reuse decide_reuse(const StoredTimes& stored, const FieldList& request, s
 // Whether a stale response that may answer for a failing origin may do so in place of an answer with this
 // status. RFC 5861 section 4 calls 500, 502, 503 and 504 an error. An app that answers 500 is up, so that its
 // error is hidden only where the stored response has a stale-if-error of its own.
-bool may_hide(int status, const StoredTimes& stored);
+bool may_serve_stale_for_status(int status, const StoredFreshness& stored);
 
 // With nothing stored: must the request be answered 504 (only-if-cached)?
 bool wants_only_if_cached(const FieldList& request, const ReusePolicy& policy);

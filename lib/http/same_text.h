@@ -7,7 +7,7 @@ namespace meridian::http {
 
 // Compares like operator==, for short texts on the hit path, where a call of memcmp would cost more than the
 // comparison. Up to 16 bytes are compared as two words, which may overlap.
-[[gnu::always_inline]] inline bool same_text(std::string_view one, std::string_view other) {
+[[gnu::always_inline]] inline bool fast_equals(std::string_view one, std::string_view other) {
   const std::size_t size = one.size();
   if (size != other.size()) return false;
   const char* const a = one.data();

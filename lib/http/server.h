@@ -65,7 +65,7 @@ class ExchangeHandler {
   virtual void on_drained() = 0;
   // The client has read none of the queued data for `still_ms`. Called after a second, and again each time
   // the duration has doubled. See Exchange::take_back().
-  virtual void on_stalled(std::int64_t still_ms) { static_cast<void>(still_ms); }
+  virtual void on_stalled(std::int64_t stalled_ms) { static_cast<void>(stalled_ms); }
   // The exchange is over; the handler must forget it. `completed`: the whole response was handed to the
   // kernel, or stands in front of the answer to a pipelined request that goes out with it. Otherwise the
   // client left or the connection failed. Never called inside a call of the exchange.
@@ -96,24 +96,24 @@ class Exchange {
   virtual std::optional<std::uint64_t> request_length() const = 0;
   virtual void read_body() = 0;
   // The client may pause its body for so long, in place of body_timeout_ms. Only HTTP/2 heeds this.
-  virtual void allow_body_pause(std::int64_t ms) { static_cast<void>(ms); }
+  virtual void set_body_timeout(std::int64_t ms) { static_cast<void>(ms); }
 
   // Response, in this order. Data is queued by reference; on_drained() tells when more fits.
   virtual void send_informational(int status, std::string_view block) = 0;
   virtual void send_head(const ResponseStart& start) = 0;
-  virtual void send_body(Slice bytes) = 0;
+  virtual void send_body(SharedBytes bytes) = 0;
   // `trailer_block`: field lines; sent only where framing allows trailers.
   virtual void finish(std::string_view trailer_block = {}) = 0;
   // Bytes queued and not yet taken by the kernel; from kHighWater on a sender should wait for on_drained().
   virtual std::size_t queued_bytes() const = 0;
   static constexpr std::size_t kHighWater = 256 * 1024;
   // For a sender that waits although less is queued: on_drained() comes once at most `queued` bytes are.
-  virtual void wait_for_room(std::size_t queued) = 0;
+  virtual void notify_when_drained_to(std::size_t queued) = 0;
   // For a stalled client: takes up to `bytes` of the body out of the queue again, from its end, and copies
   // the rest, so that the queue holds no memory of the sender. Returns how many bytes the sender has to send
   // again, also after finish(), which must then be called once more; on_drained() comes once the client has
   // taken something. Returns 0 for a chunked body, because the chunk sizes are already announced.
-  virtual std::size_t take_back(std::size_t bytes) {
+  virtual std::size_t withdraw_body_bytes(std::size_t bytes) {
     static_cast<void>(bytes);
     return 0;
   }
@@ -122,9 +122,9 @@ class Exchange {
   virtual void abort() = 0;
   // Closes the connection (FIN) after the queued data, although the response is incomplete. Fault injection
   // uses this to imitate a broken origin. on_closed(false) follows.
-  virtual void truncate() = 0;
+  virtual void truncate_response() = 0;
   // A connection of HTTP/1.1 closes after this response. In HTTP/2 no request can disturb the next one.
-  virtual void close_after() = 0;
+  virtual void close_after_response() = 0;
   // The blocks hold Connection and Upgrade.
   // After a request with Upgrade (or a CONNECT-like tunnel): sends the 101 head, then gives the raw stream
   // and whatever the client already sent behind its head. The exchange ends; on_closed() is not called.
@@ -132,8 +132,9 @@ class Exchange {
   // nullptr. In HTTP/2 the stream is that of the request; see lib/http/h2/websocket.h.
   struct Tunnel {
     std::unique_ptr<Stream> stream;
-    Slice early;   // from the client
-    Slice unsent;  // to the client: what the kernel did not take yet, nearly always nothing; write it first
+    SharedBytes early;  // from the client
+    SharedBytes
+        unsent;  // to the client: what the kernel did not take yet, nearly always nothing; write it first
   };
   virtual Tunnel upgrade(const ResponseStart& start) = 0;
 
@@ -192,9 +193,9 @@ class ServerConnection {
   virtual void drain() = 0;
   // The host closes the connection after `left_ms`. HTTP/2 tells the client now, as no request gets lost by
   // that. HTTP/1.1 has no such message, and waits for drain().
-  virtual void announce_end(std::int64_t left_ms) { static_cast<void>(left_ms); }
+  virtual void announce_shutdown(std::int64_t left_ms) { static_cast<void>(left_ms); }
   // The approximate memory that the bodies of the connection's streams hold. Only HTTP/2 reports this.
-  virtual std::size_t held_bytes() const { return 0; }
+  virtual std::size_t buffered_body_bytes() const { return 0; }
   virtual bool idle() const = 0;
   // The start of the idle period, on the loop's monotonic clock; nothing while the connection is not idle.
   virtual std::optional<std::int64_t> idle_since_ms() const = 0;

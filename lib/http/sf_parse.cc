@@ -62,7 +62,7 @@ class Parser {
       std::string key;
       Member value;
       if (!parse_key(key)) return false;
-      if (take('=')) {
+      if (consume('=')) {
         if (!member(value)) return false;
       } else if (!parameters(value.parameters)) {
         return false;
@@ -74,7 +74,7 @@ class Parser {
 
  private:
   char peek() const { return at_end() ? '\0' : text_[pos_]; }
-  bool take(char c) {
+  bool consume(char c) {
     if (at_end() || text_[pos_] != c) return false;
     ++pos_;
     return true;
@@ -90,7 +90,7 @@ class Parser {
   bool next_member() {
     skip_ows();
     if (at_end()) return true;
-    if (!take(',')) return false;
+    if (!consume(',')) return false;
     skip_ows();
     return !at_end();
   }
@@ -117,7 +117,7 @@ class Parser {
     ++pos_;
     while (!at_end()) {
       skip_spaces();
-      if (take(')')) return parameters(to.parameters);
+      if (consume(')')) return parameters(to.parameters);
       if (to.items.size() == kMaxInnerItems || !item(to.items.emplace_back())) return false;
       if (peek() != ' ' && peek() != ')') return false;
     }
@@ -126,11 +126,11 @@ class Parser {
 
   // Section 4.2.3.2.
   bool parameters(Parameters& to) {
-    while (take(';')) {
+    while (consume(';')) {
       skip_spaces();
       Parameter parameter;
       if (!parse_key(parameter.key)) return false;
-      if (take('=') && !bare_item(parameter.value)) return false;
+      if (consume('=') && !bare_item(parameter.value)) return false;
       bool replaced = false;
       for (Parameter& earlier : to) {
         if (earlier.key != parameter.key) continue;
@@ -147,7 +147,7 @@ class Parser {
 
   // Section 4.2.3.3.
   bool parse_key(std::string& to) {
-    if (!begins_key(peek())) return false;
+    if (!is_key_start_char(peek())) return false;
     const std::size_t begin = pos_;
     while (!at_end() && is_key_char(text_[pos_])) ++pos_;
     to.assign(text_.substr(begin, pos_ - begin));
@@ -161,13 +161,13 @@ class Parser {
     if (c == '"') return string(to);
     if (c == ':') return bytes(to);
     if (c == '?') return boolean(to);
-    if (begins_token(c)) return token(to);
+    if (is_token_start_char(c)) return token(to);
     return false;
   }
 
   // Section 4.2.4: up to 15 digits, or up to 12 with one to three behind a point.
   bool number(BareItem& to) {
-    const bool negative = take('-');
+    const bool negative = consume('-');
     const std::size_t begin = pos_;
     std::int64_t value = 0;
     while (is_digit(peek())) {
@@ -177,7 +177,7 @@ class Parser {
     const std::size_t digits = pos_ - begin;
     if (digits == 0) return false;
     const std::int64_t sign = negative ? -1 : 1;
-    if (!take('.')) {
+    if (!consume('.')) {
       to = BareItem::integer(sign * value);
       return true;
     }
@@ -217,7 +217,7 @@ class Parser {
   // Section 4.2.6.
   bool token(BareItem& to) {
     const std::size_t begin = pos_++;
-    while (!at_end() && is_in_token(text_[pos_])) ++pos_;
+    while (!at_end() && is_sf_token_char(text_[pos_])) ++pos_;
     to = BareItem::token(std::string(text_.substr(begin, pos_ - begin)));
     return true;
   }

@@ -9,7 +9,8 @@ namespace meridian::http::sf {
 namespace {
 
 bool put_key(std::string_view key, std::string& to) {
-  if (key.empty() || !begins_key(key[0]) || !std::all_of(key.begin(), key.end(), is_key_char)) return false;
+  if (key.empty() || !is_key_start_char(key[0]) || !std::all_of(key.begin(), key.end(), is_key_char))
+    return false;
   to += key;
   return true;
 }
@@ -38,7 +39,8 @@ bool put_string(std::string_view text, std::string& to) {
 }
 
 bool put_token(std::string_view text, std::string& to) {
-  if (text.empty() || !begins_token(text[0]) || !std::all_of(text.begin(), text.end(), is_in_token))
+  if (text.empty() || !is_token_start_char(text[0]) ||
+      !std::all_of(text.begin(), text.end(), is_sf_token_char))
     return false;
   to += text;
   return true;

@@ -20,7 +20,7 @@ constexpr ReasonText kReasonTexts[] = {
 };
 
 // The facts for one decision.
-struct Case {
+struct StoreContext {
   const StoreInput& input;
   const StorePolicy& policy;
   ResponseDirectives directives;
@@ -31,47 +31,47 @@ struct Case {
   int status() const { return input.response.status; }
 };
 
-NotStored judge_request(const Case& c) {
+NotStoredReason check_request_storable(const StoreContext& c) {
   const RequestHead& request = c.input.request;
   const bool updates = c.input.is_update && request.method == Method::kHead;
-  if (request.method != Method::kGet && !updates) return NotStored::kMethod;
-  if (c.input.request_has_body) return NotStored::kRequestBody;
+  if (request.method != Method::kGet && !updates) return NotStoredReason::kMethod;
+  if (c.input.request_has_body) return NotStoredReason::kRequestBody;
   if (c.policy.honour_request_no_store && request.fields.has(FieldId::kCacheControl) &&
       request_directives(request.fields).no_store) {
-    return NotStored::kRequestNoStore;
+    return NotStoredReason::kRequestNoStore;
   }
-  return NotStored::kNone;
+  return NotStoredReason::kNone;
 }
 
 // Sections 3, 3.5 and 5.2.2.
-NotStored judge_directives(const Case& c) {
+NotStoredReason check_directives(const StoreContext& c) {
   const CacheControl& control = c.control();
-  if (control.must_understand && !status_understood(c.status())) return NotStored::kStatusUnknown;
-  if (control.no_store && !control.must_understand) return NotStored::kNoStore;
-  if (control.is_private) return NotStored::kPrivate;
+  if (control.must_understand && !is_status_understood(c.status())) return NotStoredReason::kStatusUnknown;
+  if (control.no_store && !control.must_understand) return NotStoredReason::kNoStore;
+  if (control.is_private) return NotStoredReason::kPrivate;
   const bool for_all = control.is_public || control.must_revalidate || control.s_maxage_s.has_value();
-  if (c.input.request.fields.has(FieldId::kAuthorization) && !for_all) return NotStored::kAuthorization;
-  return NotStored::kNone;
+  if (c.input.request.fields.has(FieldId::kAuthorization) && !for_all) return NotStoredReason::kAuthorization;
+  return NotStoredReason::kNone;
 }
 
-NotStored judge_vary(const Case& c) {
-  if (!c.fields().has(FieldId::kVary)) return NotStored::kNone;
+NotStoredReason check_vary(const StoreContext& c) {
+  if (!c.fields().has(FieldId::kVary)) return NotStoredReason::kNone;
   VaryPolicy policy;
   policy.names_max = c.policy.vary_names_max;
   std::string names;
   switch (parse_vary(c.fields(), policy, names)) {
     case VaryKind::kStar:
-      return NotStored::kVaryStar;
+      return NotStoredReason::kVaryStar;
     case VaryKind::kTooMany:
-      return NotStored::kVaryTooMany;
+      return NotStoredReason::kVaryTooMany;
     default:
-      return NotStored::kNone;
+      return NotStoredReason::kNone;
   }
 }
 
 // Answers to how or how often this client asked: of no use to others, and some RFCs forbid storing them
 // outright.
-bool speaks_of_this_request(int status) {
+bool is_request_specific_status(int status) {
   switch (status) {
     case 407:
     case 408:
@@ -92,103 +92,106 @@ bool speaks_of_this_request(int status) {
   }
 }
 
-NotStored judge_status(const Case& c) {
+NotStoredReason check_status(const StoreContext& c) {
   const int status = c.status();
-  if (status < 200 || status == 304) return NotStored::kInterim;
+  if (status < 200 || status == 304) return NotStoredReason::kInterim;
   if (status == 206) {
     const bool asked_for = c.input.is_update || c.input.request.fields.has(FieldId::kRange);
-    if (!c.policy.store_partial || !asked_for) return NotStored::kPartial;
+    if (!c.policy.store_partial || !asked_for) return NotStoredReason::kPartial;
     const std::optional<ContentRange> range = parse_content_range(c.fields().value(FieldId::kContentRange));
     if (!range || !range->has_range || c.fields().count(FieldId::kContentRange) != 1)
-      return NotStored::kContentRange;
+      return NotStoredReason::kContentRange;
   }
-  if (speaks_of_this_request(status)) return NotStored::kRequestRefused;
-  if (status == 400 && !c.fresh.is_explicit()) return NotStored::kRequestRefused;
-  if (status >= 400 && !is_plain_request(c.input.request, c.policy)) return NotStored::kSuspectRequest;
-  return NotStored::kNone;
+  if (is_request_specific_status(status)) return NotStoredReason::kRequestRefused;
+  if (status == 400 && !c.fresh.is_explicit()) return NotStoredReason::kRequestRefused;
+  if (status >= 400 && !has_ordinary_headers(c.input.request, c.policy))
+    return NotStoredReason::kSuspectRequest;
+  return NotStoredReason::kNone;
 }
 
 // Whether the response may be for this client alone although nothing says so.
-bool may_be_personal(const Case& c) {
+bool may_be_personal(const StoreContext& c) {
   return c.fields().has(FieldId::kSetCookie) ||
          may_be_personal(c.input.request.fields, c.policy.ignored_cookies) ||
-         has_token(c.input.request.fields);
+         has_token_header(c.input.request.fields);
 }
 
 // What happens now: kept, it would be played again to everybody who connects.
-bool is_live(const Case& c) {
+bool has_event_stream_type(const StoreContext& c) {
   const std::string_view type = c.fields().value(FieldId::kContentType);
   return equals_ignoring_case(trim(type.substr(0, type.find(';'))), "text/event-stream");
 }
 
 // Whether the site's policy would have it kept where the response says nothing of caches.
-bool is_guessed_public(const Case& c) {
-  if (is_live(c)) return false;
+bool is_guessed_public(const StoreContext& c) {
+  if (has_event_stream_type(c)) return false;
   const FreshnessPolicy& policy = c.policy.freshness;
   const bool is_usual = c.control().is_public || heuristically_cacheable(c.status());
-  return has_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
+  return has_default_lifetime(policy, c.status()) || (policy.heuristics && is_usual);
 }
 
 // What says nothing of caches may be for one visitor alone: a file behind a login looks like any other.
 // Without heuristics it is not kept, not even to be validated: an origin that compares dates would confirm
 // one visitor's file to another, and one that fails would have it served stale. The same is true of what has
 // to be validated each time, if the app may know who has asked.
-NotStored judge_lifetime(const Case& c) {
+NotStoredReason check_lifetime(const StoreContext& c) {
   const CacheControl& control = c.control();
   const bool may_stand_alone = c.fresh.lifetime_s > 0 || control.stale_while_revalidate_s.value_or(0) > 0 ||
                                control.stale_if_error_s.value_or(0) > 0;
   const bool has_source = c.fresh.source != LifetimeSource::kNone;
-  if (control.is_public || (has_source && may_stand_alone && !control.no_cache)) return NotStored::kNone;
+  if (control.is_public || (has_source && may_stand_alone && !control.no_cache))
+    return NotStoredReason::kNone;
   const bool is_validated = has_source || (control.no_cache && heuristically_cacheable(c.status()));
-  if (!is_validated && !is_guessed_public(c)) return NotStored::kNoFreshness;
-  if (!may_be_personal(c)) return NotStored::kNone;
-  return c.fields().has(FieldId::kSetCookie) ? NotStored::kSetCookie : NotStored::kCookie;
+  if (!is_validated && !is_guessed_public(c)) return NotStoredReason::kNoFreshness;
+  if (!may_be_personal(c)) return NotStoredReason::kNone;
+  return c.fields().has(FieldId::kSetCookie) ? NotStoredReason::kSetCookie : NotStoredReason::kCookie;
 }
 
 // Whether it is kept only because the site's policy takes it for public.
-bool is_guessed(const Case& c) {
+bool is_guessed(const StoreContext& c) {
   const bool says_nothing =
       c.fresh.source == LifetimeSource::kNone && !c.control().is_public && !c.control().no_cache;
   return says_nothing || c.fresh.source == LifetimeSource::kHeuristic ||
          c.fresh.source == LifetimeSource::kPolicy;
 }
 
-NotStored judge_cookie(const Case& c) {
-  if (!c.fields().has(FieldId::kSetCookie)) return NotStored::kNone;
+NotStoredReason check_set_cookie(const StoreContext& c) {
+  if (!c.fields().has(FieldId::kSetCookie)) return NotStoredReason::kNone;
   const CacheControl& control = c.control();
-  const bool meant_for_all = control.is_public || control.s_maxage_s.has_value() || c.directives.targeted();
+  const bool meant_for_all =
+      control.is_public || control.s_maxage_s.has_value() || c.directives.from_targeted_field();
   switch (c.policy.set_cookie) {
     case SetCookiePolicy::kExplicit:
-      return c.fresh.is_explicit() ? NotStored::kNone : NotStored::kSetCookie;
+      return c.fresh.is_explicit() ? NotStoredReason::kNone : NotStoredReason::kSetCookie;
     case SetCookiePolicy::kPublic:
-      return meant_for_all ? NotStored::kNone : NotStored::kSetCookie;
+      return meant_for_all ? NotStoredReason::kNone : NotStoredReason::kSetCookie;
     case SetCookiePolicy::kNever:
-      return NotStored::kSetCookie;
+      return NotStoredReason::kSetCookie;
     case SetCookiePolicy::kStrip:
-      return NotStored::kNone;
+      return NotStoredReason::kNone;
   }
-  return NotStored::kSetCookie;
+  return NotStoredReason::kSetCookie;
 }
 
-std::uint16_t flags_of(const Case& c) {
+std::uint16_t flags_of(const StoreContext& c) {
   const CacheControl& control = c.control();
   unsigned flags = 0;
   const auto set = [&flags](bool condition, StoredFlag flag) { flags |= condition ? unsigned{flag} : 0U; };
   set(control.must_revalidate || control.proxy_revalidate, kStoredMustRevalidate);
   set(control.no_cache, kStoredNoCache);
   set(control.s_maxage_s.has_value(), kStoredSMaxage);
-  set(is_guessed(c), kStoredGuessed);
+  set(is_guessed(c), kStoredAssumedPublic);
   set(control.no_transform, kStoredNoTransform);
   set(c.status() == 206, kStoredPartial);
   set(c.fields().has(FieldId::kEtag) || c.fields().has(FieldId::kLastModified), kStoredHasValidator);
   set(control.immutable, kStoredImmutable);
-  set(control.stale_if_error_s.has_value(), kStoredStaleErrorSaid);
-  set(control.stale_while_revalidate_s.has_value(), kStoredStaleRevalidateSaid);
+  set(control.stale_if_error_s.has_value(), kStoredHasStaleIfError);
+  set(control.stale_while_revalidate_s.has_value(), kStoredHasStaleRevalidate);
   return static_cast<std::uint16_t>(flags);
 }
 
-StoredTimes times_of(const Case& c) {
-  StoredTimes times;
+StoredFreshness times_of(const StoreContext& c) {
+  StoredFreshness times;
   times.response_time_s = c.input.response_time_s;
   times.initial_age_s =
       static_cast<std::uint32_t>(initial_age(c.fields(), c.input.response_time_s, c.input.response_delay_ms));
@@ -202,7 +205,7 @@ StoredTimes times_of(const Case& c) {
 }
 
 // Stale on arrival (or always to be validated), nothing to validate it by, and no leave to serve it stale.
-bool is_useless(const StoredTimes& times) {
+bool is_useless(const StoredFreshness& times) {
   if (times.has(kStoredHasValidator)) return false;
   if (times.has(kStoredNoCache)) return true;
   return times.lifetime_s <= times.initial_age_s && times.stale_revalidate_s == 0 && times.stale_error_s == 0;
@@ -210,7 +213,7 @@ bool is_useless(const StoredTimes& times) {
 
 // RateLimit and RateLimit-Policy (draft-ietf-httpapi-ratelimit-headers), and the older names such as
 // X-RateLimit-Remaining, say where one client stood at one moment.
-bool tells_of_rate_limit(std::string_view name) {
+bool is_rate_limit_header(std::string_view name) {
   const auto drop = [&name](std::string_view start) {
     const bool has_it = equals_ignoring_case(name.substr(0, start.size()), start);
     if (has_it) name.remove_prefix(start.size());
@@ -220,14 +223,14 @@ bool tells_of_rate_limit(std::string_view name) {
   return (drop("RateLimit") || drop("Rate-Limit")) && (name.empty() || name.front() == '-');
 }
 
-std::vector<std::string> names_to_strip(const Case& c) {
+std::vector<std::string> names_to_strip(const StoreContext& c) {
   std::vector<std::string> names = c.control().no_cache_fields;
   names.insert(names.end(), c.control().private_fields.begin(), c.control().private_fields.end());
   if (c.policy.set_cookie == SetCookiePolicy::kStrip && c.fields().has(FieldId::kSetCookie)) {
     names.emplace_back(field_name(FieldId::kSetCookie));
   }
   for (const Field& field : c.fields()) {
-    if (field.id == FieldId::kOther && tells_of_rate_limit(field.name)) names.emplace_back(field.name);
+    if (field.id == FieldId::kOther && is_rate_limit_header(field.name)) names.emplace_back(field.name);
   }
   return names;
 }
@@ -238,38 +241,40 @@ bool is_visible_ascii(std::string_view text) {
 
 }  // namespace
 
-std::string_view token_of(NotStored reason) { return kReasonTexts[static_cast<std::size_t>(reason)].token; }
-std::string_view explanation_of(NotStored reason) {
+std::string_view token_of(NotStoredReason reason) {
+  return kReasonTexts[static_cast<std::size_t>(reason)].token;
+}
+std::string_view explanation_of(NotStoredReason reason) {
   return kReasonTexts[static_cast<std::size_t>(reason)].explanation;
 }
 
-StoreDecision decide_store(const StoreInput& input, const StorePolicy& policy) {
-  Case c{input, policy, response_directives(input.response.fields), {}};
+StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy) {
+  StoreContext c{input, policy, response_directives(input.response.fields), {}};
   // A response that is explicitly for one client needs no lifetime.
   const bool for_one = c.control().no_store || c.control().is_private;
   if (!for_one || c.control().must_understand) {
-    const auto judge = [&](Guess guess) {
-      return freshness(input.response, c.directives, input.response_time_s, policy.freshness, guess);
+    const auto check = [&](DefaultLifetime guess) {
+      return compute_freshness(input.response, c.directives, input.response_time_s, policy.freshness, guess);
     };
-    c.fresh = judge(Guess::kNo);
+    c.fresh = check(DefaultLifetime::kNo);
     if (c.fresh.source == LifetimeSource::kNone && is_guessed_public(c) && !may_be_personal(c))
-      c.fresh = judge(Guess::kYes);
+      c.fresh = check(DefaultLifetime::kYes);
   }
   StoreDecision decision;
   decision.lifetime_source = c.fresh.source;
   decision.times = times_of(c);
   decision.partial = input.response.status == 206;
   decision.strip = names_to_strip(c);
-  for (auto judge :
-       {judge_request, judge_directives, judge_status, judge_lifetime, judge_vary, judge_cookie}) {
-    decision.reason = judge(c);
-    if (!decision.store()) return decision;
+  for (auto check : {check_request_storable, check_directives, check_status, check_lifetime, check_vary,
+                     check_set_cookie}) {
+    decision.reason = check(c);
+    if (!decision.is_storable()) return decision;
   }
-  if (is_useless(decision.times)) decision.reason = NotStored::kUseless;
+  if (is_useless(decision.times)) decision.reason = NotStoredReason::kUseless;
   return decision;
 }
 
-bool is_plain_request(const RequestHead& request, const StorePolicy& policy) {
+bool has_ordinary_headers(const RequestHead& request, const StorePolicy& policy) {
   std::size_t total = 0;
   for (const Field& field : request.fields) {
     total += field.name.size() + field.value.size() + 4;
@@ -279,7 +284,7 @@ bool is_plain_request(const RequestHead& request, const StorePolicy& policy) {
   return true;
 }
 
-bool status_understood(int status) {
+bool is_status_understood(int status) {
   switch (status) {
     case 306:
     case 418:

@@ -12,13 +12,13 @@
 // Decides whether a response may be stored, for how long, and without which fields (RFC 9111 section 3).
 namespace meridian::http {
 
-enum class NotStored : std::uint8_t {
+enum class NotStoredReason : std::uint8_t {
 #define NOT_STORED(id, token, explanation) id,
 #include "lib/http/not_stored.def"
 #undef NOT_STORED
 };
-std::string_view token_of(NotStored reason);
-std::string_view explanation_of(NotStored reason);
+std::string_view token_of(NotStoredReason reason);
+std::string_view explanation_of(NotStoredReason reason);
 
 // The policy for a response that sets a cookie. RFC 9111 section 7.3 allows storing it. But many frameworks
 // add a session cookie to every response, even to static files with a long lifetime: if the cache stored
@@ -59,9 +59,9 @@ struct StoreInput {
 };
 
 struct StoreDecision {
-  NotStored reason = NotStored::kNone;
-  bool store() const { return reason == NotStored::kNone; }
-  StoredTimes times;
+  NotStoredReason reason = NotStoredReason::kNone;
+  bool is_storable() const { return reason == NotStoredReason::kNone; }
+  StoredFreshness times;
   bool partial = false;  // a 206
   LifetimeSource lifetime_source = LifetimeSource::kNone;
   // Names of fields that must not be stored: no-cache="x", private="x", a stripped Set-Cookie, RateLimit.
@@ -69,13 +69,13 @@ struct StoreDecision {
   std::vector<std::string> strip;
 };
 
-StoreDecision decide_store(const StoreInput& input, const StorePolicy& policy);
+StoreDecision decide_storability(const StoreInput& input, const StorePolicy& policy);
 
 // Whether a request is free of overlong or unusual fields and of method overrides. An error in answer to such
 // a request may be caused by that field, which is not part of the cache key.
-bool is_plain_request(const RequestHead& request, const StorePolicy& policy);
+bool has_ordinary_headers(const RequestHead& request, const StorePolicy& policy);
 
 // Whether the meaning of a status for caches is known (RFC 9110 section 15), for must-understand.
-bool status_understood(int status);
+bool is_status_understood(int status);
 
 }  // namespace meridian::http

@@ -14,17 +14,17 @@ enum StoredFlag : std::uint16_t {
       1U << 2U,  // s-maxage: served stale only if the origin allows it (RFC 9111 section 5.2.2.10)
   // The response says nothing of caches, and the site's policy takes it for public: it answers only requests
   // that do not identify their user.
-  kStoredGuessed = 1U << 3U,
+  kStoredAssumedPublic = 1U << 3U,
   kStoredNoTransform = 1U << 4U,
-  kStoredPartial = 1U << 5U,              // a 206
-  kStoredHasValidator = 1U << 6U,         // ETag or Last-Modified is there
-  kStoredImmutable = 1U << 7U,            // RFC 8246
-  kStoredStaleErrorSaid = 1U << 8U,       // the origin gave stale-if-error itself, perhaps 0
-  kStoredStaleRevalidateSaid = 1U << 9U,  // the same for stale-while-revalidate
-  kStoredFirstFree = 1U << 10U,           // bits from here on belong to the layer above
+  kStoredPartial = 1U << 5U,             // a 206
+  kStoredHasValidator = 1U << 6U,        // ETag or Last-Modified is there
+  kStoredImmutable = 1U << 7U,           // RFC 8246
+  kStoredHasStaleIfError = 1U << 8U,     // the origin gave stale-if-error itself, perhaps 0
+  kStoredHasStaleRevalidate = 1U << 9U,  // the same for stale-while-revalidate
+  kStoredFirstFree = 1U << 10U,          // bits from here on belong to the layer above
 };
 
-struct StoredTimes {
+struct StoredFreshness {
   std::int64_t response_time_s = 0;  // wall clock, when the response came
   std::uint32_t initial_age_s = 0;
   std::uint32_t lifetime_s = 0;

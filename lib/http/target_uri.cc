@@ -236,11 +236,11 @@ UriError append_target(std::string_view target, const UriPolicy& policy, TargetK
 
 }  // namespace
 
-std::string_view spelling_of(std::string_view spelled) {
+std::string_view original_target_of(std::string_view spelled) {
   return spelled.substr(spelled.find(kSpelling) + kSpelling.size());
 }
 
-bool leaves_root(std::string_view target) {
+bool escapes_root(std::string_view target) {
   std::string path;
   for (std::size_t i = 0; i < target.size() && target[i] != '?'; ++i) {
     const int byte = target[i] == '%' ? encoded_byte(target, i) : -1;
@@ -280,9 +280,9 @@ std::string_view token_of(UriError error) {
   return "none";
 }
 
-UriError make_key(std::string_view scheme, std::string_view authority, std::string_view path,
-                  const UriPolicy& policy, TargetKey& key) {
-  const bool is_plain = same_text(scheme, "http");
+UriError make_cache_key(std::string_view scheme, std::string_view authority, std::string_view path,
+                        const UriPolicy& policy, TargetKey& key) {
+  const bool is_plain = fast_equals(scheme, "http");
   const bool secure = !is_plain && equals_ignoring_case(scheme, "https");
   if (!secure && !is_plain && !equals_ignoring_case(scheme, "http")) return UriError::kScheme;
   if (path.empty() || path.front() != '/') return UriError::kNotAPath;
@@ -290,8 +290,8 @@ UriError make_key(std::string_view scheme, std::string_view authority, std::stri
   const std::string_view before = secure ? "https://" : "http://";
   key.host_begin = static_cast<std::uint32_t>(before.size());
   const std::string& last = key.last_origin;
-  if (last.size() != before.size() + authority.size() || !same_text({last.data(), before.size()}, before) ||
-      !same_text({last.data() + before.size(), authority.size()}, authority)) {
+  if (last.size() != before.size() + authority.size() || !fast_equals({last.data(), before.size()}, before) ||
+      !fast_equals({last.data() + before.size(), authority.size()}, authority)) {
     key.text.assign(before);
     if (!append_authority(authority, secure ? 443 : 80, key.text)) return UriError::kHost;
     key.last_origin = key.text;

@@ -39,7 +39,7 @@ enum class UriError : std::uint8_t { kNone, kScheme, kHost, kNul, kControl, kFra
 std::string_view token_of(UriError error);
 
 // Path and query as the origin is asked for them, of TargetKey::spelled.
-std::string_view spelling_of(std::string_view spelled);
+std::string_view original_target_of(std::string_view spelled);
 
 // A key and the positions of its parts; the strings' memory is used again by the next call.
 struct TargetKey {
@@ -59,25 +59,25 @@ struct TargetKey {
   }
   std::string_view path() const { return std::string_view(text).substr(path_begin); }  // with the query
   // The key under which responses are stored.
-  const std::string& entry() const { return spelled.empty() ? text : spelled; }
+  const std::string& storage_key() const { return spelled.empty() ? text : spelled; }
   // Path and query for the origin.
-  std::string_view target() const { return spelled.empty() ? path() : spelling_of(spelled); }
+  std::string_view origin_target() const { return spelled.empty() ? path() : original_target_of(spelled); }
 };
 
 // `path`: path and query as received, beginning with "/". Fills `key`; on error its content means nothing. A
 // target that is normal already costs one scan and a copy.
-UriError make_key(std::string_view scheme, std::string_view authority, std::string_view path,
-                  const UriPolicy& policy, TargetKey& key);
-inline UriError make_key(const RequestHead& request, const UriPolicy& policy, TargetKey& key) {
-  return make_key(request.scheme, request.authority, request.path, policy, key);
+UriError make_cache_key(std::string_view scheme, std::string_view authority, std::string_view path,
+                        const UriPolicy& policy, TargetKey& key);
+inline UriError make_cache_key(const RequestHead& request, const UriPolicy& policy, TargetKey& key) {
+  return make_cache_key(request.scheme, request.authority, request.path, policy, key);
 }
 
 // Whether dot segments, plain or encoded, lead above "/": behind an origin's base path they would leave it.
-bool leaves_root(std::string_view target);
+bool escapes_root(std::string_view target);
 
 // Writes the host of an authority into `host`, in lower case, without port and trailing dot; returns false if
 // the host is invalid. Used to choose the site.
-bool host_of(std::string_view authority, std::string& host);
+bool extract_host(std::string_view authority, std::string& host);
 
 // An http(s) URI reference resolved against a request's target (RFC 3986 section 5.2): for Location and
 // Content-Location. False if the reference is malformed or not an http(s) URI.
@@ -86,6 +86,6 @@ struct ResolvedUri {
   std::string authority;
   std::string path;  // with the query, without the fragment
 };
-bool resolve(const RequestHead& base, std::string_view reference, ResolvedUri& to);
+bool resolve_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to);
 
 }  // namespace meridian::http

@@ -9,23 +9,23 @@ constexpr std::size_t kTraceAt = 3;
 constexpr std::size_t kSpanAt = 36;
 constexpr std::size_t kFlagsAt = 53;
 // Of tracestate; a program has to pass on at least so many bytes.
-constexpr std::size_t kMostStateBytes = 512;
-constexpr std::ptrdiff_t kMostStateMembers = 32;
+constexpr std::size_t kMaxStateBytes = 512;
+constexpr std::ptrdiff_t kMaxStateMembers = 32;
 
 // Its value, for a small letter or a digit; else -1.
-int small_hex_value(char c) {
+int lower_hex_value(char c) {
   if (c >= '0' && c <= '9') return c - '0';
   return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-bool is_small_hex(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return small_hex_value(c) >= 0; });
+bool is_lower_hex(std::string_view text) {
+  return std::all_of(text.begin(), text.end(), [](char c) { return lower_hex_value(c) >= 0; });
 }
 
 template <std::size_t kSize>
-bool take_id(std::string_view text, std::array<char, kSize>& id) {
+bool parse_hex_id(std::string_view text, std::array<char, kSize>& id) {
   std::copy_n(text.begin(), kSize, id.begin());
-  return is_small_hex(text.substr(0, kSize)) && text.substr(0, kSize).find_first_not_of('0') != text.npos;
+  return is_lower_hex(text.substr(0, kSize)) && text.substr(0, kSize).find_first_not_of('0') != text.npos;
 }
 
 // "key=value", where neither end of the value is a space.
@@ -42,14 +42,14 @@ std::optional<TraceParent> parse_traceparent(std::string_view value) {
       value[kFlagsAt - 1] != '-')
     return std::nullopt;
   const std::string_view version = value.substr(0, 2);
-  if (!is_small_hex(version) || version == "ff") return std::nullopt;
+  if (!is_lower_hex(version) || version == "ff") return std::nullopt;
   const bool is_longer = value.size() > kTraceParentBytes;
   if (is_longer && (version == "00" || value[kTraceParentBytes] != '-')) return std::nullopt;
   TraceParent parent;
-  if (!take_id(value.substr(kTraceAt), parent.trace_id) || !take_id(value.substr(kSpanAt), parent.span_id) ||
-      !is_small_hex(value.substr(kFlagsAt, 2)))
+  if (!parse_hex_id(value.substr(kTraceAt), parent.trace_id) ||
+      !parse_hex_id(value.substr(kSpanAt), parent.span_id) || !is_lower_hex(value.substr(kFlagsAt, 2)))
     return std::nullopt;
-  parent.is_sampled = (static_cast<unsigned>(small_hex_value(value[kFlagsAt + 1])) & 1U) != 0;
+  parent.is_sampled = (static_cast<unsigned>(lower_hex_value(value[kFlagsAt + 1])) & 1U) != 0;
   return parent;
 }
 
@@ -71,8 +71,8 @@ TraceParentText write_traceparent(const TraceParent& parent) {
 
 std::string tracestate_of(const FieldList& fields) {
   std::string joined;
-  const std::string_view value = fields.combined(FieldId::kTracestate, joined);
-  if (value.size() > kMostStateBytes || std::count(value.begin(), value.end(), ',') >= kMostStateMembers)
+  const std::string_view value = fields.combined_value(FieldId::kTracestate, joined);
+  if (value.size() > kMaxStateBytes || std::count(value.begin(), value.end(), ',') >= kMaxStateMembers)
     return {};
   for (std::size_t begin = 0; begin < value.size();) {
     const std::size_t end = std::min(value.find(',', begin), value.size());

@@ -18,8 +18,8 @@ struct TraceParent {
   std::array<char, 16> span_id = {};  // of the span that the request was sent in
   bool is_sampled = false;
 
-  std::string_view trace() const { return {trace_id.data(), trace_id.size()}; }
-  std::string_view span() const { return {span_id.data(), span_id.size()}; }
+  std::string_view trace_id_view() const { return {trace_id.data(), trace_id.size()}; }
+  std::string_view span_id_view() const { return {span_id.data(), span_id.size()}; }
   bool operator==(const TraceParent&) const = default;
 };
 

@@ -45,7 +45,7 @@ void set_relative(std::string_view base_path, std::string_view reference, Resolv
 
 }  // namespace
 
-bool resolve(const RequestHead& base, std::string_view reference, ResolvedUri& to) {
+bool resolve_reference(const RequestHead& base, std::string_view reference, ResolvedUri& to) {
   reference = reference.substr(0, reference.find('#'));
   const std::string_view scheme = scheme_of(reference);
   to.scheme = base.scheme;

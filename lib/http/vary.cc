@@ -70,7 +70,7 @@ bool for_each_line(const FieldList& fields, FieldId id, std::string_view name, c
 }
 
 // A quality value of zero, however many digits it has (RFC 9110 section 12.4.2).
-bool weighs_nothing(std::string_view parameters) {
+bool has_zero_qvalue(std::string_view parameters) {
   bool nothing = false;
   while (!parameters.empty()) {
     const std::size_t end = std::min(parameters.find(';'), parameters.size());
@@ -95,7 +95,7 @@ class EncodingSet {
 
   void add_line(std::string_view accept_encoding) {
     for_each_member(accept_encoding, [&](std::string_view member) {
-      add(member_name(member), !weighs_nothing(member_parameters(member)));
+      add(member_name(member), !has_zero_qvalue(member_parameters(member)));
       return true;
     });
   }
@@ -238,12 +238,12 @@ VaryKind parse_vary(const FieldList& response, const VaryPolicy& policy, std::st
   return found.empty() ? VaryKind::kNone : VaryKind::kNames;
 }
 
-bool may_select_by(std::string_view names, const VaryPolicy& policy) {
+bool is_vary_list_usable(std::string_view names, const VaryPolicy& policy) {
   return !policy.selector || names.ends_with(kSelectorName);
 }
 
-void append_variant(std::string_view names, const FieldList& request, const VaryPolicy& policy,
-                    std::string& key) {
+void append_variant_key(std::string_view names, const FieldList& request, const VaryPolicy& policy,
+                        std::string& key) {
   while (!names.empty()) {
     const std::size_t end = std::min(names.find(','), names.size());
     const std::string_view name = names.substr(0, end);
@@ -263,7 +263,7 @@ void append_variant(std::string_view names, const FieldList& request, const Vary
   }
 }
 
-void append_reduced_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to) {
+void append_normalized_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to) {
   EncodingSet encodings(policy.encodings);
   encodings.add_line(accept_encoding);
   encodings.append_to(to);

@@ -32,7 +32,7 @@ struct VaryPolicy {
 // Stands for the selector in a canonical list. No field has this name.
 inline constexpr std::string_view kSelectorName = ":selector";
 // Whether the list is one by which a request with this policy may find its variant.
-bool may_select_by(std::string_view names, const VaryPolicy& policy);
+bool is_vary_list_usable(std::string_view names, const VaryPolicy& policy);
 
 enum class VaryKind : std::uint8_t {
   kNone,     // one response for all
@@ -48,11 +48,11 @@ VaryKind parse_vary(const FieldList& response, const VaryPolicy& policy, std::st
 // run into each other. Normalised: lines joined; white space around commas dropped in fields that are lists,
 // or unknown and made of nothing but tokens and quoted strings; Accept-Encoding and Accept-Language by
 // policy.
-void append_variant(std::string_view names, const FieldList& request, const VaryPolicy& policy,
-                    std::string& key);
+void append_variant_key(std::string_view names, const FieldList& request, const VaryPolicy& policy,
+                        std::string& key);
 
 // The reduced form of an Accept-Encoding that is present, such as "br,gzip" or "identity": also what the
 // origin should be sent, so that the origin cannot choose by information that is not in the key.
-void append_reduced_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to);
+void append_normalized_encoding(std::string_view accept_encoding, const VaryPolicy& policy, std::string& to);
 
 }  // namespace meridian::http

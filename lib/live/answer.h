@@ -20,24 +20,24 @@
 // answer that was lost does no harm.
 namespace meridian::live {
 
-struct Answer {
+struct QueryResult {
   std::uint64_t requests = 0;  // that matched the filters
-  std::vector<WeightedLine> lines = {};
+  std::vector<WeightedLogLine> lines = {};
   std::vector<KeyCount> top = {};
   std::string problem = {};  // the reason why the edge cannot answer; empty: it does
-  bool operator==(const Answer&) const = default;
+  bool operator==(const QueryResult&) const = default;
 };
 
-inline constexpr std::size_t kMostAnswerBytes = std::size_t{1024} * 1024;
+inline constexpr std::size_t kMaxAnswerBytes = std::size_t{1024} * 1024;
 // A line as an edge sends it. In a longer one long texts are cut.
-inline constexpr std::size_t kMostLineBytes = std::size_t{2} * 1024;
+inline constexpr std::size_t kMaxLineBytes = std::size_t{2} * 1024;
 
-std::string serialize(const Answer& answer);
+std::string serialize(const QueryResult& answer);
 // Unknown members are ignored. A line is one JSON object, written anew: whatever an edge sends, it stays one
 // line.
-[[nodiscard]] Result<Answer> parse_answer(std::string_view text);
+[[nodiscard]] Result<QueryResult> parse_query_result(std::string_view text);
 
 // Cuts the long texts of a line that is longer than kMostLineBytes.
-std::string shortened(std::string json);
+std::string truncate_log_line(std::string json);
 
 }  // namespace meridian::live

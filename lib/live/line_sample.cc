@@ -6,7 +6,7 @@
 namespace meridian::live {
 
 // SplitMix64 (Steele, Lea and Flood 2014): cheap enough for each request.
-std::uint64_t LineSample::below(std::uint64_t bound) {
+std::uint64_t LogLineReservoir::random_below(std::uint64_t bound) {
   random_ += 0x9e3779b97f4a7c15U;
   std::uint64_t mixed = random_;
   mixed = (mixed ^ (mixed >> 30U)) * 0xbf58476d1ce4e5b9U;
@@ -14,52 +14,52 @@ std::uint64_t LineSample::below(std::uint64_t bound) {
   return (mixed ^ (mixed >> 31U)) % bound;
 }
 
-bool LineSample::count() {
+bool LogLineReservoir::count_request() {
   ++requests_;
-  place_ = lines_.size() < most_ ? lines_.size() : below(requests_);
-  return place_ < most_;
+  next_slot_ = lines_.size() < capacity_ ? lines_.size() : random_below(requests_);
+  return next_slot_ < capacity_;
 }
 
-void LineSample::keep(Line line) {
-  if (place_ == lines_.size()) {
+void LogLineReservoir::store_line(LogLine line) {
+  if (next_slot_ == lines_.size()) {
     lines_.push_back(std::move(line));
   } else {
-    lines_[place_] = std::move(line);
+    lines_[next_slot_] = std::move(line);
   }
 }
 
-Line LineSample::take_any() {
-  std::swap(lines_[below(lines_.size())], lines_.back());
-  Line line = std::move(lines_.back());
+LogLine LogLineReservoir::pop_random_line() {
+  std::swap(lines_[random_below(lines_.size())], lines_.back());
+  LogLine line = std::move(lines_.back());
   lines_.pop_back();
   return line;
 }
 
 // Draws from all requests of both. A line of a sample stands for any request of that sample, and so a request
 // that is drawn is any of its lines.
-void LineSample::add(LineSample other) {
+void LogLineReservoir::merge(LogLineReservoir other) {
   std::uint64_t ours = requests_;
   std::uint64_t theirs = other.requests_;
-  std::vector<Line> drawn;
-  while (drawn.size() < most_ && !(lines_.empty() && other.lines_.empty())) {
-    const bool is_ours = other.lines_.empty() || (!lines_.empty() && below(ours + theirs) < ours);
-    drawn.push_back(is_ours ? take_any() : other.take_any());
+  std::vector<LogLine> drawn;
+  while (drawn.size() < capacity_ && !(lines_.empty() && other.lines_.empty())) {
+    const bool is_ours = other.lines_.empty() || (!lines_.empty() && random_below(ours + theirs) < ours);
+    drawn.push_back(is_ours ? pop_random_line() : other.pop_random_line());
     --(is_ours ? ours : theirs);
   }
   lines_ = std::move(drawn);
   requests_ += other.requests_;
 }
 
-std::vector<WeightedLine> LineSample::weighted() const {
-  std::vector<const Line*> lines;
+std::vector<WeightedLogLine> LogLineReservoir::weighted_lines() const {
+  std::vector<const LogLine*> lines;
   lines.reserve(lines_.size());
-  for (const Line& line : lines_) lines.push_back(&line);
+  for (const LogLine& line : lines_) lines.push_back(&line);
   std::stable_sort(lines.begin(), lines.end(),
-                   [](const Line* a, const Line* b) { return a->wall_ms < b->wall_ms; });
-  std::vector<WeightedLine> weighted;
+                   [](const LogLine* a, const LogLine* b) { return a->wall_ms < b->wall_ms; });
+  std::vector<WeightedLogLine> weighted;
   weighted.reserve(lines.size());
   std::uint64_t given = 0;
-  for (const Line* const line : lines) {
+  for (const LogLine* const line : lines) {
     // What a division leaves over is spread over all lines.
     const std::uint64_t until = requests_ * (weighted.size() + 1) / lines.size();
     weighted.push_back({line->json, until - given});

@@ -10,15 +10,15 @@ namespace {
 
 constexpr std::array<std::string_view, 5> kTops = {"url", "missed-url", "error", "client", "bytes"};
 constexpr std::size_t kIdBytes = 16;
-constexpr std::size_t kMostWordBytes = 32;
+constexpr std::size_t kMaxWordBytes = 32;
 
-void write(const Question& question, wire::JsonWriter& writer) {
+void write(const LiveQuery& question, wire::JsonWriter& writer) {
   writer.begin_object().key("id").string(question.id);
   writer.key("ask").string(question.top ? "top" : "requests");
   if (question.top) writer.key("by").string(name_of(*question.top));
   writer.key("filter").begin_object();
   for (const FilterText& text : question.filter) writer.key(text.name).string(text.value);
-  writer.end_object().key("most").number(question.most).end_object();
+  writer.end_object().key("most").number(question.limit).end_object();
 }
 
 std::vector<FilterText> read_filter(const wire::Json& json) {
@@ -32,22 +32,22 @@ std::vector<FilterText> read_filter(const wire::Json& json) {
 }
 
 // A question that is understood in part would get wrong answers.
-ReceivedQuestion read_question(const wire::Json& json) {
-  ReceivedQuestion received;
-  Question& question = received.question;
-  wire::JsonFields fields(json, "question");
+ReceivedQuery read_live_query(const wire::Json& json) {
+  ReceivedQuery received;
+  LiveQuery& question = received.question;
+  wire::JsonObjectReader fields(json, "question");
   question.id = fields.text("id", kIdBytes, kIdBytes);
-  const std::string ask = fields.text("ask", 1, kMostWordBytes);
+  const std::string ask = fields.text("ask", 1, kMaxWordBytes);
   if (ask == "top") {
-    question.top = parse_top_by(fields.text("by", 1, kMostWordBytes));
-    if (!question.top) fields.wrong("by", "must be one of " + top_names());
+    question.top = parse_top_by(fields.text("by", 1, kMaxWordBytes));
+    if (!question.top) fields.report_invalid("by", "must be one of " + top_by_names());
   } else if (ask != "requests") {
-    fields.wrong("ask", "must be requests or top");
+    fields.report_invalid("ask", "must be requests or top");
   }
   if (const wire::Json* const filter = fields.object("filter")) question.filter = read_filter(*filter);
-  question.most = std::min(fields.number("most"), question.top ? kMostKeys : kMostLines);
+  question.limit = std::min(fields.number("most"), question.top ? kMaxKeys : kMaxLines);
   const auto finished = fields.finish();
-  const auto filter = RequestFilter::make(question.filter);
+  const auto filter = RequestFilter::compile(question.filter);
   if (!finished) {
     received.problem = finished.error().context;
   } else if (!filter) {
@@ -66,30 +66,30 @@ std::optional<TopBy> parse_top_by(std::string_view text) {
   return static_cast<TopBy>(found - kTops.begin());
 }
 
-std::string top_names() {
+std::string top_by_names() {
   std::string names;
   for (const std::string_view name : kTops) names.append(names.empty() ? "" : ", ").append(name);
   return names;
 }
 
-std::string serialize(std::span<const Question> questions) {
+std::string serialize(std::span<const LiveQuery> questions) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("questions").begin_array();
-  for (const Question& question : questions) write(question, writer);
+  for (const LiveQuery& question : questions) write(question, writer);
   writer.end_array().end_object();
   return text;
 }
 
-Result<std::vector<ReceivedQuestion>> parse_questions(std::string_view text) {
+Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  std::vector<ReceivedQuestion> questions;
-  const wire::Json* const list = fields.array("questions", kMostQuestions);
+  std::vector<ReceivedQuery> questions;
+  const wire::Json* const list = fields.array("questions", kMaxQuestions);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    questions.push_back(read_question(list->items()[i]));
+    questions.push_back(read_live_query(list->items()[i]));
     // Without an id nobody can be told.
     if (questions.back().question.id.size() != kIdBytes) questions.pop_back();
   }

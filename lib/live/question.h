@@ -23,30 +23,30 @@ enum class TopBy : std::uint8_t { kUrl, kMissedUrl, kError, kClient, kBytes };
 std::string_view name_of(TopBy by);
 std::optional<TopBy> parse_top_by(std::string_view text);
 // "url, missed-url, ...".
-std::string top_names();
+std::string top_by_names();
 
-struct Question {
+struct LiveQuery {
   std::string id;            // 16 hex digits
   std::optional<TopBy> top;  // nothing: it asks for the requests themselves
   std::vector<FilterText> filter;
-  std::uint64_t most = 0;  // lines a second, or keys
-  bool operator==(const Question&) const = default;
+  std::uint64_t limit = 0;  // lines a second, or keys
+  bool operator==(const LiveQuery&) const = default;
 };
 
 // The questions of one node to one edge.
-inline constexpr std::size_t kMostQuestions = 64;
-inline constexpr std::uint64_t kMostLines = 100;  // a second, of each edge
-inline constexpr std::uint64_t kMostKeys = 512;
+inline constexpr std::size_t kMaxQuestions = 64;
+inline constexpr std::uint64_t kMaxLines = 100;  // a second, of each edge
+inline constexpr std::uint64_t kMaxKeys = 512;
 
 // A question that came to an edge.
-struct ReceivedQuestion {
-  Question question;
+struct ReceivedQuery {
+  LiveQuery question;
   std::string problem;  // the reason why this program cannot answer it; empty: it can
-  bool operator==(const ReceivedQuestion&) const = default;
+  bool operator==(const ReceivedQuery&) const = default;
 };
 
-std::string serialize(std::span<const Question> questions);
+std::string serialize(std::span<const LiveQuery> questions);
 // Unknown members beside `questions` are ignored. A question that a later version asks has a problem.
-[[nodiscard]] Result<std::vector<ReceivedQuestion>> parse_questions(std::string_view text);
+[[nodiscard]] Result<std::vector<ReceivedQuery>> parse_live_queries(std::string_view text);
 
 }  // namespace meridian::live

@@ -13,7 +13,7 @@ namespace meridian::live {
 namespace {
 
 // A longer pattern could cost an edge too much for each request.
-constexpr std::size_t kMostValueBytes = 256;
+constexpr std::size_t kMaxValueBytes = 256;
 
 enum class Field : std::uint8_t { kSite, kStatus, kMethod, kPath, kClient, kCache, kSlower };
 struct FieldRow {
@@ -31,7 +31,7 @@ constexpr std::array<FieldRow, 7> kFields = {{
 }};
 
 std::span<const std::string_view> result_names() {
-  return stats::label_row(stats::LabelSet::kCacheResult).values;
+  return stats::label_set_definition(stats::LabelSet::kCacheResult).values;
 }
 
 std::string allowed_by(Field field) {
@@ -65,7 +65,7 @@ std::optional<Set> read_list(std::string_view text, const Read& read) {
   if (text.ends_with(',')) return std::nullopt;
   Set all{};
   do {
-    const std::optional<Set> one = read(wire::take_until(",", text));
+    const std::optional<Set> one = read(wire::consume_until(",", text));
     if (!one) return std::nullopt;
     all |= *one;
   } while (!text.empty());
@@ -80,19 +80,19 @@ std::string filter_names() {
   return names;
 }
 
-bool is_filter(std::string_view name) {
+bool is_filter_name(std::string_view name) {
   return std::any_of(kFields.begin(), kFields.end(), [&](const FieldRow& row) { return row.name == name; });
 }
 
-Result<RequestFilter> RequestFilter::make(std::span<const FilterText> texts) {
+Result<RequestFilter> RequestFilter::compile(std::span<const FilterText> texts) {
   RequestFilter filter;
   for (const FilterText& text : texts) {
-    if (auto added = filter.add(text); !added) return Failure(added.error());
+    if (auto added = filter.add_filter(text); !added) return Failure(added.error());
   }
   return filter;
 }
 
-Result<void> RequestFilter::add(const FilterText& text) {
+Result<void> RequestFilter::add_filter(const FilterText& text) {
   const auto* const row = std::find_if(kFields.begin(), kFields.end(),
                                        [&](const FieldRow& each) { return each.name == text.name; });
   if (row == kFields.end())
@@ -100,7 +100,7 @@ Result<void> RequestFilter::add(const FilterText& text) {
                 "there is no filter '" + text.name + "'; allowed: " + filter_names());
   const auto field = static_cast<Field>(row - kFields.begin());
   const std::string& value = text.value;
-  bool is_good = !value.empty() && value.size() <= kMostValueBytes;
+  bool is_good = !value.empty() && value.size() <= kMaxValueBytes;
   if (is_good) {
     switch (field) {
       case Field::kSite:
@@ -138,20 +138,21 @@ Result<void> RequestFilter::add(const FilterText& text) {
       case Field::kSlower: {
         const auto ms = wire::parse_number(value, UINT32_MAX);
         is_good = ms.has_value();
-        least_ms_ = static_cast<std::int64_t>(ms.value_or(0)) + 1;
+        min_duration_ms_ = static_cast<std::int64_t>(ms.value_or(0)) + 1;
         break;
       }
     }
   }
   if (is_good) return {};
   return fail(ErrorCode::kInvalid, ErrorSource::kClient,
-              "'" + wire::fitting(value, kMostValueBytes) + "' is not a value for the filter '" + text.name +
-                  "'; allowed: " + allowed_by(field));
+              "'" + wire::truncate_utf8(value, kMaxValueBytes) + "' is not a value for the filter '" +
+                  text.name + "'; allowed: " + allowed_by(field));
 }
 
-bool RequestFilter::takes_rest(const SeenRequest& request) const {
-  return (results_ >> static_cast<unsigned>(request.result) & 1U) != 0 && request.duration_ms >= least_ms_ &&
-         (site_.empty() || site_ == request.site) && (method_.empty() || method_ == request.method) &&
+bool RequestFilter::matches_other_fields(const FinishedRequest& request) const {
+  return (results_ >> static_cast<unsigned>(request.result) & 1U) != 0 &&
+         request.duration_ms >= min_duration_ms_ && (site_.empty() || site_ == request.site) &&
+         (method_.empty() || method_ == request.method) &&
          (path_.empty() ||
           http::matches_pattern(path_, is_path_with_query_ ? request.path : without_query(request.path)));
 }

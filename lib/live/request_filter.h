@@ -25,7 +25,7 @@ struct FilterText {
 };
 
 // The parts of a finished request that filters look at, besides its client.
-struct SeenRequest {
+struct FinishedRequest {
   std::string_view site = {};
   std::string_view method = {};
   std::string_view path = {};  // with its query
@@ -42,23 +42,23 @@ class RequestFilter {
   using Statuses = std::bitset<kStatuses>;
 
   // An error names the filter that is wrong, and what it allows.
-  [[nodiscard]] static Result<RequestFilter> make(std::span<const FilterText> texts);
+  [[nodiscard]] static Result<RequestFilter> compile(std::span<const FilterText> texts);
 
-  bool takes(const SeenRequest& request) const {
-    return statuses_[static_cast<std::size_t>(request.status) % kStatuses] && takes_rest(request);
+  bool matches(const FinishedRequest& request) const {
+    return statuses_[static_cast<std::size_t>(request.status) % kStatuses] && matches_other_fields(request);
   }
   const Statuses& statuses() const { return statuses_; }
   // The client is asked for last, because finding its address takes longer than all the rest.
-  bool takes_client(const SocketAddress& client) const { return !client_ || client_->contains(client); }
+  bool matches_client(const SocketAddress& client) const { return !client_ || client_->contains(client); }
 
  private:
   RequestFilter() { statuses_.set(); }
-  [[nodiscard]] Result<void> add(const FilterText& text);
-  bool takes_rest(const SeenRequest& request) const;
+  [[nodiscard]] Result<void> add_filter(const FilterText& text);
+  bool matches_other_fields(const FinishedRequest& request) const;
 
   Statuses statuses_;
   std::uint32_t results_ = UINT32_MAX;  // a bit for each result
-  std::int64_t least_ms_ = 0;
+  std::int64_t min_duration_ms_ = 0;
   std::string site_, method_, path_;  // empty: any
   bool is_path_with_query_ = false;
   std::optional<Cidr> client_;
@@ -66,7 +66,7 @@ class RequestFilter {
 
 // The names of all filters: "site, status, ...".
 std::string filter_names();
-bool is_filter(std::string_view name);
+bool is_filter_name(std::string_view name);
 
 // A path without its query.
 inline std::string_view without_query(std::string_view path) { return path.substr(0, path.find('?')); }

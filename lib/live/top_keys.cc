@@ -9,8 +9,8 @@ namespace meridian::live {
 namespace {
 
 // The largest first; of equal ones in the order of their keys, so that a list does not jump.
-void keep_largest(std::vector<KeyCount>& keys, std::size_t most) {
-  const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(most, keys.size()));
+void keep_largest(std::vector<KeyCount>& keys, std::size_t max_keys) {
+  const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(max_keys, keys.size()));
   std::partial_sort(keys.begin(), end, keys.end(), [](const KeyCount& a, const KeyCount& b) {
     return a.count != b.count ? a.count > b.count : a.key < b.key;
   });
@@ -19,25 +19,25 @@ void keep_largest(std::vector<KeyCount>& keys, std::size_t most) {
 
 }  // namespace
 
-TopKeys::TopKeys(std::size_t most, std::uint64_t seed) : most_(most), seed_(seed) {
-  counters_.reserve(most);
-  heap_.reserve(most);
-  by_hash_.reserve(most);
+TopKeys::TopKeys(std::size_t max_keys, std::uint64_t seed) : capacity_(max_keys), seed_(seed) {
+  counters_.reserve(max_keys);
+  heap_.reserve(max_keys);
+  by_hash_.reserve(max_keys);
 }
 
 void TopKeys::add(std::string_view key, std::uint64_t count) {
-  key = key.substr(0, kMostKeyBytes);
+  key = key.substr(0, kMaxKeyBytes);
   const std::uint64_t hash = hash_bytes(key, seed_);
   if (const auto found = by_hash_.find(hash); found != by_hash_.end()) {
     Counter& counter = counters_[found->second];
     counter.count += count;
-    return sink(counter.place);
+    return sift_down(counter.place);
   }
-  if (counters_.size() < most_) {
+  if (counters_.size() < capacity_) {
     by_hash_.emplace(hash, counters_.size());
     heap_.push_back(counters_.size());
     counters_.push_back({std::string(key), hash, count, 0, 0});
-    return rise(heap_.size() - 1);
+    return sift_up(heap_.size() - 1);
   }
   Counter& smallest = counters_[heap_.front()];
   auto node = by_hash_.extract(smallest.hash);
@@ -47,11 +47,11 @@ void TopKeys::add(std::string_view key, std::uint64_t count) {
   smallest.hash = hash;
   smallest.taken_over = smallest.count;
   smallest.count += count;
-  sink(0);
+  sift_down(0);
 }
 
 // Moves a new counter to its place.
-void TopKeys::rise(std::size_t place) {
+void TopKeys::sift_up(std::size_t place) {
   const std::size_t moved = heap_[place];
   const std::uint64_t count = counters_[moved].count;
   while (place > 0 && counters_[heap_[(place - 1) / 2]].count > count) {
@@ -64,7 +64,7 @@ void TopKeys::rise(std::size_t place) {
 }
 
 // The same for one that has grown.
-void TopKeys::sink(std::size_t place) {
+void TopKeys::sift_down(std::size_t place) {
   const std::size_t moved = heap_[place];
   const std::uint64_t count = counters_[moved].count;
   while (true) {
@@ -81,15 +81,16 @@ void TopKeys::sink(std::size_t place) {
   counters_[moved].place = place;
 }
 
-std::vector<KeyCount> TopKeys::largest(std::size_t most) const {
+std::vector<KeyCount> TopKeys::top_keys(std::size_t max_keys) const {
   std::vector<KeyCount> keys;
   keys.reserve(counters_.size());
   for (const Counter& counter : counters_) keys.push_back({counter.key, counter.count - counter.taken_over});
-  keep_largest(keys, most);
+  keep_largest(keys, max_keys);
   return keys;
 }
 
-std::vector<KeyCount> merged(std::span<const std::vector<KeyCount>* const> lists, std::size_t most) {
+std::vector<KeyCount> merge_key_counts(std::span<const std::vector<KeyCount>* const> lists,
+                                       std::size_t max_keys) {
   std::unordered_map<std::string_view, std::uint64_t> sums;
   for (const std::vector<KeyCount>* const list : lists) {
     for (const KeyCount& each : *list) sums[each.key] += each.count;
@@ -97,7 +98,7 @@ std::vector<KeyCount> merged(std::span<const std::vector<KeyCount>* const> lists
   std::vector<KeyCount> keys;
   keys.reserve(sums.size());
   for (const auto& [key, count] : sums) keys.push_back({std::string(key), count});
-  keep_largest(keys, most);
+  keep_largest(keys, max_keys);
   return keys;
 }
 

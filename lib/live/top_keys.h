@@ -22,15 +22,15 @@ struct KeyCount {
 class TopKeys {
  public:
   // The end of a longer key is cut off, so that keys which begin alike count as one.
-  static constexpr std::size_t kMostKeyBytes = 200;
+  static constexpr std::size_t kMaxKeyBytes = 200;
 
   // `most`: the number of counters. `seed` makes it impossible to choose keys that share a counter.
-  TopKeys(std::size_t most, std::uint64_t seed);
+  TopKeys(std::size_t max_keys, std::uint64_t seed);
 
   void add(std::string_view key, std::uint64_t count = 1);
   // The largest first. A count is never above the true one. A count lacks the occurrences before the key got
   // its counter: at most the share 1 / `most` of everything.
-  std::vector<KeyCount> largest(std::size_t most) const;
+  std::vector<KeyCount> top_keys(std::size_t max_keys) const;
 
  private:
   struct Counter {
@@ -40,10 +40,10 @@ class TopKeys {
     std::uint64_t taken_over = 0;  // the part of the count that belongs to earlier keys
     std::size_t place = 0;         // in the heap
   };
-  void rise(std::size_t place);
-  void sink(std::size_t place);
+  void sift_up(std::size_t place);
+  void sift_down(std::size_t place);
 
-  const std::size_t most_;
+  const std::size_t capacity_;
   const std::uint64_t seed_;
   std::vector<Counter> counters_;
   std::vector<std::size_t> heap_;  // of counters; the smallest count first
@@ -51,6 +51,7 @@ class TopKeys {
 };
 
 // The sums of several lists, the largest first.
-std::vector<KeyCount> merged(std::span<const std::vector<KeyCount>* const> lists, std::size_t most);
+std::vector<KeyCount> merge_key_counts(std::span<const std::vector<KeyCount>* const> lists,
+                                       std::size_t max_keys);
 
 }  // namespace meridian::live

@@ -51,17 +51,17 @@ ExtensionPtr name_extension(const std::string& name, bool is_critical) {
 
 }  // namespace
 
-Result<AccountKey> AccountKey::read(std::string_view pem) {
+Result<AccountKey> AccountKey::from_pem(std::string_view pem) {
   AccountKey read;
   read.key_ = read_key_pem(pem);
   std::array<char, 64> group{};
   if (read.key_ == nullptr ||
       EVP_PKEY_get_group_name(read.key_.get(), group.data(), group.size(), nullptr) != 1 ||
       std::string_view(group.data()) != "prime256v1")
-    return bad_certificate("the account's key is not a private key on the curve P-256");
+    return certificate_failure("the account's key is not a private key on the curve P-256");
   read.x_ = coordinate(read.key_.get(), OSSL_PKEY_PARAM_EC_PUB_X);
   read.y_ = coordinate(read.key_.get(), OSSL_PKEY_PARAM_EC_PUB_Y);
-  if (read.x_.empty() || read.y_.empty()) return bad_certificate("the account's key has no public part");
+  if (read.x_.empty() || read.y_.empty()) return certificate_failure("the account's key has no public part");
   return read;
 }
 
@@ -82,17 +82,17 @@ std::string AccountKey::sign(std::string_view bytes) const {
   return padded(ECDSA_SIG_get0_r(signature.get())) + padded(ECDSA_SIG_get0_s(signature.get()));
 }
 
-std::string sign_with_secret(std::string_view secret, std::string_view bytes) {
+std::string sign_hs256(std::string_view secret, std::string_view bytes) {
   std::string mac(32, '\0');
   HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()), octets(bytes), bytes.size(),
        reinterpret_cast<unsigned char*>(mac.data()), nullptr);
   return mac;
 }
 
-Result<std::string> make_host_request(std::string_view key, const std::string& name) {
+Result<std::string> make_host_csr(std::string_view key, const std::string& name) {
   ERR_clear_error();
   const KeyPtr own = read_key_pem(key);
-  if (own == nullptr) return bad_certificate("the key cannot be read");
+  if (own == nullptr) return certificate_failure("the key cannot be read");
   const X509RequestPtr request(X509_REQ_new());
   // The subject is empty, as a common name has room for 64 bytes only (RFC 5280 section 4.2.1.6).
   const ExtensionPtr names = name_extension(name, true);
@@ -106,7 +106,7 @@ Result<std::string> make_host_request(std::string_view key, const std::string& n
                        i2d_X509_REQ_bio(bio.get(), request.get()) == 1;
   sk_X509_EXTENSION_free(extensions);
   if (!is_made) return tls_failure("cannot create a certificate request", ErrorSource::kEdge);
-  return text_of(bio.get());
+  return bio_contents(bio.get());
 }
 
 Result<std::string> make_challenge_certificate(std::string_view key, const std::string& host,
@@ -130,10 +130,10 @@ Result<std::string> make_challenge_certificate(std::string_view key, const std::
       X509_set_pubkey(certificate, own.get()) == 1 && X509_add_ext(certificate, names.get(), -1) == 1 &&
       X509_add_ext(certificate, proof.get(), -1) == 1 && X509_sign(certificate, own.get(), EVP_sha256()) > 0;
   if (!is_made) return tls_failure("cannot create the certificate of a challenge", ErrorSource::kEdge);
-  return pem_of(certificate);
+  return certificate_to_pem(certificate);
 }
 
-bool is_for_key(std::string_view chain, std::string_view key) {
+bool certificate_matches_key(std::string_view chain, std::string_view key) {
   const X509Ptr certificate = read_certificate_pem(chain);
   const KeyPtr own = read_key_pem(key);
   const bool fits =
@@ -142,7 +142,7 @@ bool is_for_key(std::string_view chain, std::string_view key) {
   return fits;
 }
 
-CertificateId id_of(std::string_view chain) {
+CertificateId certificate_id_of(std::string_view chain) {
   const X509Ptr certificate = read_certificate_pem(chain);
   const ASN1_OCTET_STRING* const authority =
       certificate == nullptr ? nullptr : X509_get0_authority_key_id(certificate.get());

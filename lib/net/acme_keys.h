@@ -14,7 +14,7 @@ namespace meridian::acme {
 // The key of an account, on the curve P-256.
 class AccountKey {
  public:
-  [[nodiscard]] static Result<AccountKey> read(std::string_view pem);
+  [[nodiscard]] static Result<AccountKey> from_pem(std::string_view pem);
   // The coordinates of the public key, 32 bytes each.
   const std::string& x() const { return x_; }
   const std::string& y() const { return y_; }
@@ -27,23 +27,23 @@ class AccountKey {
 };
 
 // HS256 (RFC 7518 section 3.2), as its 32 bytes.
-std::string sign_with_secret(std::string_view secret, std::string_view bytes);
+std::string sign_hs256(std::string_view secret, std::string_view bytes);
 
 // A request (PKCS #10, in DER) for a certificate of one name.
-[[nodiscard]] Result<std::string> make_host_request(std::string_view key, const std::string& name);
+[[nodiscard]] Result<std::string> make_host_csr(std::string_view key, const std::string& name);
 
 // The self-signed certificate that answers TLS-ALPN-01 (RFC 8737 section 3).
 [[nodiscard]] Result<std::string> make_challenge_certificate(std::string_view key, const std::string& host,
                                                              std::string_view key_authorization);
 
 // Whether the first certificate of the chain is for this key.
-bool is_for_key(std::string_view chain, std::string_view key);
+bool certificate_matches_key(std::string_view chain, std::string_view key);
 
 // The bytes by which RFC 9773 section 4.1 names the first certificate of a chain. Empty: it has none.
 struct CertificateId {
   std::string authority_key;
   std::string serial;
 };
-CertificateId id_of(std::string_view chain);
+CertificateId certificate_id_of(std::string_view chain);
 
 }  // namespace meridian::acme

@@ -58,7 +58,7 @@ Result<SocketAddress> SocketAddress::parse(std::string_view text) {
   return address;
 }
 
-SocketAddress SocketAddress::from(const sockaddr* raw, socklen_t length) {
+SocketAddress SocketAddress::from_sockaddr(const sockaddr* raw, socklen_t length) {
   SocketAddress address;
   if (raw->sa_family == AF_INET && length >= sizeof(sockaddr_in)) {
     std::memcpy(&address.storage_.v4, raw, sizeof(sockaddr_in));
@@ -147,14 +147,14 @@ SocketAddress v4_of(const unsigned char* bytes) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   std::memcpy(&v4.sin_addr, bytes, sizeof v4.sin_addr);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
 SocketAddress v6_of(const unsigned char* bytes) {
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
   std::memcpy(&v6.sin6_addr, bytes, sizeof v6.sin6_addr);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
 }
 
 // The first `bits` bits are the same.
@@ -209,7 +209,7 @@ Result<Cidr> Cidr::parse(std::string_view text) {
   return cidr;
 }
 
-Cidr Cidr::around(const SocketAddress& address, unsigned bits) {
+Cidr Cidr::containing(const SocketAddress& address, unsigned bits) {
   Cidr cidr;
   cidr.prefix_bits_ = static_cast<int>(bits);
   if (address.family() == AF_INET) {
@@ -243,12 +243,14 @@ bool Cidr::is_v4() const {
   return prefix_bits_ >= kMappedBits && std::memcmp(bytes_, kMappedPrefix, sizeof kMappedPrefix) == 0;
 }
 
-SocketAddress Cidr::first() const { return is_v4() ? v4_of(bytes_ + sizeof kMappedPrefix) : v6_of(bytes_); }
+SocketAddress Cidr::base_address() const {
+  return is_v4() ? v4_of(bytes_ + sizeof kMappedPrefix) : v6_of(bytes_);
+}
 
-unsigned Cidr::bits() const {
+unsigned Cidr::prefix_length() const {
   return static_cast<unsigned>(is_v4() ? prefix_bits_ - kMappedBits : prefix_bits_);
 }
 
-std::string Cidr::to_string() const { return first().ip() + "/" + std::to_string(bits()); }
+std::string Cidr::to_string() const { return base_address().ip() + "/" + std::to_string(prefix_length()); }
 
 }  // namespace meridian

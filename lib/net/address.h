@@ -19,7 +19,7 @@ class SocketAddress {
   // "127.0.0.1:80", "[::1]:80", ":80" (any address), no names.
   [[nodiscard]] static Result<SocketAddress> parse(std::string_view text);
   // Converts an address from the system; not valid() when it belongs to another family.
-  static SocketAddress from(const sockaddr* address, socklen_t length);
+  static SocketAddress from_sockaddr(const sockaddr* address, socklen_t length);
   // An address without a name or port: "127.0.0.1", "::1".
   [[nodiscard]] static Result<SocketAddress> from_ip(std::string_view ip, std::uint16_t port);
 
@@ -54,14 +54,14 @@ class Cidr {
  public:
   [[nodiscard]] static Result<Cidr> parse(std::string_view text);
   // The network that the address is in, with a prefix of so many bits, counted as in a text.
-  static Cidr around(const SocketAddress& address, unsigned bits);
+  static Cidr containing(const SocketAddress& address, unsigned bits);
   bool contains(const SocketAddress& address) const;
   bool operator==(const Cidr&) const = default;
   // "10.0.0.0/8": as parse() takes it, always with a prefix.
   std::string to_string() const;
   // The network's first address, and its prefix; both as in the text.
-  SocketAddress first() const;
-  unsigned bits() const;
+  SocketAddress base_address() const;
+  unsigned prefix_length() const;
 
  private:
   bool is_v4() const;

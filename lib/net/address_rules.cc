@@ -33,20 +33,20 @@ constexpr auto kRanges = std::to_array<Range>({
     {"240.0.0.0/4", "is a reserved address"},
 });
 
-struct Judged {
+struct ParsedRange {
   Cidr network;
   std::string_view what;
   bool is_loopback;
 };
-const std::vector<Judged>& ranges() {
-  static const std::vector<Judged> judged = [] {
-    std::vector<Judged> made;
+const std::vector<ParsedRange>& ranges() {
+  static const std::vector<ParsedRange> checked = [] {
+    std::vector<ParsedRange> made;
     made.reserve(std::size(kRanges));
     for (const Range& range : kRanges)
       made.push_back({*Cidr::parse(range.network), range.what, range.is_loopback});
     return made;
   }();
-  return judged;
+  return checked;
 }
 
 std::vector<SocketAddress> addresses_of_machine() {
@@ -58,7 +58,7 @@ std::vector<SocketAddress> addresses_of_machine() {
     const bool is_v4 = each->ifa_addr->sa_family == AF_INET;
     if (!is_v4 && each->ifa_addr->sa_family != AF_INET6) continue;
     const std::size_t size = is_v4 ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    SocketAddress address = SocketAddress::from(each->ifa_addr, static_cast<socklen_t>(size));
+    SocketAddress address = SocketAddress::from_sockaddr(each->ifa_addr, static_cast<socklen_t>(size));
     address.set_port(0);
     found.push_back(address);
   }
@@ -72,10 +72,10 @@ bool same_ip(const SocketAddress& a, const SocketAddress& b) {
 
 }  // namespace
 
-AddressRules::AddressRules(Options options)
+OutboundAddressRules::OutboundAddressRules(Options options)
     : options_(std::move(options)), machine_(addresses_of_machine()) {}
 
-bool AddressRules::is_own(const SocketAddress& address) const {
+bool OutboundAddressRules::is_own_listener(const SocketAddress& address) const {
   return std::any_of(options_.own.begin(), options_.own.end(), [&](const SocketAddress& own) {
     if (own.port() != address.port()) return false;
     if (!own.is_any()) return same_ip(own, address);
@@ -84,14 +84,14 @@ bool AddressRules::is_own(const SocketAddress& address) const {
   });
 }
 
-std::string_view AddressRules::refusal(const SocketAddress& address) const {
+std::string_view OutboundAddressRules::refusal_reason(const SocketAddress& address) const {
   for (const Cidr& network : options_.allowed) {
     if (network.contains(address)) return {};
   }
-  const SocketAddress judged = embedded_v4(address);
-  if (is_own(judged)) return "is an address of this program itself";
-  for (const Judged& range : ranges()) {
-    if (!range.network.contains(judged)) continue;
+  const SocketAddress checked = embedded_v4(address);
+  if (is_own_listener(checked)) return "is an address of this program itself";
+  for (const ParsedRange& range : ranges()) {
+    if (!range.network.contains(checked)) continue;
     if (range.is_loopback && options_.allows_loopback) return {};
     return range.what;
   }

@@ -13,7 +13,7 @@ namespace meridian {
 // because their addresses change. So every address is checked each time before a connection is made.
 //
 // Immutable; any thread.
-class AddressRules {
+class OutboundAddressRules {
  public:
   struct Options {
     bool allows_loopback = false;
@@ -23,15 +23,15 @@ class AddressRules {
     std::vector<SocketAddress> own = {};
     bool operator==(const Options&) const = default;
   };
-  explicit AddressRules(Options options);
+  explicit OutboundAddressRules(Options options);
 
   // The reason why no connection to this address is allowed, as the end of a sentence ("is a loopback
   // address"); "" when it is allowed.
-  std::string_view refusal(const SocketAddress& address) const;
-  bool operator==(const AddressRules&) const = default;
+  std::string_view refusal_reason(const SocketAddress& address) const;
+  bool operator==(const OutboundAddressRules&) const = default;
 
  private:
-  bool is_own(const SocketAddress& address) const;
+  bool is_own_listener(const SocketAddress& address) const;
 
   const Options options_;
   const std::vector<SocketAddress> machine_;  // of its interfaces, without ports

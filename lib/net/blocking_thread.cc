@@ -5,7 +5,7 @@ namespace meridian {
 BlockingThread::BlockingThread(EventLoop& loop) : loop_(loop), thread_([this] { run(); }) {}
 
 BlockingThread::~BlockingThread() {
-  *here_ = false;
+  *is_alive_ = false;
   {
     MutexLock lock(mutex_);
     ending_ = true;
@@ -14,7 +14,7 @@ BlockingThread::~BlockingThread() {
   thread_.join();
 }
 
-void BlockingThread::push(std::function<void()> job) {
+void BlockingThread::enqueue_job(std::function<void()> job) {
   {
     MutexLock lock(mutex_);
     jobs_.push_back(std::move(job));

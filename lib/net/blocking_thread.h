@@ -23,21 +23,21 @@ class BlockingThread {
 
   // `work` runs on the thread, and then `done` with what it returned on the loop.
   template <class Work, class Done>
-  void ask(Work work, Done done) {
-    push([this, work = std::move(work), done = std::move(done)]() mutable {
+  void submit_job(Work work, Done done) {
+    enqueue_job([this, work = std::move(work), done = std::move(done)]() mutable {
       auto result = std::make_shared<decltype(work())>(work());
-      loop_.post([here = here_, result = std::move(result), done = std::move(done)] {
+      loop_.post([here = is_alive_, result = std::move(result), done = std::move(done)] {
         if (*here) done(std::move(*result));
       });
     });
   }
 
  private:
-  void push(std::function<void()> job);
+  void enqueue_job(std::function<void()> job);
   void run();
 
   EventLoop& loop_;
-  std::shared_ptr<bool> here_ = std::make_shared<bool>(true);  // read and written on the loop
+  std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);  // read and written on the loop
   // Guards the jobs that wait for the thread. Held while one is pushed or popped; a job runs outside.
   Mutex mutex_;
   CondVar changed_;

@@ -20,7 +20,7 @@ Result<std::string> read_pem_file(const std::string& path) {
   std::string text;
   std::array<char, 16384> piece;
   ssize_t got = -1;
-  while (fd >= 0 && text.size() <= kMostPemBytes && (got = ::read(fd, piece.data(), piece.size())) > 0)
+  while (fd >= 0 && text.size() <= kMaxPemBytes && (got = ::read(fd, piece.data(), piece.size())) > 0)
     text.append(piece.data(), static_cast<std::size_t>(got));
   const int error = errno;
   if (fd >= 0) ::close(fd);
@@ -85,20 +85,21 @@ CertificateIndex::CertificateIndex(const std::vector<CertificateFiles>& files,
   for (const CertificateFiles& each : files) {
     if (!seen.insert(each.certificate).second) continue;
     const auto old = before.find(each.certificate);
-    const auto& certificate = all_.emplace_back(read(each, old == before.end() ? nullptr : old->second));
+    const auto& certificate =
+        all_.emplace_back(load_or_reuse(each, old == before.end() ? nullptr : old->second));
     for (const std::string& name : certificate->summary().names) by_name_[name].push_back(certificate);
   }
 }
 
-std::shared_ptr<ServerCertificate> CertificateIndex::read(const CertificateFiles& files,
-                                                          std::shared_ptr<ServerCertificate> before) {
+std::shared_ptr<ServerCertificate> CertificateIndex::load_or_reuse(
+    const CertificateFiles& files, std::shared_ptr<ServerCertificate> before) {
   using State = ServerCertificate::State;
   Result<std::string> chain = read_pem_file(files.certificate);
   Result<std::string> key = files.key == files.certificate ? chain : read_pem_file(files.key);
   std::shared_ptr<ServerCertificate> now;
   if (!chain || !key) {
     now = std::make_shared<ServerCertificate>(files.certificate, (chain ? key : chain).error().context);
-  } else if (before != nullptr && before->has_texts(*chain, *key)) {
+  } else if (before != nullptr && before->matches_pem(*chain, *key)) {
     now = before;
   } else {
     now = std::make_shared<ServerCertificate>(files.certificate, *std::move(chain), *std::move(key));
@@ -106,7 +107,7 @@ std::shared_ptr<ServerCertificate> CertificateIndex::read(const CertificateFiles
     if (before != nullptr) now->load();
   }
   if (now->state() != State::kBroken || before == nullptr || before->state() == State::kBroken) return now;
-  kept_troubles_.push_back(now->trouble() + "; the certificate that was read before stays in use");
+  reload_warnings_.push_back(now->error_message() + "; the certificate that was read before stays in use");
   return before;
 }
 

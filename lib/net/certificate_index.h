@@ -37,16 +37,16 @@ class CertificateIndex {
   // In the order of the files, broken ones included.
   const Certificates& all() const { return all_; }
   // A sentence for each file that is broken now, and whose earlier certificate stays in use.
-  const std::vector<std::string>& kept_troubles() const { return kept_troubles_; }
+  const std::vector<std::string>& reload_warnings() const { return reload_warnings_; }
   // The certificates that name the host, then those with a wildcard for it.
   Certificates find(std::string_view host) const;
 
  private:
-  std::shared_ptr<ServerCertificate> read(const CertificateFiles& files,
-                                          std::shared_ptr<ServerCertificate> before);
+  std::shared_ptr<ServerCertificate> load_or_reuse(const CertificateFiles& files,
+                                                   std::shared_ptr<ServerCertificate> before);
 
   Certificates all_;
-  std::vector<std::string> kept_troubles_;
+  std::vector<std::string> reload_warnings_;
   std::unordered_map<std::string_view, Certificates> by_name_;  // the names are the certificates'
 };
 

@@ -17,13 +17,13 @@ std::string address_text(const ASN1_OCTET_STRING* bytes) {
     sockaddr_in v4{};
     v4.sin_family = AF_INET;
     std::copy_n(data, 4, reinterpret_cast<unsigned char*>(&v4.sin_addr));
-    return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4).ip();
+    return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4).ip();
   }
   if (ASN1_STRING_length(bytes) == 16) {
     sockaddr_in6 v6{};
     v6.sin6_family = AF_INET6;
     std::copy_n(data, 16, reinterpret_cast<unsigned char*>(&v6.sin6_addr));
-    return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6).ip();
+    return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6).ip();
   }
   return "?";
 }
@@ -48,17 +48,17 @@ std::vector<std::string> names_of(const X509* certificate) {
 
 Result<CertificateInfo> read_certificate(std::string_view pem) {
   ERR_clear_error();
-  if (pem.size() > kMostPemBytes) return bad_certificate("the certificate is longer than allowed");
+  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificate is longer than allowed");
   const X509Ptr certificate = read_certificate_pem(pem);
-  if (certificate == nullptr) return bad_certificate("no certificate in the text can be read");
+  if (certificate == nullptr) return certificate_failure("no certificate in the text can be read");
   CertificateInfo info;
   info.common_name = common_name_of(X509_get_subject_name(certificate.get()));
   info.serial = serial_of(certificate.get());
   info.fingerprint = fingerprint_of(certificate.get());
   info.public_key = public_key_digest(X509_get0_pubkey(certificate.get()));
-  info.not_before_ms = ms_of(X509_get0_notBefore(certificate.get()));
-  info.not_after_ms = ms_of(X509_get0_notAfter(certificate.get()));
-  info.is_authority = X509_check_ca(certificate.get()) == 1;
+  info.not_before_ms = asn1_time_to_unix_ms(X509_get0_notBefore(certificate.get()));
+  info.not_after_ms = asn1_time_to_unix_ms(X509_get0_notAfter(certificate.get()));
+  info.is_ca = X509_check_ca(certificate.get()) == 1;
   info.names = names_of(certificate.get());
   ERR_clear_error();
   return info;
@@ -68,14 +68,14 @@ Result<std::vector<std::string>> split_certificates(std::string_view pem) {
   const Result<std::vector<X509Ptr>> all = read_certificates_pem(pem);
   if (!all) return Failure(all.error());
   std::vector<std::string> texts;
-  for (const X509Ptr& each : *all) texts.push_back(pem_of(each.get()));
+  for (const X509Ptr& each : *all) texts.push_back(certificate_to_pem(each.get()));
   return texts;
 }
 
 Result<void> verify_certificate(std::string_view certificate, std::string_view between,
                                 std::string_view authorities, std::int64_t at_ms) {
   const X509Ptr leaf = read_certificate_pem(certificate);
-  if (leaf == nullptr) return bad_certificate("no certificate in the text can be read");
+  if (leaf == nullptr) return certificate_failure("no certificate in the text can be read");
   const Result<std::vector<X509Ptr>> trusted = read_certificates_pem(authorities);
   if (!trusted) return Failure(trusted.error());
   Result<std::vector<X509Ptr>> more = std::vector<X509Ptr>();
@@ -84,11 +84,11 @@ Result<void> verify_certificate(std::string_view certificate, std::string_view b
   const X509StorePtr store(X509_STORE_new());
   const X509ListPtr chain(sk_X509_new_null());
   const X509StoreContextPtr context(X509_STORE_CTX_new());
-  if (store == nullptr || chain == nullptr || context == nullptr) return bad_certificate("out of memory");
+  if (store == nullptr || chain == nullptr || context == nullptr) return certificate_failure("out of memory");
   for (const X509Ptr& each : *trusted) X509_STORE_add_cert(store.get(), each.get());
   for (const X509Ptr& each : *more) sk_X509_push(chain.get(), each.get());
   if (X509_STORE_CTX_init(context.get(), store.get(), leaf.get(), chain.get()) != 1)
-    return bad_certificate("out of memory");
+    return certificate_failure("out of memory");
   X509_VERIFY_PARAM_set_time(X509_STORE_CTX_get0_param(context.get()), at_ms / 1000);
   const bool is_verified = X509_verify_cert(context.get()) == 1;
   ERR_clear_error();
@@ -106,7 +106,7 @@ Result<std::string> parse_fingerprint(std::string_view text) {
     digits += c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
   }
   if (digits.size() != 64 || !is_hex(digits))
-    return bad_certificate("a fingerprint consists of sha256: and 64 hex digits");
+    return certificate_failure("a fingerprint consists of sha256: and 64 hex digits");
   return digits;
 }
 

@@ -7,9 +7,9 @@
 namespace meridian {
 namespace {
 
-constexpr std::size_t kMostCommonName = 64;  // ub-common-name, RFC 5280 appendix A
-constexpr int kLeastRsaBits = 2048;
-constexpr int kMostRsaBits = 4096;  // a larger key makes the verification of its signatures expensive
+constexpr std::size_t kMaxCommonName = 64;  // ub-common-name, RFC 5280 appendix A
+constexpr int kMinRsaBits = 2048;
+constexpr int kMaxRsaBits = 4096;  // a larger key makes the verification of its signatures expensive
 
 bool is_good_key(EVP_PKEY* key) {
   const int bits = EVP_PKEY_get_bits(key);
@@ -17,7 +17,7 @@ bool is_good_key(EVP_PKEY* key) {
     case EVP_PKEY_ED25519:
       return true;
     case EVP_PKEY_RSA:
-      return bits >= kLeastRsaBits && bits <= kMostRsaBits;
+      return bits >= kMinRsaBits && bits <= kMaxRsaBits;
     case EVP_PKEY_EC: {
       char group[64] = "";
       if (EVP_PKEY_get_group_name(key, group, sizeof group, nullptr) != 1) return false;
@@ -47,16 +47,16 @@ Result<std::string> make_private_key() {
   if (key == nullptr || bio == nullptr ||
       PEM_write_bio_PKCS8PrivateKey(bio.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
     return tls_failure("cannot create a key", ErrorSource::kEdge);
-  std::string pem = text_of(bio.get());
+  std::string pem = bio_contents(bio.get());
   return pem;
 }
 
 Result<std::string> make_certificate_request(std::string_view key, std::string_view common_name) {
   ERR_clear_error();
   const KeyPtr own = read_key_pem(key);
-  if (own == nullptr) return bad_certificate("the key cannot be read");
-  if (common_name.empty() || common_name.size() > kMostCommonName)
-    return bad_certificate("a common name must have 1 to 64 bytes");
+  if (own == nullptr) return certificate_failure("the key cannot be read");
+  if (common_name.empty() || common_name.size() > kMaxCommonName)
+    return certificate_failure("a common name must have 1 to 64 bytes");
   const X509RequestPtr request(X509_REQ_new());
   const BioPtr bio = memory_bio();
   const X509NamePtr subject = make_subject(common_name);
@@ -67,26 +67,26 @@ Result<std::string> make_certificate_request(std::string_view key, std::string_v
                        X509_REQ_sign(request.get(), own.get(), EVP_sha256()) > 0 &&
                        PEM_write_bio_X509_REQ(bio.get(), request.get()) == 1;
   if (!is_made) return tls_failure("cannot create a certificate request", ErrorSource::kEdge);
-  return text_of(bio.get());
+  return bio_contents(bio.get());
 }
 
 Result<CertificateRequest> read_certificate_request(std::string_view request) {
   ERR_clear_error();
-  if (request.size() > kMostRequestBytes)
-    return bad_certificate("the certificate request is longer than allowed");
+  if (request.size() > kMaxCsrBytes)
+    return certificate_failure("the certificate request is longer than allowed");
   if (!is_one_block(request))
-    return bad_certificate("the text must be exactly one certificate request in PEM");
-  const BioPtr bio = bio_of(request);
+    return certificate_failure("the text must be exactly one certificate request in PEM");
+  const BioPtr bio = make_read_bio(request);
   const X509RequestPtr read(bio == nullptr ? nullptr
                                            : PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
-  if (read == nullptr) return bad_certificate("the certificate request cannot be read");
+  if (read == nullptr) return certificate_failure("the certificate request cannot be read");
   EVP_PKEY* const key = X509_REQ_get0_pubkey(read.get());
   if (key == nullptr || !is_good_key(key)) {
-    return bad_certificate(
+    return certificate_failure(
         "the key of a certificate request must be P-256, P-384, Ed25519, or RSA of 2048 to 4096 bits");
   }
   if (X509_REQ_verify(read.get(), key) != 1)
-    return bad_certificate("the certificate request is not signed by its own key");
+    return certificate_failure("the certificate request is not signed by its own key");
   ERR_clear_error();
   return CertificateRequest{common_name_of(X509_REQ_get_subject_name(read.get())), public_key_digest(key)};
 }

@@ -11,29 +11,30 @@
 namespace meridian {
 
 CertificateStore::CertificateStore(const Clock& clock)
-    : clock_(clock), ticket_keys_(std::make_unique<TicketKeys>(clock, TlsServerContext::kTicketKeyLifeMs)) {}
+    : clock_(clock),
+      ticket_keys_(std::make_unique<SessionTicketKeys>(clock, TlsServerContext::kTicketKeyLifeMs)) {}
 
 CertificateStore::~CertificateStore() = default;
 
-void CertificateStore::put(const std::string& name, std::string chain_pem, std::string key_pem) {
+void CertificateStore::put_certificate(const std::string& name, std::string chain_pem, std::string key_pem) {
   {
     const MutexLock lock(mutex_);
     const auto old = managed_.find(name);
-    if (old != managed_.end() && old->second->has_texts(chain_pem, key_pem)) return;
+    if (old != managed_.end() && old->second->matches_pem(chain_pem, key_pem)) return;
   }
   auto certificate = std::make_shared<ServerCertificate>("the managed store for " + name,
                                                          std::move(chain_pem), std::move(key_pem));
   const MutexLock lock(mutex_);
   managed_[name].swap(certificate);
-  wake(name);
+  wake_waiters(name);
 }
 
-void CertificateStore::remove(const std::string& name) {
+void CertificateStore::remove_certificate(const std::string& name) {
   const MutexLock lock(mutex_);
   managed_.erase(name);
 }
 
-bool CertificateStore::file_covers(std::string_view host) const {
+bool CertificateStore::has_file_certificate_for(std::string_view host) const {
   const auto is_usable = [](const auto& each) { return each->state() != ServerCertificate::State::kBroken; };
   const MutexLock lock(mutex_);
   return std::any_of(files_.begin(), files_.end(), [&](const auto& index) {
@@ -55,35 +56,35 @@ void CertificateStore::remove_challenge(const std::string& host) {
   challenges_.erase(host);
 }
 
-void CertificateStore::set_demand(Demand demand) {
+void CertificateStore::set_on_demand_hook(OnDemandHook demand) {
   const MutexLock lock(mutex_);
-  demand_.swap(demand);
+  on_demand_hook_.swap(demand);
 }
 
-void CertificateStore::give_up(const std::string& host) {
+void CertificateStore::release_waiting_handshakes(const std::string& host) {
   const MutexLock lock(mutex_);
-  wake(host);
+  wake_waiters(host);
 }
 
 void CertificateStore::set_ticket_secret(std::string secret) {
   const MutexLock lock(mutex_);
   fleet_secret_ = std::move(secret);
-  use_ticket_secret();
+  apply_ticket_secret();
 }
 
-void CertificateStore::use_files(std::vector<std::shared_ptr<const CertificateIndex>> files,
-                                 std::string ticket_secret) {
+void CertificateStore::set_certificate_files(std::vector<std::shared_ptr<const CertificateIndex>> files,
+                                             std::string ticket_secret) {
   const MutexLock lock(mutex_);
   files_.swap(files);
   own_secret_ = std::move(ticket_secret);
-  use_ticket_secret();
+  apply_ticket_secret();
 }
 
-void CertificateStore::use_ticket_secret() {
-  ticket_keys_->use_secret(own_secret_.empty() ? fleet_secret_ : own_secret_);
+void CertificateStore::apply_ticket_secret() {
+  ticket_keys_->set_secret(own_secret_.empty() ? fleet_secret_ : own_secret_);
 }
 
-std::shared_ptr<ServerCertificate> CertificateStore::managed(const std::string& host) const {
+std::shared_ptr<ServerCertificate> CertificateStore::managed_certificate(const std::string& host) const {
   const MutexLock lock(mutex_);
   return find_managed(host);
 }
@@ -98,45 +99,46 @@ std::shared_ptr<ServerCertificate> CertificateStore::find_managed(const std::str
   return exact == managed_.end() ? nullptr : exact->second;
 }
 
-std::shared_ptr<ServerCertificate> CertificateStore::any_managed() const {
+std::shared_ptr<ServerCertificate> CertificateStore::any_managed_certificate() const {
   const MutexLock lock(mutex_);
   return managed_.empty() ? nullptr : managed_.begin()->second;
 }
 
-std::shared_ptr<ServerCertificate> CertificateStore::challenge(const std::string& host) const {
+std::shared_ptr<ServerCertificate> CertificateStore::challenge_certificate(const std::string& host) const {
   const MutexLock lock(mutex_);
   const auto found = challenges_.find(host);
   return found == challenges_.end() ? nullptr : found->second;
 }
 
-CertificateStore::Wait CertificateStore::begin_wait(const std::string& host, const Waiter& waiter) {
-  Demand demand;
+CertificateStore::WaitResult CertificateStore::begin_wait(const std::string& host,
+                                                          const WaitingHandshake& waiter) {
+  OnDemandHook demand;
   {
     const MutexLock lock(mutex_);
-    if (!demand_) return Wait::kRefused;
+    if (!on_demand_hook_) return WaitResult::kRefused;
     // The certificate has come since the handshake looked for it.
     if (find_managed(host) != nullptr) {
       waiter.loop->post(waiter.wake);
-      return Wait::kBegun;
+      return WaitResult::kBegun;
     }
-    if (waiting_.size() >= kMostWaiting) return Wait::kTooMany;
-    if (!waiting_.contains(host)) demand = demand_;
+    if (waiting_.size() >= kMaxWaiting) return WaitResult::kTooMany;
+    if (!waiting_.contains(host)) demand = on_demand_hook_;
     waiting_.emplace(host, &waiter);
   }
-  if (!demand || demand(host)) return Wait::kBegun;
+  if (!demand || demand(host)) return WaitResult::kBegun;
   end_wait(host, waiter);
-  give_up(host);
-  return Wait::kRefused;
+  release_waiting_handshakes(host);
+  return WaitResult::kRefused;
 }
 
-void CertificateStore::end_wait(const std::string& host, const Waiter& waiter) {
+void CertificateStore::end_wait(const std::string& host, const WaitingHandshake& waiter) {
   const MutexLock lock(mutex_);
   const auto [begin, end] = waiting_.equal_range(host);
   const auto found = std::find_if(begin, end, [&](const auto& each) { return each.second == &waiter; });
   if (found != end) waiting_.erase(found);
 }
 
-void CertificateStore::wake(const std::string& name) {
+void CertificateStore::wake_waiters(const std::string& name) {
   const bool is_wildcard = name.starts_with('*');
   auto [each, end] = is_wildcard ? std::pair(waiting_.begin(), waiting_.end()) : waiting_.equal_range(name);
   while (each != end) {

@@ -52,7 +52,7 @@ std::optional<std::int64_t> der_time_ms(const DerValue& value) {
   const unsigned char* at = der_bytes(value.whole);
   ASN1_TIME* const time = d2i_ASN1_TIME(nullptr, &at, static_cast<long>(value.whole.size()));
   if (time == nullptr) return std::nullopt;
-  const std::int64_t ms = ms_of(time);
+  const std::int64_t ms = asn1_time_to_unix_ms(time);
   ASN1_TIME_free(time);
   return ms;
 }
@@ -101,7 +101,7 @@ bool add_to_summary(std::string_view der, bool is_first, CertificateSummary& to)
   if (fields.back().is_tagged && fields.back().tag == kExtensionsTag)
     names = der_dns_names(fields.back().content);
   to.names = names ? *std::move(names) : der_common_name(fields[kSubject]);
-  for (std::string& name : to.names) name = in_lower_case(name);
+  for (std::string& name : to.names) name = to_ascii_lower(name);
   return true;
 }
 
@@ -125,7 +125,7 @@ std::string der_of(std::string_view lines) {
 
 Result<CertificateSummary> summarize_certificates(std::string_view pem) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----", kEnd = "-----END CERTIFICATE-----";
-  if (pem.size() > kMostPemBytes) return bad_certificate("the certificates are longer than allowed");
+  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificates are longer than allowed");
   CertificateSummary summary;
   summary.validity.not_after_ms = std::numeric_limits<std::int64_t>::max();
   bool is_first = true;
@@ -133,10 +133,10 @@ Result<CertificateSummary> summarize_certificates(std::string_view pem) {
     pem.remove_prefix(begin + kBegin.size());
     const std::size_t end = pem.find(kEnd);
     if (end == std::string_view::npos || !add_to_summary(der_of(pem.substr(0, end)), is_first, summary))
-      return bad_certificate("a certificate cannot be read");
+      return certificate_failure("a certificate cannot be read");
     is_first = false;
   }
-  if (is_first) return bad_certificate("the text has no certificate");
+  if (is_first) return certificate_failure("the text has no certificate");
   ERR_clear_error();
   return summary;
 }

@@ -14,7 +14,7 @@ struct CertificateSummary {
   // The names of the first certificate, in lower case: its DNS names, or its common name if it has no
   // alternative names.
   std::vector<std::string> names;
-  Validity validity;  // the time in which every certificate of the chain is valid
+  ValidityPeriod validity;  // the time in which every certificate of the chain is valid
 };
 
 // Reads a PEM chain without decoding its keys, which is what makes OpenSSL's own reading slow. Other blocks

@@ -23,7 +23,7 @@ bool set_serial(X509* certificate) {
   return number != nullptr && BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
 
-bool set_validity(X509* certificate, const Validity& validity) {
+bool set_validity(X509* certificate, const ValidityPeriod& validity) {
   const std::time_t begin = validity.not_before_ms / 1000;
   const std::time_t end = validity.not_after_ms / 1000;
   return begin < end &&
@@ -72,18 +72,18 @@ struct Signer {
   KeyPtr key;
   X509Ptr certificate;
 };
-Result<Signer> signer_of(const SigningAuthority& authority) {
+Result<Signer> signer_of(const SigningCa& authority) {
   Signer signer{read_key_pem(authority.key), read_certificate_pem(authority.certificate)};
   if (signer.key == nullptr || signer.certificate == nullptr ||
       X509_check_private_key(signer.certificate.get(), signer.key.get()) != 1 ||
       X509_check_ca(signer.certificate.get()) != 1)
-    return bad_certificate("this is not a certificate authority with its key");
+    return certificate_failure("this is not a certificate authority with its key");
   return signer;
 }
 
 }  // namespace
 
-Result<SigningAuthority> make_authority(std::string_view common_name, const Validity& validity) {
+Result<SigningCa> make_self_signed_ca(std::string_view common_name, const ValidityPeriod& validity) {
   ERR_clear_error();
   Result<std::string> key_pem = make_private_key();
   if (!key_pem) return Failure(key_pem.error());
@@ -98,23 +98,23 @@ Result<SigningAuthority> make_authority(std::string_view common_name, const Vali
                        add_authority_extensions(certificate, certificate) &&
                        X509_sign(certificate, key.get(), EVP_sha256()) > 0;
   if (!is_made) return tls_failure("cannot create a certificate authority", ErrorSource::kEdge);
-  return SigningAuthority{*std::move(key_pem), pem_of(certificate)};
+  return SigningCa{*std::move(key_pem), certificate_to_pem(certificate)};
 }
 
-Result<std::string> cross_sign(const SigningAuthority& signer_pem, std::string_view authority) {
+Result<std::string> cross_sign(const SigningCa& signer_pem, std::string_view authority) {
   ERR_clear_error();
   Result<Signer> signer = signer_of(signer_pem);
   if (!signer) return Failure(signer.error());
   const X509Ptr subject = read_certificate_pem(authority);
   if (subject == nullptr || X509_check_ca(subject.get()) != 1)
-    return bad_certificate("this is not a certificate authority");
+    return certificate_failure("this is not a certificate authority");
   X509* const issuer = signer->certificate.get();
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
   // Not longer than either of the two.
-  const Validity validity{
-      ms_of(X509_get0_notBefore(subject.get())),
-      std::min(ms_of(X509_get0_notAfter(subject.get())), ms_of(X509_get0_notAfter(issuer)))};
+  const ValidityPeriod validity{asn1_time_to_unix_ms(X509_get0_notBefore(subject.get())),
+                                std::min(asn1_time_to_unix_ms(X509_get0_notAfter(subject.get())),
+                                         asn1_time_to_unix_ms(X509_get0_notAfter(issuer)))};
   const bool is_made = certificate != nullptr && X509_set_version(certificate, X509_VERSION_3) == 1 &&
                        set_serial(certificate) && set_validity(certificate, validity) &&
                        X509_set_subject_name(certificate, X509_get_subject_name(subject.get())) == 1 &&
@@ -124,23 +124,24 @@ Result<std::string> cross_sign(const SigningAuthority& signer_pem, std::string_v
                        add_extension(certificate, issuer, NID_authority_key_identifier, "keyid:always") &&
                        X509_sign(certificate, signer->key.get(), EVP_sha256()) > 0;
   if (!is_made) return tls_failure("cannot sign a certificate authority", ErrorSource::kEdge);
-  return pem_of(certificate);
+  return certificate_to_pem(certificate);
 }
 
-Result<std::string> sign_certificate(const SigningAuthority& authority, std::string_view request,
-                                     const CertificatePurpose& purpose) {
+Result<std::string> sign_certificate(const SigningCa& authority, std::string_view request,
+                                     const CertificateProfile& purpose) {
   if (const auto read = read_certificate_request(request); !read) return Failure(read.error());
   Result<Signer> signer = signer_of(authority);
   if (!signer) return Failure(signer.error());
-  const BioPtr bio = bio_of(request);
+  const BioPtr bio = make_read_bio(request);
   const X509RequestPtr asked(bio == nullptr ? nullptr
                                             : PEM_read_bio_X509_REQ(bio.get(), nullptr, nullptr, nullptr));
   X509* const issuer = signer->certificate.get();
   const X509Ptr made(X509_new());
   X509* const certificate = made.get();
-  Validity validity = purpose.validity;
-  validity.not_before_ms = std::max(validity.not_before_ms, ms_of(X509_get0_notBefore(issuer)));
-  validity.not_after_ms = std::min(validity.not_after_ms, ms_of(X509_get0_notAfter(issuer)));
+  ValidityPeriod validity = purpose.validity;
+  validity.not_before_ms =
+      std::max(validity.not_before_ms, asn1_time_to_unix_ms(X509_get0_notBefore(issuer)));
+  validity.not_after_ms = std::min(validity.not_after_ms, asn1_time_to_unix_ms(X509_get0_notAfter(issuer)));
   const std::string usages = std::string(purpose.for_servers ? "serverAuth" : "") +
                              (purpose.for_servers && purpose.for_clients ? "," : "") +
                              (purpose.for_clients ? "clientAuth" : "");
@@ -157,7 +158,7 @@ Result<std::string> sign_certificate(const SigningAuthority& authority, std::str
                        (purpose.names.empty() || add_names(certificate, purpose.names)) &&
                        X509_sign(certificate, signer->key.get(), EVP_sha256()) > 0;
   if (!is_made) return tls_failure("cannot sign a certificate", ErrorSource::kEdge);
-  return pem_of(certificate);
+  return certificate_to_pem(certificate);
 }
 
 }  // namespace meridian

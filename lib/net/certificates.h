@@ -13,9 +13,9 @@
 // never contain key material.
 namespace meridian {
 
-inline constexpr std::size_t kMostPemBytes = 64 * 1024;
-inline constexpr std::size_t kMostRequestBytes = 8 * 1024;
-inline constexpr std::size_t kMostCertificatesInChain = 16;
+inline constexpr std::size_t kMaxPemBytes = 64 * 1024;
+inline constexpr std::size_t kMaxCsrBytes = 8 * 1024;
+inline constexpr std::size_t kMaxCertificatesInChain = 16;
 
 // A new private key (PKCS #8, PEM).
 [[nodiscard]] Result<std::string> make_private_key();
@@ -40,7 +40,7 @@ struct CertificateInfo {
   std::string public_key;          // as CertificateRequest's
   std::int64_t not_before_ms = 0;  // since the Unix epoch
   std::int64_t not_after_ms = 0;
-  bool is_authority = false;
+  bool is_ca = false;
   std::vector<std::string> names;  // DNS names and addresses that it is for
 };
 // The first certificate of a PEM text.
@@ -49,35 +49,35 @@ struct CertificateInfo {
 [[nodiscard]] Result<std::vector<std::string>> split_certificates(std::string_view pem);
 
 // A certificate authority. Everyone who has `key` can sign for it.
-struct SigningAuthority {
+struct SigningCa {
   std::string key;          // PEM
   std::string certificate;  // PEM
 };
-struct Validity {
+struct ValidityPeriod {
   std::int64_t not_before_ms = 0;
   std::int64_t not_after_ms = 0;
 };
 // Creates a new, self-signed authority.
-[[nodiscard]] Result<SigningAuthority> make_authority(std::string_view common_name, const Validity& validity);
+[[nodiscard]] Result<SigningCa> make_self_signed_ca(std::string_view common_name,
+                                                    const ValidityPeriod& validity);
 // Returns the certificate of `subject` (same name and key) signed by another authority. Clients that trust
 // the other authority then trust certificates of `subject`.
-[[nodiscard]] Result<std::string> cross_sign(const SigningAuthority& signer, std::string_view authority);
+[[nodiscard]] Result<std::string> cross_sign(const SigningCa& signer, std::string_view authority);
 
-struct CertificatePurpose {
+struct CertificateProfile {
   std::string common_name;
   std::vector<std::string> names;  // DNS names, and addresses without a port
-  Validity validity;               // cut to the authority's own
+  ValidityPeriod validity;         // cut to the authority's own
   bool for_servers = true;         // extendedKeyUsage; at least one of the two
   bool for_clients = true;
 };
 // Signs a request. Only the public key is taken from the request. The serial number is random (159 bits).
-[[nodiscard]] Result<std::string> sign_certificate(const SigningAuthority& authority,
-                                                   std::string_view request,
-                                                   const CertificatePurpose& purpose);
+[[nodiscard]] Result<std::string> sign_certificate(const SigningCa& authority, std::string_view request,
+                                                   const CertificateProfile& purpose);
 
 // Whether `certificate` is signed by one of `authorities` (PEM, one behind the other), directly or through
 // those in `between`, and is valid at that time.
-[[nodiscard]] Result<void> verify_certificate(std::string_view certificate, std::string_view between,
+[[nodiscard]] Result<void> verify_certificate(std::string_view certificate, std::string_view intermediates,
                                               std::string_view authorities, std::int64_t at_ms);
 
 // "sha256:AB:CD...", with or without colons and in any case, as 64 small hex digits.

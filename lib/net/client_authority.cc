@@ -20,7 +20,7 @@ bool for_each_in_file(const std::string& file, Read read, Take take) {
   const BioPtr bio(BIO_new_file(file.c_str(), "r"));
   if (bio == nullptr) return false;
   bool has_any = false;
-  while (auto* const next = read(bio.get(), nullptr, no_passphrase, nullptr)) {
+  while (auto* const next = read(bio.get(), nullptr, reject_passphrase_prompt, nullptr)) {
     if (!take(next)) return false;
     has_any = true;
   }
@@ -50,17 +50,17 @@ std::vector<std::string> client_names_of(const X509* certificate) {
 
 }  // namespace
 
-struct ClientAuthority::Trust {
+struct ClientCaStore::Trust {
   X509StorePtr store{X509_STORE_new()};
   std::vector<X509Ptr> authorities;
 };
 
-ClientAuthority::ClientAuthority() : trust_(std::make_unique<Trust>()) {}
-ClientAuthority::~ClientAuthority() = default;
+ClientCaStore::ClientCaStore() : trust_(std::make_unique<Trust>()) {}
+ClientCaStore::~ClientCaStore() = default;
 
-Result<std::shared_ptr<const ClientAuthority>> ClientAuthority::load(const std::string& ca_file,
-                                                                     const std::string& crl_file) {
-  auto made = std::make_shared<ClientAuthority>();
+Result<std::shared_ptr<const ClientCaStore>> ClientCaStore::load(const std::string& ca_file,
+                                                                 const std::string& crl_file) {
+  auto made = std::make_shared<ClientCaStore>();
   X509_STORE* const store = made->trust_->store.get();
   if (store == nullptr) return tls_failure("cannot create a store of authorities", ErrorSource::kEdge);
   std::string prints;
@@ -92,7 +92,7 @@ Result<std::shared_ptr<const ClientAuthority>> ClientAuthority::load(const std::
   return made;
 }
 
-bool ClientAuthority::ask(ssl_st* connection) const {
+bool ClientCaStore::request_client_certificate(ssl_st* connection) const {
   SSL_set_verify(connection, SSL_VERIFY_PEER, nullptr);
   for (const X509Ptr& authority : trust_->authorities) {
     if (SSL_add_client_CA(connection, authority.get()) != 1) return false;
@@ -100,19 +100,19 @@ bool ClientAuthority::ask(ssl_st* connection) const {
   return SSL_set1_verify_cert_store(connection, trust_->store.get()) == 1;
 }
 
-ShownCertificate::ShownCertificate(const ssl_st* connection, const ClientAuthority& asked_by)
-    : connection_(connection), asked_digest_(asked_by.digest()) {
+PresentedCertificate::PresentedCertificate(const ssl_st* connection, const ClientCaStore& handshake_cas)
+    : connection_(connection), handshake_ca_digest_(handshake_cas.digest()) {
   const X509* const certificate = SSL_get0_peer_certificate(connection);
   if (certificate == nullptr) return;
   const long result = SSL_get_verify_result(connection);
-  asked_verdict_ = result == X509_V_OK                 ? Verdict::kValid
-                   : result == X509_V_ERR_CERT_REVOKED ? Verdict::kRevoked
-                                                       : Verdict::kInvalid;
+  handshake_result_ = result == X509_V_OK                 ? VerifyResult::kValid
+                      : result == X509_V_ERR_CERT_REVOKED ? VerifyResult::kRevoked
+                                                          : VerifyResult::kInvalid;
   until_ms_ = verified_until_ms(SSL_get_session(connection));
   names_ = client_names_of(certificate);
   if (const BioPtr text = memory_bio()) {
     X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
-    subject_ = text_of(text.get());
+    subject_ = bio_contents(text.get());
   }
   unsigned char* der = nullptr;
   const int size = i2d_X509(certificate, &der);
@@ -121,22 +121,23 @@ ShownCertificate::ShownCertificate(const ssl_st* connection, const ClientAuthori
   ERR_clear_error();
 }
 
-ShownCertificate::Verdict ShownCertificate::judge(const ClientAuthority& authority,
-                                                  std::int64_t wall_ms) const {
-  const bool is_same = authority.digest() == asked_digest_;
+PresentedCertificate::VerifyResult PresentedCertificate::check_against(const ClientCaStore& authority,
+                                                                       std::int64_t wall_ms) const {
+  const bool is_same = authority.digest() == handshake_ca_digest_;
   if (!is_same && authority.digest() != other_digest_) {
-    other_verdict_ = verify(authority);
+    other_result_ = verify_chain_again(authority);
     other_digest_ = authority.digest();
   }
-  const Verdict verdict = is_same ? asked_verdict_ : other_verdict_;
-  if (verdict != Verdict::kValid) return verdict;
+  const VerifyResult outcome = is_same ? handshake_result_ : other_result_;
+  if (outcome != VerifyResult::kValid) return outcome;
   const std::int64_t until_ms = is_same ? until_ms_ : verified_until_ms(SSL_get_session(connection_));
-  return wall_ms < until_ms ? Verdict::kValid : Verdict::kInvalid;
+  return wall_ms < until_ms ? VerifyResult::kValid : VerifyResult::kInvalid;
 }
 
 // So a connection outlasts a reload that brings a new revocation list or one more authority. A client may
 // have another certificate for these authorities: a failure is not final.
-ShownCertificate::Verdict ShownCertificate::verify(const ClientAuthority& authority) const {
+PresentedCertificate::VerifyResult PresentedCertificate::verify_chain_again(
+    const ClientCaStore& authority) const {
   X509* const certificate = SSL_get0_peer_certificate(connection_);
   const X509StoreContextPtr context(X509_STORE_CTX_new());
   SSL_SESSION* const session = SSL_get_session(connection_);
@@ -146,17 +147,17 @@ ShownCertificate::Verdict ShownCertificate::verify(const ClientAuthority& author
   const X509ListPtr noted(sk_X509_new_null());
   for (const X509Ptr& each : issuers) sk_X509_push(noted.get(), each.get());
   if (chain == nullptr) chain = noted.get();
-  Verdict verdict = Verdict::kNotAsked;
+  VerifyResult outcome = VerifyResult::kNotAsked;
   if (certificate != nullptr && context != nullptr &&
       X509_STORE_CTX_init(context.get(), authority.trust_->store.get(), certificate, chain) == 1 &&
       X509_STORE_CTX_set_default(context.get(), "ssl_client") == 1) {
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()),
                                      SSL_get_security_level(connection_));
-    if (verify_client_chain(context.get(), session)) verdict = Verdict::kValid;
-    if (X509_STORE_CTX_get_error(context.get()) == X509_V_ERR_CERT_REVOKED) verdict = Verdict::kRevoked;
+    if (verify_client_chain(context.get(), session)) outcome = VerifyResult::kValid;
+    if (X509_STORE_CTX_get_error(context.get()) == X509_V_ERR_CERT_REVOKED) outcome = VerifyResult::kRevoked;
   }
   ERR_clear_error();
-  return verdict;
+  return outcome;
 }
 
 }  // namespace meridian

@@ -17,7 +17,7 @@ namespace {
 constexpr std::int64_t kWithoutEnd = std::numeric_limits<std::int64_t>::max();
 
 // The time in digits, a line feed, and the issuers as PEM.
-std::string_view note_of(SSL_SESSION* session) {
+std::string_view session_app_data(SSL_SESSION* session) {
   void* data = nullptr;
   std::size_t size = 0;
   SSL_SESSION_get0_ticket_appdata(session, &data, &size);
@@ -25,7 +25,7 @@ std::string_view note_of(SSL_SESSION* session) {
 }
 
 // The operator has named the last authority of a chain, so it needs no list from its own issuer.
-int forgive_anchor(int is_ok, X509_STORE_CTX* context) {
+int allow_anchor_without_crl(int is_ok, X509_STORE_CTX* context) {
   const int depth = X509_STORE_CTX_get_error_depth(context);
   if (is_ok == 1 || X509_STORE_CTX_get_error(context) != X509_V_ERR_UNABLE_TO_GET_CRL || depth == 0 ||
       depth != sk_X509_num(X509_STORE_CTX_get0_chain(context)) - 1)
@@ -35,12 +35,12 @@ int forgive_anchor(int is_ok, X509_STORE_CTX* context) {
 }
 
 // Of the newest list that the certificate's issuer has made.
-std::int64_t list_until_ms(X509_STORE_CTX* context, const X509* certificate) {
+std::int64_t crl_expiry_ms(X509_STORE_CTX* context, const X509* certificate) {
   STACK_OF(X509_CRL)* const lists = X509_STORE_CTX_get1_crls(context, X509_get_issuer_name(certificate));
   std::int64_t until_ms = sk_X509_CRL_num(lists) > 0 ? 0 : kWithoutEnd;
   for (int i = 0; i < sk_X509_CRL_num(lists); ++i) {
     const ASN1_TIME* const next = X509_CRL_get0_nextUpdate(sk_X509_CRL_value(lists, i));
-    until_ms = std::max(until_ms, next == nullptr ? kWithoutEnd : ms_of(next));
+    until_ms = std::max(until_ms, next == nullptr ? kWithoutEnd : asn1_time_to_unix_ms(next));
   }
   sk_X509_CRL_pop_free(lists, X509_CRL_free);
   return until_ms;
@@ -50,8 +50,8 @@ std::int64_t list_until_ms(X509_STORE_CTX* context, const X509* certificate) {
 
 bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
   // A ticket has room for 64 KiB, and must fit into the client's next hello.
-  constexpr std::size_t kMostNoteBytes = 8 * 1024;
-  X509_STORE_CTX_set_verify_cb(context, forgive_anchor);
+  constexpr std::size_t kMaxNoteBytes = 8 * 1024;
+  X509_STORE_CTX_set_verify_cb(context, allow_anchor_without_crl);
   const bool is_valid = X509_verify_cert(context) == 1;
   if (is_valid) {
     const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(context);
@@ -60,12 +60,12 @@ bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
     std::string issuers;
     for (int i = 0; i <= last; ++i) {
       X509* const each = sk_X509_value(chain, i);
-      until_ms = std::min(until_ms, ms_of(X509_get0_notAfter(each)));
-      if (i < last) until_ms = std::min(until_ms, list_until_ms(context, each));
-      if (i > 0 && i < last) issuers += pem_of(each);
+      until_ms = std::min(until_ms, asn1_time_to_unix_ms(X509_get0_notAfter(each)));
+      if (i < last) until_ms = std::min(until_ms, crl_expiry_ms(context, each));
+      if (i > 0 && i < last) issuers += certificate_to_pem(each);
     }
     std::string note = std::to_string(until_ms) + '\n';
-    if (issuers.size() <= kMostNoteBytes) note += issuers;
+    if (issuers.size() <= kMaxNoteBytes) note += issuers;
     SSL_SESSION_set1_ticket_appdata(session, note.data(), note.size());
   }
   ERR_clear_error();
@@ -73,26 +73,26 @@ bool verify_client_chain(X509_STORE_CTX* context, SSL_SESSION* session) {
 }
 
 std::int64_t verified_until_ms(SSL_SESSION* session) {
-  const std::string_view note = note_of(session);
+  const std::string_view note = session_app_data(session);
   std::int64_t until_ms = 0;
   std::from_chars(note.data(), note.data() + note.size(), until_ms);
   return until_ms;
 }
 
 std::vector<X509Ptr> verified_issuers(SSL_SESSION* session) {
-  Result<std::vector<X509Ptr>> issuers = read_certificates_pem(note_of(session));
+  Result<std::vector<X509Ptr>> issuers = read_certificates_pem(session_app_data(session));
   return issuers ? *std::move(issuers) : std::vector<X509Ptr>();
 }
 
-int verify_site_client(X509_STORE_CTX* context, void*) {
+int client_verify_callback(X509_STORE_CTX* context, void*) {
   const auto* const ssl =
       static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
   verify_client_chain(context, SSL_get_session(ssl));
   return 1;
 }
 
-SSL_TICKET_RETURN judge_site_session(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
-                                     SSL_TICKET_STATUS status, void*) {
+SSL_TICKET_RETURN check_session_resumption(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
+                                           SSL_TICKET_STATUS status, void*) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   if ((SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0 &&

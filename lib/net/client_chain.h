@@ -24,10 +24,10 @@ std::int64_t verified_until_ms(SSL_SESSION* session);
 std::vector<X509Ptr> verified_issuers(SSL_SESSION* session);
 
 // For OpenSSL. The handshake goes on whatever the result is, which ShownCertificate has afterwards.
-int verify_site_client(X509_STORE_CTX* context, void*);
+int client_verify_callback(X509_STORE_CTX* context, void*);
 // For OpenSSL. Where the handshake asks for a certificate, only a session whose verdict still holds is
 // resumed: a client that had none may have one now.
-SSL_TICKET_RETURN judge_site_session(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
-                                     SSL_TICKET_STATUS status, void*);
+SSL_TICKET_RETURN check_session_resumption(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
+                                           SSL_TICKET_STATUS status, void*);
 
 }  // namespace meridian

@@ -32,7 +32,8 @@ ErrorCode code_of(int error) {
 // One attempt: TCP, then TLS if asked for. Failures known at once are told soon, never inside connect().
 class Connecting final : public Operation, private FdHandler, private StreamHandler {
  public:
-  Connecting(EventLoop& loop, const SocketAddress& address, const ConnectOptions& options, Connected done)
+  Connecting(EventLoop& loop, const SocketAddress& address, const ConnectOptions& options,
+             ConnectCallback done)
       : loop_(loop),
         address_(address),
         options_(options),
@@ -55,13 +56,13 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     const int one = 1;
     ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     // A silent response, such as an event stream, would wait for ever for a machine that has gone.
-    static_cast<void>(keep_alive(fd_));
+    static_cast<void>(enable_tcp_keepalive(fd_));
     if (options_.source.valid() && options_.source.family() == address_.family()) bind_to_source();
     if (::connect(fd_, address_.raw(), address_.raw_size()) != 0 && errno != EINPROGRESS) {
       return finish_soon(failure_of(errno));
     }
     watch_.reset(new FdWatch(loop_, fd_, *this));
-    watch_->want(false, true);
+    watch_->set_interest(false, true);
   }
 
   // The port is chosen when it connects, so that one may serve for several destinations.
@@ -73,7 +74,7 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     static_cast<void>(::bind(fd_, source.raw(), source.raw_size()));
   }
 
-  void on_fd(bool, bool) override {
+  void on_fd_ready(bool, bool) override {
     int error = 0;
     socklen_t size = sizeof error;
     if (::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
@@ -95,18 +96,18 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     }
     stream_ = std::make_unique<TlsStream>(loop_, fd, address_, std::move(ssl), options_.tls);
     stream_->set_handler(this);
-    stream_->want(false, true);
+    stream_->set_interest(false, true);
     stream_->start();
   }
 
   void on_readable() override {}
   // The handshake is over, one way or the other.
   void on_writable() override {
-    if (!stream_->handshaken()) {
+    if (!stream_->is_handshake_done()) {
       return finish(fail(ErrorCode::kTls, ErrorSource::kOrigin,
-                         "TLS with " + where() + " failed: " + std::string(stream_->failure())));
+                         "TLS with " + where() + " failed: " + std::string(stream_->error_detail())));
     }
-    stream_->want(false, false);
+    stream_->set_interest(false, false);
     stream_->set_handler(nullptr);
     finish(std::move(stream_));
   }
@@ -137,26 +138,26 @@ class Connecting final : public Operation, private FdHandler, private StreamHand
     timer_.cancel();
     watch_.reset();
     const std::unique_ptr<TlsStream> failed = std::move(stream_);
-    const Connected done = std::move(done_);
+    const ConnectCallback done = std::move(done_);
     done(std::move(result));
   }
 
   EventLoop& loop_;
   const SocketAddress address_;
   const ConnectOptions options_;
-  Connected done_;
+  ConnectCallback done_;
   int fd_ = -1;
   std::unique_ptr<FdWatch> watch_;
   std::unique_ptr<TlsStream> stream_;
   std::unique_ptr<Result<std::unique_ptr<Stream>>> known_;
   Timer timer_;
-  Soon soon_;
+  DeferredCall soon_;
 };
 
 class SystemNetwork final : public Network {
  public:
   std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, Connected done) override {
+                                     const ConnectOptions& options, ConnectCallback done) override {
     return std::make_unique<Connecting>(loop, address, options, std::move(done));
   }
 };
@@ -169,7 +170,7 @@ Network& system_network() {
 }
 
 std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                   const ConnectOptions& options, Connected done) {
+                                   const ConnectOptions& options, ConnectCallback done) {
   return loop.network().connect(loop, address, options, std::move(done));
 }
 

@@ -29,7 +29,7 @@ struct ConnectOptions {
   SocketAddress source = {};
 };
 
-using Connected = std::function<void(Result<std::unique_ptr<Stream>>)>;
+using ConnectCallback = std::function<void(Result<std::unique_ptr<Stream>>)>;
 
 // Opens outgoing streams. Connects, completes the TLS handshake, and calls back once, on the loop and never
 // inside connect() itself. The only state is that of the operations on each loop: any thread.
@@ -37,14 +37,15 @@ class Network {
  public:
   virtual ~Network() = default;
   [[nodiscard]] virtual std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                                           const ConnectOptions& options, Connected done) = 0;
+                                                           const ConnectOptions& options,
+                                                           ConnectCallback done) = 0;
 };
 // TCP connections of the kernel.
 Network& system_network();
 
 // Connects through the network of the loop.
 [[nodiscard]] std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                                 const ConnectOptions& options, Connected done);
+                                                 const ConnectOptions& options, ConnectCallback done);
 
 // Resolves host names without blocking, on one loop: by the hosts file, then by the name servers and search
 // domains of resolv.conf, both read again when they change; "localhost" needs neither. Answers are cached for
@@ -60,15 +61,15 @@ Network& system_network();
 class Resolver {
  public:
   // The outcome of a DNS query.
-  struct Lookup {
-    enum class End : std::uint8_t {
+  struct LookupOutcome {
+    enum class Status : std::uint8_t {
       kFound,
-      kGone,     // a server says that there is no such name, or no address of it
-      kRefused,  // no server answers questions about the name
-      kSilent,   // no answer in time
+      kNoSuchName,  // a server says that there is no such name, or no address of it
+      kRefused,     // no server answers questions about the name
+      kTimedOut,    // no answer in time
     };
     std::string_view name;
-    End end = End::kFound;
+    Status end = Status::kFound;
     std::string_view why;  // empty for kFound
     // Time since the TTL of the stale addresses in use ended; empty: there are none.
     std::optional<std::int64_t> out_of_date_ms;
@@ -81,14 +82,14 @@ class Resolver {
     std::string nameserver;  // "ip:port"; empty: those of resolv.conf
     std::string resolv_conf = "/etc/resolv.conf";
     std::string hosts_file = "/etc/hosts";
-    std::function<void(const Lookup&)> on_lookup;  // on the resolver's loop; may be empty
+    std::function<void(const LookupOutcome&)> on_lookup;  // on the resolver's loop; may be empty
   };
   static constexpr std::int64_t kStaleAfterMs = 500;
-  static constexpr std::int64_t kMostStaleMs = 3 * 86'400'000;
-  static constexpr std::int64_t kMostGoneMs = 30'000;
+  static constexpr std::int64_t kMaxStaleMs = 3 * 86'400'000;
+  static constexpr std::int64_t kMaxStaleAfterNegativeMs = 30'000;
   static constexpr std::int64_t kFailureTtlMs = 1000;
   // Number of names that are cached.
-  static constexpr std::size_t kNames = 16'384;
+  static constexpr std::size_t kMaxCachedNames = 16'384;
 
   using Done = std::function<void(Result<std::vector<SocketAddress>>)>;
   static std::unique_ptr<Resolver> create(EventLoop& loop, const Options& options);

@@ -17,7 +17,7 @@ int connect_error_rank(ErrorCode code) {
 class ConnectingToAny final : public Operation {
  public:
   ConnectingToAny(EventLoop& loop, std::vector<SocketAddress> addresses, const ConnectOptions& options,
-                  UnansweredAddresses& unanswered, Connected done)
+                  UnresponsiveAddresses& unanswered, ConnectCallback done)
       : loop_(loop),
         addresses_(std::move(addresses)),
         options_(options),
@@ -26,7 +26,7 @@ class ConnectingToAny final : public Operation {
         done_(std::move(done)),
         next_(loop, [this] { try_next(); }) {
     CHECK(!addresses_.empty());
-    if (addresses_.size() > 1) unanswered_.put_last(addresses_, loop.now_ms());
+    if (addresses_.size() > 1) unanswered_.move_unresponsive_last(addresses_, loop.now_ms());
     running_.resize(addresses_.size());
     try_next();
   }
@@ -44,19 +44,19 @@ class ConnectingToAny final : public Operation {
   }
 
   void try_next() {
-    if (tried_ == addresses_.size() || running() == kMostAtOnce) return;
+    if (tried_ == addresses_.size() || running() == kMaxParallelAttempts) return;
     const std::size_t index = tried_++;
     options_.timeout_ms = std::max<std::int64_t>(end_ms_ - loop_.now_ms(), 1);
     running_[index] = connect(
         loop_, addresses_[index], options_,
         [this, index](Result<std::unique_ptr<Stream>> stream) { on_connected(index, std::move(stream)); });
-    if (tried_ < addresses_.size()) next_.arm(kNextAfterMs);
+    if (tried_ < addresses_.size()) next_.arm(kAttemptDelayMs);
   }
 
   void on_connected(std::size_t index, Result<std::unique_ptr<Stream>> stream) {
     const std::unique_ptr<Operation> ended = std::move(running_[index]);
     if (stream) {
-      note_silent_before(index);
+      record_unresponsive_before(index);
       return finish(std::move(stream));
     }
     unanswered_.add(addresses_[index], loop_.now_ms());
@@ -68,7 +68,7 @@ class ConnectingToAny final : public Operation {
   }
 
   // Those that were tried earlier and have not answered yet.
-  void note_silent_before(std::size_t index) {
+  void record_unresponsive_before(std::size_t index) {
     if (addresses_.size() == 1) return;
     unanswered_.remove(addresses_[index]);
     for (std::size_t i = 0; i < index; ++i) {
@@ -80,7 +80,7 @@ class ConnectingToAny final : public Operation {
   void finish(Result<std::unique_ptr<Stream>> result) {
     next_.cancel();
     running_.clear();
-    const Connected done = std::move(done_);
+    const ConnectCallback done = std::move(done_);
     done(std::move(result));
   }
 
@@ -88,8 +88,8 @@ class ConnectingToAny final : public Operation {
   std::vector<SocketAddress> addresses_;
   ConnectOptions options_;
   const std::int64_t end_ms_;
-  UnansweredAddresses& unanswered_;
-  Connected done_;
+  UnresponsiveAddresses& unanswered_;
+  ConnectCallback done_;
   std::vector<std::unique_ptr<Operation>> running_;  // by address; nullptr: not tried yet, or over
   std::size_t tried_ = 0;
   Error error_{};
@@ -98,34 +98,36 @@ class ConnectingToAny final : public Operation {
 
 }  // namespace
 
-void UnansweredAddresses::add(const SocketAddress& address, std::int64_t now_ms) {
+void UnresponsiveAddresses::add(const SocketAddress& address, std::int64_t now_ms) {
   MutexLock lock(mutex_);
-  std::erase_if(notes_, [&](const Note& note) { return note.until_ms <= now_ms || note.address == address; });
-  if (notes_.size() < kMost) notes_.push_back({address, now_ms + kKeepMs});
+  std::erase_if(entries_,
+                [&](const Entry& note) { return note.until_ms <= now_ms || note.address == address; });
+  if (entries_.size() < kMaxEntries) entries_.push_back({address, now_ms + kKeepMs});
 }
 
-void UnansweredAddresses::remove(const SocketAddress& address) {
+void UnresponsiveAddresses::remove(const SocketAddress& address) {
   MutexLock lock(mutex_);
-  std::erase_if(notes_, [&](const Note& note) { return note.address == address; });
+  std::erase_if(entries_, [&](const Entry& note) { return note.address == address; });
 }
 
-void UnansweredAddresses::put_last(std::vector<SocketAddress>& addresses, std::int64_t now_ms) const {
-  std::vector<Note> notes;
+void UnresponsiveAddresses::move_unresponsive_last(std::vector<SocketAddress>& addresses,
+                                                   std::int64_t now_ms) const {
+  std::vector<Entry> notes;
   {
     MutexLock lock(mutex_);
-    notes = notes_;
+    notes = entries_;
   }
-  std::erase_if(notes, [&](const Note& note) { return note.until_ms <= now_ms; });
+  std::erase_if(notes, [&](const Entry& note) { return note.until_ms <= now_ms; });
   if (notes.empty()) return;
   std::stable_partition(addresses.begin(), addresses.end(), [&](const SocketAddress& address) {
     return std::none_of(notes.begin(), notes.end(),
-                        [&](const Note& note) { return note.address == address; });
+                        [&](const Entry& note) { return note.address == address; });
   });
 }
 
 std::unique_ptr<Operation> connect_any(EventLoop& loop, std::vector<SocketAddress> addresses,
-                                       const ConnectOptions& options, UnansweredAddresses& unanswered,
-                                       Connected done) {
+                                       const ConnectOptions& options, UnresponsiveAddresses& unanswered,
+                                       ConnectCallback done) {
   return std::make_unique<ConnectingToAny>(loop, std::move(addresses), options, unanswered, std::move(done));
 }
 

@@ -49,19 +49,19 @@ SocketAddress address_of(const ares_addrttl& record) {
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   v4.sin_addr = record.ipaddr;
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 SocketAddress address_of(const ares_addr6ttl& record) {
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
   std::copy_n(reinterpret_cast<const unsigned char*>(&record.ip6addr), sizeof v6.sin6_addr,
               v6.sin6_addr.s6_addr);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
 }
 
 template <class Record, class Parse>
-int take_records(Parse parse, const unsigned char* packet, int size, DnsAnswer& answer) {
-  std::array<Record, DnsChannel::kAddresses> records;
+int parse_address_records(Parse parse, const unsigned char* packet, int size, DnsAnswer& answer) {
+  std::array<Record, DnsChannel::kMaxAddresses> records;
   int count = static_cast<int>(records.size());
   const int status = parse(packet, size, nullptr, records.data(), &count);
   if (status != ARES_SUCCESS) return status;
@@ -77,7 +77,7 @@ int take_records(Parse parse, const unsigned char* packet, int size, DnsAnswer& 
   return ARES_SUCCESS;
 }
 
-int take_services(const unsigned char* packet, int size, DnsAnswer& answer) {
+int parse_srv_records(const unsigned char* packet, int size, DnsAnswer& answer) {
   ares_srv_reply* records = nullptr;
   const int status = ares_parse_srv_reply(packet, size, &records);
   if (status != ARES_SUCCESS) return status;
@@ -86,12 +86,12 @@ int take_services(const unsigned char* packet, int size, DnsAnswer& answer) {
     std::string host = record->host;
     if (host.ends_with('.')) host.pop_back();
     // "." says that the service is not offered (RFC 2782).
-    if (!host.empty() && record->port != 0 && answer.services.size() < DnsChannel::kAddresses)
+    if (!host.empty() && record->port != 0 && answer.services.size() < DnsChannel::kMaxAddresses)
       answer.services.push_back({host, record->port, record->priority, record->weight});
   }
   if (answer.services.empty()) return ARES_ENODATA;
   answer.kind = DnsAnswer::Kind::kFound;
-  answer.ttl_ms = std::int64_t{least_ttl_s(packet, static_cast<std::size_t>(size))} * 1000;
+  answer.ttl_ms = std::int64_t{min_answer_ttl_s(packet, static_cast<std::size_t>(size))} * 1000;
   return ARES_SUCCESS;
 }
 
@@ -114,12 +114,12 @@ struct DnsChannel::Question {
 class DnsChannel::Socket final : private FdHandler {
  public:
   Socket(DnsChannel& channel, int fd) : channel_(channel), fd_(fd), watch_(channel.loop_, fd, *this) {}
-  void want(bool readable, bool writable) { watch_.want(readable, writable); }
+  void want(bool readable, bool writable) { watch_.set_interest(readable, writable); }
 
  private:
   // The library may close the socket, which destroys this object.
-  void on_fd(bool readable, bool writable) override {
-    channel_.process(readable ? fd_ : ARES_SOCKET_BAD, writable ? fd_ : ARES_SOCKET_BAD);
+  void on_fd_ready(bool readable, bool writable) override {
+    channel_.process_sockets(readable ? fd_ : ARES_SOCKET_BAD, writable ? fd_ : ARES_SOCKET_BAD);
   }
 
   DnsChannel& channel_;
@@ -131,8 +131,8 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
     : loop_(loop),
       timeout_ms_(options.timeout_ms),
       has_several_servers_(options.servers.size() > 1),
-      timer_(loop, [this] { process(ARES_SOCKET_BAD, ARES_SOCKET_BAD); }),
-      tell_soon_(loop, [this] { tell(); }) {
+      timer_(loop, [this] { process_sockets(ARES_SOCKET_BAD, ARES_SOCKET_BAD); }),
+      deferred_callbacks_(loop, [this] { run_callbacks(); }) {
   CHECK(library_is_ready() && !options.servers.empty());
   const auto servers = static_cast<std::int64_t>(options.servers.size());
   char lookups[] = "b";
@@ -167,27 +167,27 @@ DnsChannel::DnsChannel(EventLoop& loop, const Options& options)
 // The library calls back for every open query, and closes its sockets.
 DnsChannel::~DnsChannel() { ares_destroy(channel_); }
 
-void DnsChannel::ask(const std::string& name, DnsType type, Done done) {
+void DnsChannel::query(const std::string& name, DnsType type, Done done) {
   auto owned =
       std::make_unique<Question>(Question{*this, name, type, std::move(done), loop_.now_ms() + timeout_ms_});
   Question& question = *owned;
   questions_.emplace(&question, std::move(owned));
   waiting_.push_back(&question);
-  send_waiting();
+  send_queued_queries();
   set_timer();
 }
 
-void DnsChannel::send_waiting() {
-  while (running_ < kQueries && !waiting_.empty()) {
+void DnsChannel::send_queued_queries() {
+  while (running_ < kMaxConcurrentQueries && !waiting_.empty()) {
     Question& next = *waiting_.front();
     waiting_.pop_front();
     // While all servers are silent, more may come than can be asked.
     if (loop_.now_ms() >= next.until_ms) {
       DnsAnswer late;
-      late.words = "no answer from " + server_names_;
+      late.error_text = "no answer from " + server_names_;
       answered_.emplace_back(std::move(next.done), std::move(late));
       questions_.erase(&next);
-      tell_soon_.schedule();
+      deferred_callbacks_.schedule();
       continue;
     }
     ++running_;
@@ -210,9 +210,9 @@ void DnsChannel::on_socket(void* self, int fd, int readable, int writable) {
   socket->want(readable != 0, writable != 0);
 }
 
-void DnsChannel::process(int readable_fd, int writable_fd) {
+void DnsChannel::process_sockets(int readable_fd, int writable_fd) {
   ares_process_fd(channel_, readable_fd, writable_fd);
-  send_waiting();
+  send_queued_queries();
   set_timer();
 }
 
@@ -231,20 +231,21 @@ void DnsChannel::on_answer(void* argument, int status, int timeouts, unsigned ch
   if (status == ARES_EFORMERR && !std::exchange(question.is_second, true)) return channel.send(question);
   --channel.running_;
   if (timeouts > 0 && status != ARES_ETIMEOUT && channel.has_several_servers_)
-    channel.first_was_silent_ = true;
-  channel.answered_.emplace_back(std::move(question.done), channel.read(question, status, packet, size));
+    channel.first_server_timed_out_ = true;
+  channel.answered_.emplace_back(std::move(question.done),
+                                 channel.parse_answer(question, status, packet, size));
   channel.questions_.erase(&question);
-  channel.tell_soon_.schedule();
+  channel.deferred_callbacks_.schedule();
 }
 
-DnsAnswer DnsChannel::read(const Question& question, int status, const unsigned char* packet,
-                           int size) const {
+DnsAnswer DnsChannel::parse_answer(const Question& question, int status, const unsigned char* packet,
+                                   int size) const {
   DnsAnswer answer;
   if (status == ARES_SUCCESS) {
-    status = question.type == DnsType::kSrv ? take_services(packet, size, answer)
+    status = question.type == DnsType::kSrv ? parse_srv_records(packet, size, answer)
              : question.type == DnsType::kA
-                 ? take_records<ares_addrttl>(ares_parse_a_reply, packet, size, answer)
-                 : take_records<ares_addr6ttl>(ares_parse_aaaa_reply, packet, size, answer);
+                 ? parse_address_records<ares_addrttl>(ares_parse_a_reply, packet, size, answer)
+                 : parse_address_records<ares_addr6ttl>(ares_parse_aaaa_reply, packet, size, answer);
   }
   switch (status) {
     case ARES_SUCCESS:
@@ -252,11 +253,11 @@ DnsAnswer DnsChannel::read(const Question& question, int status, const unsigned 
     case ARES_ENOTFOUND:
     case ARES_EBADNAME:
       answer.kind = DnsAnswer::Kind::kNone;
-      answer.words = "no such name";
+      answer.error_text = "no such name";
       break;
     case ARES_ENODATA:
       answer.kind = DnsAnswer::Kind::kNone;
-      answer.words =
+      answer.error_text =
           question.type == DnsType::kSrv ? "the name has no SRV record" : "the name has no address";
       break;
     case ARES_ECONNREFUSED:
@@ -264,17 +265,17 @@ DnsAnswer DnsChannel::read(const Question& question, int status, const unsigned 
       answer.was_refused = true;
       [[fallthrough]];
     case ARES_ETIMEOUT:
-      answer.words = "no useful answer from " + server_names_;
+      answer.error_text = "no useful answer from " + server_names_;
       break;
     default:
       answer.was_refused = true;
-      answer.words = server_names_ + ": " + ares_strerror(status);
+      answer.error_text = server_names_ + ": " + ares_strerror(status);
   }
   return answer;
 }
 
-void DnsChannel::tell() {
-  const Lifeline::Scope scope(lifeline_);
+void DnsChannel::run_callbacks() {
+  const DestructionGuard::Scope scope(lifeline_);
   while (scope.alive() && !answered_.empty()) {
     auto [done, answer] = std::move(answered_.front());
     answered_.pop_front();

@@ -30,7 +30,7 @@ struct DnsAnswer {
   std::vector<SocketAddress> addresses;  // port 0
   std::vector<ServiceRecord> services;   // of kSrv
   std::int64_t ttl_ms = 0;
-  std::string words;         // for kNone and kFailed
+  std::string error_text;    // for kNone and kFailed
   bool was_refused = false;  // kFailed: not by silence
 };
 
@@ -46,9 +46,9 @@ class DnsChannel {
     bool tcp_only = false;
   };
   // Addresses that are taken from one answer; further ones are left out.
-  static constexpr std::size_t kAddresses = 256;
+  static constexpr std::size_t kMaxAddresses = 256;
   // Queries that run at the same time; further ones wait for their turn.
-  static constexpr std::size_t kQueries = 256;
+  static constexpr std::size_t kMaxConcurrentQueries = 256;
 
   DnsChannel(EventLoop& loop, const Options& options);
   ~DnsChannel();
@@ -57,10 +57,10 @@ class DnsChannel {
 
   using Done = std::function<void(DnsAnswer)>;
   // Calls back once, never inside ask(); the call may destroy the channel.
-  void ask(const std::string& name, DnsType type, Done done);
+  void query(const std::string& name, DnsType type, Done done);
   bool idle() const { return questions_.empty() && answered_.empty(); }
   // Whether another server had to answer because the first one was silent.
-  bool first_was_silent() const { return first_was_silent_; }
+  bool first_server_timed_out() const { return first_server_timed_out_; }
 
  private:
   struct Question;
@@ -68,12 +68,12 @@ class DnsChannel {
   static void on_answer(void* question, int status, int timeouts, unsigned char* packet, int size);
   static void on_socket(void* channel, int fd, int readable, int writable);
 
-  void send_waiting();
+  void send_queued_queries();
   void send(Question& question);
-  void process(int readable_fd, int writable_fd);
+  void process_sockets(int readable_fd, int writable_fd);
   void set_timer();
-  void tell();
-  DnsAnswer read(const Question& question, int status, const unsigned char* packet, int size) const;
+  void run_callbacks();
+  DnsAnswer parse_answer(const Question& question, int status, const unsigned char* packet, int size) const;
 
   EventLoop& loop_;
   const std::int64_t timeout_ms_;
@@ -85,10 +85,10 @@ class DnsChannel {
   std::size_t running_ = 0;
   std::deque<std::pair<Done, DnsAnswer>> answered_;
   bool has_several_servers_;
-  bool first_was_silent_ = false;
+  bool first_server_timed_out_ = false;
   Timer timer_;
-  Soon tell_soon_;
-  Lifeline lifeline_;
+  DeferredCall deferred_callbacks_;
+  DestructionGuard lifeline_;
 };
 
 }  // namespace meridian

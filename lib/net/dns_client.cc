@@ -20,7 +20,7 @@ void DnsClient::read_configuration() {
   }
 }
 
-void DnsClient::refresh() {
+void DnsClient::refresh_channel() {
   std::erase_if(outdated_, [](const auto& channel) { return channel->idle(); });
   const std::int64_t now_ms = loop_.now_ms();
   const bool changed = options_.nameserver.empty() && watch_.changed(now_ms);
@@ -28,7 +28,7 @@ void DnsClient::refresh() {
   if (channel_ == nullptr || changed || (avoids_until_ms_ != 0 && now_ms >= avoids_until_ms_)) {
     servers_ = conf_.servers;
     avoids_until_ms_ = 0;
-  } else if (channel_->first_was_silent()) {
+  } else if (channel_->first_server_timed_out()) {
     std::rotate(servers_.begin(), servers_.begin() + 1, servers_.end());
     avoids_until_ms_ = now_ms + kAvoidMs;
   } else {
@@ -39,14 +39,14 @@ void DnsClient::refresh() {
       std::make_unique<DnsChannel>(loop_, DnsChannel::Options{servers_, options_.timeout_ms, conf_.tcp_only});
 }
 
-std::vector<std::string> DnsClient::full_names(const std::string& name) {
-  refresh();
-  return conf_.full_names(name);
+std::vector<std::string> DnsClient::expand_search_list(const std::string& name) {
+  refresh_channel();
+  return conf_.expand_search_list(name);
 }
 
-void DnsClient::ask(const std::string& name, DnsType type, DnsChannel::Done done) {
-  refresh();
-  channel_->ask(name, type, std::move(done));
+void DnsClient::query(const std::string& name, DnsType type, DnsChannel::Done done) {
+  refresh_channel();
+  channel_->query(name, type, std::move(done));
 }
 
 }  // namespace meridian

@@ -27,12 +27,12 @@ class DnsClient {
   DnsClient(EventLoop& loop, Options options);
 
   // See ResolvConf::full_names().
-  std::vector<std::string> full_names(const std::string& name);
+  std::vector<std::string> expand_search_list(const std::string& name);
   // See DnsChannel::ask(). `name` is a full one.
-  void ask(const std::string& name, DnsType type, DnsChannel::Done done);
+  void query(const std::string& name, DnsType type, DnsChannel::Done done);
 
  private:
-  void refresh();
+  void refresh_channel();
   void read_configuration();
 
   EventLoop& loop_;

@@ -39,10 +39,11 @@ event_base* new_base() {
 
 }  // namespace
 
-Soon::Soon(EventLoop& loop, std::function<void()> work) : loop_(loop), work_(std::move(work)) {}
+DeferredCall::DeferredCall(EventLoop& loop, std::function<void()> work)
+    : loop_(loop), work_(std::move(work)) {}
 
-void Soon::schedule() {
-  if (!scheduled()) enter_before(loop_.soon_);
+void DeferredCall::schedule() {
+  if (!scheduled()) insert_before(loop_.deferred_calls_);
 }
 
 EventLoop::EventLoop(const Clock& clock, Network& network, Random& random)
@@ -67,14 +68,14 @@ Result<void> EventLoop::open() {
   wake_fd_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
   if (wake_fd_ < 0) return io_failure("cannot create a timerfd", errno);
   auto on_posted = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_posted(); };
-  auto on_wake = [](int, short, void* self) { static_cast<EventLoop*>(self)->end_wake_timer(); };
+  auto on_wake = [](int, short, void* self) { static_cast<EventLoop*>(self)->on_wake_timer(); };
   posted_event_ = event_new(base_, posted_fd_, EV_READ | EV_PERSIST, on_posted, this);
   wake_event_ = event_new(base_, wake_fd_, EV_READ | EV_PERSIST, on_wake, this);
   for (event* each : {posted_event_, wake_event_}) {
     if (each == nullptr || event_add(each, nullptr) != 0)
       return fail(ErrorCode::kIo, ErrorSource::kEdge, "cannot watch the descriptors that wake an event loop");
   }
-  read_time();
+  update_cached_time();
   time_is_fresh_ = false;
   return {};
 }
@@ -90,46 +91,47 @@ EventLoop::~EventLoop() {
 void EventLoop::run() {
   use_signal_stack();
   do {
-    turn(!stopping_.load(std::memory_order_acquire));
+    run_iteration(!stopping_.load(std::memory_order_acquire));
   } while (!stopping_.load(std::memory_order_acquire));
   stopping_.store(false, std::memory_order_release);
 }
 
-void EventLoop::run_once() { turn(false); }
+void EventLoop::run_once() { run_iteration(false); }
 
 void EventLoop::run_once_simulated() {
-  if (has_posted()) run_posted();
-  run_own_work();
+  if (has_posted_work()) run_posted();
+  run_local_work();
 }
 
-bool EventLoop::has_own_work() const {
-  return soon_.next != &soon_ || !end_of_turn_.empty() || (send_batch_ && !send_batch_->empty());
+bool EventLoop::has_local_work() const {
+  return deferred_calls_.next != &deferred_calls_ || !end_of_iteration_.empty() ||
+         (send_batch_ && !send_batch_->empty());
 }
 
-bool EventLoop::has_posted() const {
+bool EventLoop::has_posted_work() const {
   MutexLock lock(posted_mutex_);
   return !posted_.empty();
 }
 
-bool EventLoop::has_work() const { return has_own_work() || has_posted(); }
+bool EventLoop::has_work() const { return has_local_work() || has_posted_work(); }
 
-void EventLoop::turn(bool may_wait) {
-  may_wait = may_wait && !has_own_work();
+void EventLoop::run_iteration(bool may_wait) {
+  may_wait = may_wait && !has_local_work();
   if (may_wait) set_wake_timer();
   event_base_loop(base_, may_wait ? EVLOOP_ONCE : EVLOOP_ONCE | EVLOOP_NONBLOCK);
-  run_own_work();
+  run_local_work();
 }
 
-void EventLoop::run_own_work() {
-  enter_turn();
+void EventLoop::run_local_work() {
+  ensure_time_is_fresh();
   wheel_->advance(now_ms_);
-  run_soon();
-  if (send_batch_) send_batch_->run();
-  run_end_of_turn();
+  run_deferred_calls();
+  if (send_batch_) send_batch_->flush();
+  run_end_of_iteration();
   time_is_fresh_ = false;
 }
 
-void EventLoop::read_time() {
+void EventLoop::update_cached_time() {
   now_us_ = clock_.mono_ns() / 1000;
   now_ms_ = now_us_ / 1000;
   wall_ms_ = clock_.wall_ms();
@@ -150,7 +152,7 @@ void EventLoop::set_wake_timer() {
   CHECK(timerfd_settime(wake_fd_, 0, &when, nullptr) == 0);
 }
 
-void EventLoop::end_wake_timer() {
+void EventLoop::on_wake_timer() {
   std::uint64_t times = 0;
   CHECK(::read(wake_fd_, &times, sizeof times) == sizeof times || errno == EAGAIN);
   wake_ms_ = 0;
@@ -158,29 +160,31 @@ void EventLoop::end_wake_timer() {
 
 // Work that is scheduled from here on waits for the next turn: a stream with endless input cannot hold the
 // loop.
-void EventLoop::run_soon() {
-  if (soon_.next == &soon_) return;
-  SoonLink running;
-  running.enter_before(soon_);
-  soon_.leave();
+void EventLoop::run_deferred_calls() {
+  if (deferred_calls_.next == &deferred_calls_) return;
+  DeferredCallLink running;
+  running.insert_before(deferred_calls_);
+  deferred_calls_.unlink();
   while (running.next != &running) {
-    Soon& soon = static_cast<Soon&>(*running.next);
-    soon.leave();
+    DeferredCall& soon = static_cast<DeferredCall&>(*running.next);
+    soon.unlink();
     const std::function<void()> work = soon.work_;
     work();
   }
 }
 
-void EventLoop::run_end_of_turn() {
-  if (end_of_turn_.empty()) return;
-  end_of_turn_running_.swap(end_of_turn_);
-  for (auto& work : end_of_turn_running_) work();
-  end_of_turn_running_.clear();
+void EventLoop::run_end_of_iteration() {
+  if (end_of_iteration_.empty()) return;
+  end_of_iteration_running_.swap(end_of_iteration_);
+  for (auto& work : end_of_iteration_running_) work();
+  end_of_iteration_running_.clear();
 }
 
-void EventLoop::at_end_of_turn(std::function<void()> work) { end_of_turn_.push_back(std::move(work)); }
+void EventLoop::at_end_of_iteration(std::function<void()> work) {
+  end_of_iteration_.push_back(std::move(work));
+}
 
-void EventLoop::batch_sends() { send_batch_ = std::make_unique<SendBatch>(); }
+void EventLoop::enable_send_batching() { send_batch_ = std::make_unique<SendBatch>(); }
 
 void EventLoop::on_posted() {
   std::uint64_t count = 0;
@@ -189,7 +193,7 @@ void EventLoop::on_posted() {
 }
 
 void EventLoop::run_posted() {
-  enter_turn();
+  ensure_time_is_fresh();
   {
     MutexLock lock(posted_mutex_);
     posted_running_.swap(posted_);

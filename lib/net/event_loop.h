@@ -23,15 +23,15 @@ class Network;
 Network& system_network();  // see lib/net/connect.h
 
 // One link of a ring.
-struct SoonLink {
-  SoonLink* prev = this;
-  SoonLink* next = this;
-  void leave() {
+struct DeferredCallLink {
+  DeferredCallLink* prev = this;
+  DeferredCallLink* next = this;
+  void unlink() {
     prev->next = next;
     next->prev = prev;
     prev = next = this;
   }
-  void enter_before(SoonLink& end) {
+  void insert_before(DeferredCallLink& end) {
     prev = end.prev;
     next = &end;
     prev->next = end.prev = this;
@@ -42,15 +42,15 @@ struct SoonLink {
 // turn; never inside schedule(). For streams that hold buffered bytes, and for answers that must not arrive
 // inside the call that asked. Destroying the object cancels the work. On its loop's thread; the work may
 // destroy the object.
-class Soon : private SoonLink {
+class DeferredCall : private DeferredCallLink {
  public:
-  Soon(EventLoop& loop, std::function<void()> work);
-  ~Soon() { cancel(); }
-  Soon(const Soon&) = delete;
-  Soon& operator=(const Soon&) = delete;
+  DeferredCall(EventLoop& loop, std::function<void()> work);
+  ~DeferredCall() { cancel(); }
+  DeferredCall(const DeferredCall&) = delete;
+  DeferredCall& operator=(const DeferredCall&) = delete;
   // Does nothing if the work is already scheduled.
   void schedule();
-  void cancel() { leave(); }
+  void cancel() { unlink(); }
   bool scheduled() const { return next != this; }
 
  private:
@@ -92,7 +92,7 @@ class EventLoop {
   void post(std::function<void()> work);
   // On the loop's thread: `work` runs once, after the events that are ready in this turn (used to write a
   // turn's answers at once). Work that is added by such work runs at the end of the next turn.
-  void at_end_of_turn(std::function<void()> work);
+  void at_end_of_iteration(std::function<void()> work);
 
   // The time is read once per turn of the loop, so calling this costs nothing.
   std::int64_t now_ms() const { return now_ms_; }
@@ -106,41 +106,41 @@ class EventLoop {
   TimerWheel& wheel() { return *wheel_; }
 
   // Small messages of a turn are sent together from now on; see BatchedSend.
-  void batch_sends();
+  void enable_send_batching();
   // Returns nullptr if each connection sends by itself.
   SendBatch* send_batch() const { return send_batch_.get(); }
   // Bodies from this size on are sent by sendfile(), smaller ones are copied. See measure_least_file_bytes().
-  static constexpr std::size_t kLeastFileBytes = 16 * 1024;
-  void send_files_from(std::size_t bytes) { least_file_bytes_ = bytes; }
-  std::size_t least_file_bytes() const { return least_file_bytes_; }
+  static constexpr std::size_t kMinFileBytes = 16 * 1024;
+  void set_min_sendfile_bytes(std::size_t bytes) { min_sendfile_bytes_ = bytes; }
+  std::size_t min_sendfile_bytes() const { return min_sendfile_bytes_; }
 
   // For code in lib/net that libevent calls directly: makes sure that this turn's time has been read.
-  void enter_turn() {
-    if (!time_is_fresh_) read_time();
+  void ensure_time_is_fresh() {
+    if (!time_is_fresh_) update_cached_time();
   }
   // Runs the scheduled Soon work now. For a descriptor's handler that produces many large answers at once:
   // they go to the sockets while they are still in the processor's cache. Only on_fd() may call this, and the
   // work must not destroy the owner of that handler.
-  void run_soon();
+  void run_deferred_calls();
   // Scratch memory that any code on this loop may use within one call, never across calls.
   static constexpr std::size_t kScratchBytes = 16384;
   char* scratch() { return scratch_.get(); }
 
  private:
-  friend class Soon;
+  friend class DeferredCall;
   friend class Timer;
   EventLoop(const Clock& clock, Network& network, Random& random);
   Result<void> open();
-  void turn(bool may_wait);
-  void run_own_work();
-  bool has_own_work() const;  // besides what other threads have posted
-  bool has_posted() const EXCLUDES(posted_mutex_);
-  void read_time();
-  void run_end_of_turn();
+  void run_iteration(bool may_wait);
+  void run_local_work();
+  bool has_local_work() const;  // besides what other threads have posted
+  bool has_posted_work() const EXCLUDES(posted_mutex_);
+  void update_cached_time();
+  void run_end_of_iteration();
   void on_posted() EXCLUDES(posted_mutex_);
   void run_posted();
   void set_wake_timer();
-  void end_wake_timer();
+  void on_wake_timer();
   // The start time for a deadline: the turn's time inside a turn, otherwise the clock's.
   std::int64_t deadline_base_ms() const { return time_is_fresh_ ? now_ms_ : clock_.mono_ms(); }
 
@@ -159,11 +159,11 @@ class EventLoop {
   std::int64_t wake_ms_ = 0;  // the deadline of wake_fd_; 0: not set
   std::unique_ptr<TimerWheel> wheel_;
   std::unique_ptr<SendBatch> send_batch_;
-  std::size_t least_file_bytes_ = kLeastFileBytes;
+  std::size_t min_sendfile_bytes_ = kMinFileBytes;
   std::unique_ptr<char[]> scratch_;
-  SoonLink soon_;  // the sentinel of the ring of scheduled work
-  std::vector<std::function<void()>> end_of_turn_;
-  std::vector<std::function<void()>> end_of_turn_running_;
+  DeferredCallLink deferred_calls_;  // the sentinel of the ring of scheduled work
+  std::vector<std::function<void()>> end_of_iteration_;
+  std::vector<std::function<void()>> end_of_iteration_running_;
   std::atomic<bool> stopping_{false};
   // Guards the work that other threads have posted. Held while one item is pushed or the list is swapped.
   mutable Mutex posted_mutex_;
@@ -199,7 +199,7 @@ class Timer {
 class FdHandler {
  public:
   // May destroy the watch.
-  virtual void on_fd(bool readable, bool writable) = 0;
+  virtual void on_fd_ready(bool readable, bool writable) = 0;
 
  protected:
   ~FdHandler() = default;
@@ -215,11 +215,11 @@ class FdWatch {
   ~FdWatch();
   FdWatch(const FdWatch&) = delete;
   FdWatch& operator=(const FdWatch&) = delete;
-  void want(bool readable, bool writable);
+  void set_interest(bool readable, bool writable);
 
  private:
   static void on_event(int fd, short what, void* self);
-  void set(event*& event, short kind, bool on);
+  void set_event_enabled(event*& event, short kind, bool on);
 
   EventLoop& loop_;
   int fd_;

@@ -13,7 +13,7 @@ FdWatch::~FdWatch() {
 }
 
 // One event for each direction: changing the interest in one is then a single epoll_ctl.
-void FdWatch::set(event*& event, short kind, bool on) {
+void FdWatch::set_event_enabled(event*& event, short kind, bool on) {
   if (on && event == nullptr) {
     event = event_new(loop_.base(), fd_, static_cast<short>(kind | EV_PERSIST), on_event, this);
     CHECK(event != nullptr);
@@ -22,28 +22,28 @@ void FdWatch::set(event*& event, short kind, bool on) {
   if (failed != 0) BUG_COUNT();
 }
 
-void FdWatch::want(bool readable, bool writable) {
+void FdWatch::set_interest(bool readable, bool writable) {
   want_read_ = readable;
   if (readable && !watching_read_) {
     watching_read_ = true;
-    set(read_event_, EV_READ, true);
+    set_event_enabled(read_event_, EV_READ, true);
   }
   want_write_ = writable;
   if (writable != watching_write_) {
     watching_write_ = writable;
-    set(write_event_, EV_WRITE, writable);
+    set_event_enabled(write_event_, EV_WRITE, writable);
   }
 }
 
 void FdWatch::on_event(int, short what, void* self) {
   auto* watch = static_cast<FdWatch*>(self);
-  watch->loop_.enter_turn();
+  watch->loop_.ensure_time_is_fresh();
   if ((what & EV_READ) != 0 && !watch->want_read_) {
     watch->watching_read_ = false;
-    watch->set(watch->read_event_, EV_READ, false);
+    watch->set_event_enabled(watch->read_event_, EV_READ, false);
     return;
   }
-  watch->handler_.on_fd((what & EV_READ) != 0, (what & EV_WRITE) != 0);
+  watch->handler_.on_fd_ready((what & EV_READ) != 0, (what & EV_WRITE) != 0);
 }
 
 }  // namespace meridian

@@ -5,11 +5,11 @@
 namespace meridian {
 namespace {
 
-constexpr std::int64_t kLookEveryMs = 1000;
+constexpr std::int64_t kCheckIntervalMs = 1000;
 
 }  // namespace
 
-FileStamp FileStamp::of(const std::string& path) {
+FileStamp FileStamp::from_path(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return {};
   return {std::int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec, info.st_ino,
@@ -17,9 +17,9 @@ FileStamp FileStamp::of(const std::string& path) {
 }
 
 bool FileWatch::changed(std::int64_t now_ms) {
-  if (now_ms < next_look_ms_) return false;
-  next_look_ms_ = now_ms + kLookEveryMs;
-  const FileStamp now = FileStamp::of(path_);
+  if (now_ms < next_check_ms_) return false;
+  next_check_ms_ = now_ms + kCheckIntervalMs;
+  const FileStamp now = FileStamp::from_path(path_);
   if (now == stamp_) return false;
   stamp_ = now;
   return true;

@@ -12,7 +12,7 @@ struct FileStamp {
   std::int64_t size = -1;  // there is no file
   bool operator==(const FileStamp&) const = default;
 
-  static FileStamp of(const std::string& path);
+  static FileStamp from_path(const std::string& path);
 };
 
 // Notices that a file was changed, replaced, created or removed. On one loop's thread.
@@ -27,7 +27,7 @@ class FileWatch {
  private:
   const std::string path_;
   FileStamp stamp_;
-  std::int64_t next_look_ms_ = 0;
+  std::int64_t next_check_ms_ = 0;
 };
 
 }  // namespace meridian

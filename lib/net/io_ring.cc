@@ -24,7 +24,7 @@ int ring_register(int fd, unsigned what, const void* argument, unsigned count) {
 }
 
 // Linux 5.4 and 5.5 have io_uring without plain reads and sends, and without a way to ask for them.
-bool can(int fd, std::uint8_t operation) {
+bool supports_operation(int fd, std::uint8_t operation) {
   constexpr unsigned kOperations = IORING_OP_RECV + 1;
   alignas(io_uring_probe) char memory[sizeof(io_uring_probe) + kOperations * sizeof(io_uring_probe_op)] = {};
   auto* const probe = reinterpret_cast<io_uring_probe*>(memory);
@@ -58,16 +58,16 @@ Result<void> IoRing::open(int file, unsigned entries) {
   }
   if (fd_ < 0) return refused("io_uring");
   if ((params.features & IORING_FEAT_SINGLE_MMAP) == 0 ||
-      !can(fd_, file == kNoFile ? IORING_OP_SEND : IORING_OP_READ)) {
+      !supports_operation(fd_, file == kNoFile ? IORING_OP_SEND : IORING_OP_READ)) {
     errno = ENOSYS;
     return refused("this kernel's io_uring is too old");
   }
   file_ = file;
   fixed_file_ = file != kNoFile && ring_register(fd_, IORING_REGISTER_FILES, &file, 1) == 0;
-  return map(params);
+  return map_rings(params);
 }
 
-Result<void> IoRing::map(const io_uring_params& params) {
+Result<void> IoRing::map_rings(const io_uring_params& params) {
   rings_bytes_ = std::max<std::size_t>(params.sq_off.array + params.sq_entries * sizeof(unsigned),
                                        params.cq_off.cqes + params.cq_entries * sizeof(io_uring_cqe));
   void* rings = ::mmap(nullptr, rings_bytes_, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, fd_,
@@ -138,7 +138,7 @@ bool IoRing::send(int socket, std::string_view bytes, std::uint64_t tag) {
   return true;
 }
 
-void IoRing::Pieces::set(std::string_view first, std::string_view second) {
+void IoRing::VectoredMessage::set(std::string_view first, std::string_view second) {
   parts[0] = {const_cast<char*>(first.data()), first.size()};
   parts[1] = {const_cast<char*>(second.data()), second.size()};
   header = {};
@@ -146,7 +146,7 @@ void IoRing::Pieces::set(std::string_view first, std::string_view second) {
   header.msg_iovlen = parts.size();
 }
 
-bool IoRing::send(int socket, const Pieces& pieces, std::uint64_t tag) {
+bool IoRing::send(int socket, const VectoredMessage& pieces, std::uint64_t tag) {
   io_uring_sqe* const entry = next_entry(IORING_OP_SENDMSG, tag);
   if (entry == nullptr) return false;
   entry->fd = socket;
@@ -171,7 +171,7 @@ int IoRing::submit(unsigned wait_for) {
 }
 
 // The kernel looks at the queue only while submit() runs.
-std::optional<std::uint64_t> IoRing::take_back() {
+std::optional<std::uint64_t> IoRing::pop_unsubmitted() {
   if (queued_ == 0) return std::nullopt;
   const unsigned tail = *submit_tail_ - 1;
   store(submit_tail_, tail);
@@ -179,7 +179,7 @@ std::optional<std::uint64_t> IoRing::take_back() {
   return entries_[tail & submit_mask_].user_data;
 }
 
-bool IoRing::take(Answer* answer) {
+bool IoRing::pop_completion(Completion* answer) {
   const unsigned head = *done_head_;
   if (head == load(done_tail_)) return false;
   const io_uring_cqe& entry = done_[head & done_mask_];

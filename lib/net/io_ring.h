@@ -32,29 +32,29 @@ class IoRing {
   // The same for a send that never waits: its answer is there when submit() returns.
   bool send(int socket, std::string_view bytes, std::uint64_t tag);
   // The same for a message in two pieces, which the kernel reads from `pieces` until submit() returns.
-  struct Pieces {
+  struct VectoredMessage {
     void set(std::string_view first, std::string_view second);
     std::array<iovec, 2> parts;
     msghdr header;
   };
-  bool send(int socket, const Pieces& pieces, std::uint64_t tag);
+  bool send(int socket, const VectoredMessage& pieces, std::uint64_t tag);
   // Passes the queue to the kernel and waits for at least `wait_for` answers. Returns 0 or an errno.
   int submit(unsigned wait_for = 0);
 
   // Withdraws an operation that the kernel has not accepted, and returns its tag. Call it until it returns
   // nothing.
-  std::optional<std::uint64_t> take_back();
+  std::optional<std::uint64_t> pop_unsubmitted();
 
-  struct Answer {
+  struct Completion {
     std::uint64_t tag = 0;
     std::int32_t result = 0;  // bytes, or a negative errno
   };
-  bool take(Answer* answer);
+  bool pop_completion(Completion* answer);
 
  private:
   IoRing() = default;
   Result<void> open(int file, unsigned entries);
-  Result<void> map(const io_uring_params& params);
+  Result<void> map_rings(const io_uring_params& params);
   io_uring_sqe* next_entry(std::uint8_t operation, std::uint64_t tag);
   void queue_entry();
 

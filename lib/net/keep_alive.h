@@ -8,7 +8,7 @@ namespace meridian {
 
 // Lets the kernel find out within three minutes that a silent connection's other machine has gone. The
 // kernel's defaults take two hours. Connections accepted by a listening socket inherit this.
-[[nodiscard]] inline bool keep_alive(int fd) {
+[[nodiscard]] inline bool enable_tcp_keepalive(int fd) {
   const int on = 1;
   const int idle_s = 120;
   const int interval_s = 15;

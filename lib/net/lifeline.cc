@@ -4,7 +4,7 @@
 
 namespace meridian {
 
-Lifeline::~Lifeline() {
+DestructionGuard::~DestructionGuard() {
   if (scope_ != nullptr) scope_->line_ = nullptr;
 }
 
@@ -13,15 +13,15 @@ Lifeline::~Lifeline() {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdangling-pointer"
 #endif
-Lifeline::Scope::Scope(Lifeline& line) : line_(&line) {
-  DCHECK(line.scope_ == nullptr);
-  line.scope_ = this;
+DestructionGuard::Scope::Scope(DestructionGuard& guard) : line_(&guard) {
+  DCHECK(guard.scope_ == nullptr);
+  guard.scope_ = this;
 }
 #if defined(__GNUC__) && !defined(__clang__)
 #pragma GCC diagnostic pop
 #endif
 
-Lifeline::Scope::~Scope() {
+DestructionGuard::Scope::~Scope() {
   if (line_ != nullptr) line_->scope_ = nullptr;
 }
 

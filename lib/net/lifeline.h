@@ -4,25 +4,25 @@ namespace meridian {
 
 // A member of an object whose callbacks may destroy the object. During a callback, a Scope on the stack
 // notices the destruction, so that the code after the callback knows whether it may still use the object.
-class Lifeline {
+class DestructionGuard {
  public:
   class Scope {
    public:
-    explicit Scope(Lifeline& line);
+    explicit Scope(DestructionGuard& guard);
     ~Scope();
     Scope(const Scope&) = delete;
     Scope& operator=(const Scope&) = delete;
     bool alive() const { return line_ != nullptr; }
 
    private:
-    friend class Lifeline;
-    Lifeline* line_;
+    friend class DestructionGuard;
+    DestructionGuard* line_;
   };
 
-  Lifeline() = default;
-  ~Lifeline();
-  Lifeline(const Lifeline&) = delete;
-  Lifeline& operator=(const Lifeline&) = delete;
+  DestructionGuard() = default;
+  ~DestructionGuard();
+  DestructionGuard(const DestructionGuard&) = delete;
+  DestructionGuard& operator=(const DestructionGuard&) = delete;
   // Inside a callback.
   bool in_scope() const { return scope_ != nullptr; }
 

@@ -21,20 +21,22 @@ SocketAddress bound_address(int fd) {
   sockaddr_storage storage{};
   socklen_t size = sizeof storage;
   auto* raw = reinterpret_cast<sockaddr*>(&storage);
-  return ::getsockname(fd, raw, &size) == 0 ? SocketAddress::from(raw, size) : SocketAddress();
+  return ::getsockname(fd, raw, &size) == 0 ? SocketAddress::from_sockaddr(raw, size) : SocketAddress();
 }
 
 // Linux hands TCP_NODELAY and SO_KEEPALIVE down to each accepted connection, which saves two calls there.
-bool set_inherited_options(int fd) { return turn_on(fd, IPPROTO_TCP, TCP_NODELAY) && keep_alive(fd); }
+bool set_inherited_options(int fd) {
+  return turn_on(fd, IPPROTO_TCP, TCP_NODELAY) && enable_tcp_keepalive(fd);
+}
 
 // [::] and 0.0.0.0 can then be listened on side by side, and no client shows as an IPv4-mapped address.
-bool keep_to_family(int fd, const SocketAddress& address) {
+bool set_v6_only(int fd, const SocketAddress& address) {
   return address.family() != AF_INET6 || turn_on(fd, IPPROTO_IPV6, IPV6_V6ONLY);
 }
 
 bool prepare(int fd, const SocketAddress& address) {
   return turn_on(fd, SOL_SOCKET, SO_REUSEADDR) && turn_on(fd, SOL_SOCKET, SO_REUSEPORT) &&
-         keep_to_family(fd, address) && set_inherited_options(fd);
+         set_v6_only(fd, address) && set_inherited_options(fd);
 }
 
 Failure cannot_listen(const SocketAddress& address) {
@@ -44,19 +46,19 @@ Failure cannot_listen(const SocketAddress& address) {
 
 }  // namespace
 
-Result<void> ListenSocket::check_free(const SocketAddress& address) {
+Result<void> ListenSocket::check_port_unused(const SocketAddress& address) {
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
   const ListenSocket socket(fd, address);
   // The kernel reports a used port only to a socket that does not share it.
-  if (fd >= 0 && turn_on(fd, SOL_SOCKET, SO_REUSEADDR) && keep_to_family(fd, address) &&
+  if (fd >= 0 && turn_on(fd, SOL_SOCKET, SO_REUSEADDR) && set_v6_only(fd, address) &&
       ::bind(fd, address.raw(), address.raw_size()) == 0)
     return {};
   return cannot_listen(address);
 }
 
-Result<ListenSocket> ListenSocket::open(const SocketAddress& address, int backlog, Port port) {
-  if (port == Port::kFree) {
-    if (auto free = check_free(address); !free) return Failure(free.error());
+Result<ListenSocket> ListenSocket::open(const SocketAddress& address, int backlog, PortSharing port) {
+  if (port == PortSharing::kFree) {
+    if (auto free = check_port_unused(address); !free) return Failure(free.error());
   }
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return cannot_listen(address);

@@ -14,14 +14,14 @@ namespace meridian {
 namespace {
 
 // Connections taken in one turn, so that a flood of them does not starve those that are being served.
-constexpr int kAcceptsPerTurn = 64;
+constexpr int kAcceptsPerIteration = 64;
 constexpr std::int64_t kPauseMs = 100;
 
 int open_reserve() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
 
 // One client's own misfortune (accept(2)): the next one may be fine. After anything else, most often a lack
 // of descriptors or memory, trying again at once would only spin.
-bool is_the_clients(int error) {
+bool is_per_connection_error(int error) {
   switch (error) {
     case EINTR:
     case ECONNABORTED:
@@ -44,14 +44,14 @@ bool is_the_clients(int error) {
 
 class Listener::Impl final : private FdHandler {
  public:
-  Impl(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorKeeper* keeper)
+  Impl(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve)
       : fd_(socket.fd()),
         on_socket_(std::make_shared<OnSocket>(std::move(on_socket))),
-        keeper_(keeper),
+        keeper_(reserve),
         reserve_fd_(open_reserve()),
         watch_(loop, socket.fd(), *this),
-        resume_(loop, [this] { watch_.want(true, false); }) {
-    watch_.want(true, false);
+        resume_(loop, [this] { watch_.set_interest(true, false); }) {
+    watch_.set_interest(true, false);
   }
   ~Impl() {
     if (reserve_fd_ >= 0) ::close(reserve_fd_);
@@ -60,9 +60,9 @@ class Listener::Impl final : private FdHandler {
   std::uint64_t errors() const { return errors_; }
 
  private:
-  void on_fd(bool, bool) override {
-    const Lifeline::Scope scope(lifeline_);
-    for (int i = 0; i < kAcceptsPerTurn && scope.alive(); ++i) {
+  void on_fd_ready(bool, bool) override {
+    const DestructionGuard::Scope scope(lifeline_);
+    for (int i = 0; i < kAcceptsPerIteration && scope.alive(); ++i) {
       if (!accept_one()) break;
     }
   }
@@ -74,16 +74,16 @@ class Listener::Impl final : private FdHandler {
     auto* raw = reinterpret_cast<sockaddr*>(&storage);
     int fd = ::accept4(fd_, raw, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      if (keeper_ != nullptr && fd >= keeper_->first_kept()) fd = move_below(fd);
-      if (fd >= 0) hand_out(fd, SocketAddress::from(raw, size));
+      if (keeper_ != nullptr && fd >= keeper_->first_reserved_fd()) fd = move_below(fd);
+      if (fd >= 0) hand_out(fd, SocketAddress::from_sockaddr(raw, size));
       return true;
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) return false;
-    if (is_the_clients(errno)) return true;
+    if (is_per_connection_error(errno)) return true;
     ++errors_;
-    if (keeper_ != nullptr) keeper_->on_turned_away();
+    if (keeper_ != nullptr) keeper_->on_client_rejected();
     shed_one();
-    watch_.want(false, false);
+    watch_.set_interest(false, false);
     resume_.arm(kPauseMs);
     return false;
   }
@@ -91,9 +91,9 @@ class Listener::Impl final : private FdHandler {
   // Gives the connection the lowest number that is free, or closes it: -1. The number counts, as every later
   // one is compared with it.
   int move_below(int fd) {
-    keeper_->make_room();
+    keeper_->free_descriptors();
     const int moved = ::fcntl(fd, F_DUPFD_CLOEXEC, 0);
-    if (moved < 0) keeper_->on_turned_away();
+    if (moved < 0) keeper_->on_client_rejected();
     ::close(fd);
     return moved;
   }
@@ -116,16 +116,16 @@ class Listener::Impl final : private FdHandler {
 
   const int fd_;
   std::shared_ptr<OnSocket> on_socket_;
-  DescriptorKeeper* const keeper_;
+  DescriptorReserve* const keeper_;
   int reserve_fd_;
   std::uint64_t errors_ = 0;
-  Lifeline lifeline_;
+  DestructionGuard lifeline_;
   FdWatch watch_;
   Timer resume_;
 };
 
 Listener::Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
-                   OnStream on_stream, DescriptorKeeper* keeper)
+                   OnStream on_stream, DescriptorReserve* reserve)
     : Listener(
           loop, socket,
           [&loop, tls = std::move(tls), on_stream = std::move(on_stream)](int fd, const SocketAddress& peer) {
@@ -135,10 +135,11 @@ Listener::Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<
             on_stream(std::move(stream));
             return true;
           },
-          keeper) {}
+          reserve) {}
 
-Listener::Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorKeeper* keeper)
-    : impl_(std::make_unique<Impl>(loop, socket, std::move(on_socket), keeper)) {}
+Listener::Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket,
+                   DescriptorReserve* reserve)
+    : impl_(std::make_unique<Impl>(loop, socket, std::move(on_socket), reserve)) {}
 
 Listener::~Listener() = default;
 

@@ -18,12 +18,12 @@ class ListenSocket {
   // Whether another socket may already use the port. The kernel then distributes connections between them,
   // even to other programs of this user. A program that starts can therefore check whether the port is in
   // use.
-  enum class Port : std::uint8_t { kFree, kShared };
+  enum class PortSharing : std::uint8_t { kFree, kShared };
   static constexpr int kBacklog = 4096;
   [[nodiscard]] static Result<ListenSocket> open(const SocketAddress& address, int backlog = kBacklog,
-                                                 Port port = Port::kFree);
+                                                 PortSharing port = PortSharing::kFree);
   // Fails if another socket already listens on the address.
-  [[nodiscard]] static Result<void> check_free(const SocketAddress& address);
+  [[nodiscard]] static Result<void> check_port_unused(const SocketAddress& address);
   // Takes over a descriptor inherited from the process that this one replaces.
   [[nodiscard]] static Result<ListenSocket> adopt(int fd);
   ListenSocket(ListenSocket&& other) noexcept;
@@ -39,18 +39,18 @@ class ListenSocket {
 };
 
 // Keeps descriptors free for others than the clients of a listener. Called on its loop.
-class DescriptorKeeper {
+class DescriptorReserve {
  public:
   // Descriptors from this number on are the reserve; see lib/net/descriptors.h.
-  virtual int first_kept() const = 0;
+  virtual int first_reserved_fd() const = 0;
   // Closes connections that can be spared. The client then gets the lowest free number, which may be a
   // reserved one.
-  virtual void make_room() = 0;
+  virtual void free_descriptors() = 0;
   // A client was turned away, as there is no descriptor for it.
-  virtual void on_turned_away() = 0;
+  virtual void on_client_rejected() = 0;
 
  protected:
-  ~DescriptorKeeper() = default;
+  ~DescriptorReserve() = default;
 };
 
 // Accepts on one loop and hands out streams. With a TLS context the stream is TLS. When descriptors run out
@@ -63,11 +63,11 @@ class Listener {
   // once.
   // `keeper` outlives it; nullptr: clients may have all descriptors.
   Listener(EventLoop& loop, const ListenSocket& socket, std::shared_ptr<TlsServerContext> tls,
-           OnStream on_stream, DescriptorKeeper* keeper = nullptr);
+           OnStream on_stream, DescriptorReserve* reserve = nullptr);
   // Hands out the descriptors themselves, which are connected and do not block. False: no stream could be
   // made, and the listener still exists.
   using OnSocket = std::function<bool(int fd, const SocketAddress& peer)>;
-  Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorKeeper* keeper);
+  Listener(EventLoop& loop, const ListenSocket& socket, OnSocket on_socket, DescriptorReserve* reserve);
   ~Listener();
   std::uint64_t accept_errors() const;
 

@@ -37,10 +37,10 @@ class MemoryStream final : public Stream {
   ~MemoryStream() override;
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
-  void want(bool readable, bool writable) override {
+  void set_interest(bool readable, bool writable) override {
     want_read_ = readable;
     want_write_ = writable;
-    look();
+    check_readiness();
   }
   IoResult read(char* to, std::size_t size) override;
   IoResult write(const iovec* parts, int count) override;
@@ -53,7 +53,7 @@ class MemoryStream final : public Stream {
   int fd() const override { return -1; }
 
   // Calls the handler soon when something that it wants is so; also called by the other end.
-  void look() {
+  void check_readiness() {
     if ((want_read_ && can_read()) || (want_write_ && can_write())) soon_.schedule();
   }
 
@@ -64,18 +64,18 @@ class MemoryStream final : public Stream {
 
   std::shared_ptr<Pipe> in_;
   std::shared_ptr<Pipe> out_;
-  Soon soon_;
+  DeferredCall soon_;
   SocketAddress local_;
   SocketAddress peer_;
   StreamHandler* handler_ = nullptr;
   bool want_read_ = false;
   bool want_write_ = false;
   bool reset_on_close_ = false;
-  Lifeline lifeline_;
+  DestructionGuard lifeline_;
 };
 
 void wake(MemoryStream* stream) {
-  if (stream != nullptr) stream->look();
+  if (stream != nullptr) stream->check_readiness();
 }
 
 MemoryStream::~MemoryStream() {
@@ -92,10 +92,10 @@ MemoryStream::~MemoryStream() {
 }
 
 void MemoryStream::notify() {
-  const Lifeline::Scope scope(lifeline_);
+  const DestructionGuard::Scope scope(lifeline_);
   if (handler_ != nullptr && want_read_ && can_read()) handler_->on_readable();
   if (scope.alive() && handler_ != nullptr && want_write_ && can_write()) handler_->on_writable();
-  if (scope.alive()) look();
+  if (scope.alive()) check_readiness();
 }
 
 IoResult MemoryStream::read(char* to, std::size_t size) {
@@ -110,15 +110,15 @@ IoResult MemoryStream::read(char* to, std::size_t size) {
 
 IoResult MemoryStream::write(const iovec* parts, int count) {
   if (out_->ended || out_->reader_gone) return {IoResult::Kind::kError, 0, EPIPE};
-  std::size_t room = out_->window_bytes - std::min(out_->window_bytes, out_->bytes.size());
+  std::size_t free_bytes = out_->window_bytes - std::min(out_->window_bytes, out_->bytes.size());
   std::size_t offered = 0;
   std::size_t written = 0;
   for (int i = 0; i < count; ++i) {
-    const std::size_t part = std::min(room, parts[i].iov_len);
+    const std::size_t part = std::min(free_bytes, parts[i].iov_len);
     out_->bytes.append(static_cast<const char*>(parts[i].iov_base), part);
     offered += parts[i].iov_len;
     written += part;
-    room -= part;
+    free_bytes -= part;
   }
   if (written == 0 && offered != 0) return {IoResult::Kind::kWouldBlock, 0, 0};
   wake(out_->reader);

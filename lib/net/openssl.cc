@@ -40,7 +40,7 @@ bool set_key_exchange_groups(SSL_CTX* context) {
 
 }  // namespace
 
-std::string take_openssl_words() {
+std::string pop_openssl_error() {
   const unsigned long error = ERR_get_error();
   ERR_clear_error();
   if (error == 0) return "unknown cause";
@@ -50,7 +50,7 @@ std::string take_openssl_words() {
 }
 
 Failure tls_failure(std::string what, ErrorSource source) {
-  return fail(ErrorCode::kTls, source, std::move(what) + ": " + take_openssl_words());
+  return fail(ErrorCode::kTls, source, std::move(what) + ": " + pop_openssl_error());
 }
 
 Result<void> set_common_options(SSL_CTX* context, const std::string& min_version) {
@@ -67,7 +67,7 @@ Result<void> set_common_options(SSL_CTX* context, const std::string& min_version
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                                 SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_read_ahead(context, 1);
-  SSL_CTX_set_default_passwd_cb(context, no_passphrase);
+  SSL_CTX_set_default_passwd_cb(context, reject_passphrase_prompt);
   if (SSL_CTX_set_cipher_list(context, kTls12Ciphers) != 1 ||
       SSL_CTX_set_ciphersuites(context, kTls13Ciphers) != 1 || !set_key_exchange_groups(context)) {
     return tls_failure("cannot set the TLS ciphers", ErrorSource::kEdge);
@@ -96,7 +96,8 @@ Result<void> load_certificate(SSL_CTX* context, const std::string& certificate_f
   return {};
 }
 
-Result<void> use_certificate(SSL_CTX* context, std::string_view certificate_pem, std::string_view key_pem) {
+Result<void> load_certificate_pem(SSL_CTX* context, std::string_view certificate_pem,
+                                  std::string_view key_pem) {
   const Result<std::vector<X509Ptr>> chain = read_certificates_pem(certificate_pem);
   if (!chain) return Failure(chain.error());
   const KeyPtr key = read_key_pem(key_pem);
@@ -111,7 +112,7 @@ Result<void> use_certificate(SSL_CTX* context, std::string_view certificate_pem,
   return {};
 }
 
-Result<void> trust_authorities(SSL_CTX* context, std::string_view pem) {
+Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem) {
   const Result<std::vector<X509Ptr>> all = read_certificates_pem(pem);
   if (!all) return Failure(all.error());
   for (const X509Ptr& each : *all) {
@@ -122,7 +123,7 @@ Result<void> trust_authorities(SSL_CTX* context, std::string_view pem) {
   return {};
 }
 
-Result<std::vector<unsigned char>> alpn_wire_form(const std::vector<std::string>& names) {
+Result<std::vector<unsigned char>> encode_alpn_list(const std::vector<std::string>& names) {
   constexpr std::size_t kLongestName = 255;
   std::vector<unsigned char> wire;
   for (const std::string& name : names) {
@@ -135,16 +136,18 @@ Result<std::vector<unsigned char>> alpn_wire_form(const std::vector<std::string>
   return wire;
 }
 
-Validity validity_of(SSL_CTX* context) {
+ValidityPeriod chain_validity(SSL_CTX* context) {
   const X509* const own = SSL_CTX_get0_certificate(context);
   if (own == nullptr) return {};
-  Validity validity{ms_of(X509_get0_notBefore(own)), ms_of(X509_get0_notAfter(own))};
+  ValidityPeriod validity{asn1_time_to_unix_ms(X509_get0_notBefore(own)),
+                          asn1_time_to_unix_ms(X509_get0_notAfter(own))};
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get_extra_chain_certs(context, &chain);
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     const X509* const each = sk_X509_value(chain, i);
-    validity.not_before_ms = std::max(validity.not_before_ms, ms_of(X509_get0_notBefore(each)));
-    validity.not_after_ms = std::min(validity.not_after_ms, ms_of(X509_get0_notAfter(each)));
+    validity.not_before_ms =
+        std::max(validity.not_before_ms, asn1_time_to_unix_ms(X509_get0_notBefore(each)));
+    validity.not_after_ms = std::min(validity.not_after_ms, asn1_time_to_unix_ms(X509_get0_notAfter(each)));
   }
   return validity;
 }

@@ -24,7 +24,7 @@ using SslContextPtr = std::unique_ptr<SSL_CTX, SslDeleter>;
 using SslSessionPtr = std::unique_ptr<SSL_SESSION, SslDeleter>;
 
 // Takes the first error of this thread's queue in words, and empties the queue.
-std::string take_openssl_words();
+std::string pop_openssl_error();
 
 // The cause is in this thread's error queue.
 Failure tls_failure(std::string what, ErrorSource source = ErrorSource::kOperator);
@@ -37,16 +37,16 @@ Failure tls_failure(std::string what, ErrorSource source = ErrorSource::kOperato
                                             const std::string& key_file);
 
 // The same with PEM text from memory.
-[[nodiscard]] Result<void> use_certificate(SSL_CTX* context, std::string_view certificate_pem,
-                                           std::string_view key_pem);
+[[nodiscard]] Result<void> load_certificate_pem(SSL_CTX* context, std::string_view certificate_pem,
+                                                std::string_view key_pem);
 
 // The time in which every certificate that the context shows is valid. Zeros: it shows none.
-Validity validity_of(SSL_CTX* context);
+ValidityPeriod chain_validity(SSL_CTX* context);
 
 // Trusts authorities given as PEM, beside whatever is trusted already.
-[[nodiscard]] Result<void> trust_authorities(SSL_CTX* context, std::string_view pem);
+[[nodiscard]] Result<void> add_trusted_cas(SSL_CTX* context, std::string_view pem);
 
 // Protocol names as they stand on the wire (RFC 7301 section 3.1).
-[[nodiscard]] Result<std::vector<unsigned char>> alpn_wire_form(const std::vector<std::string>& names);
+[[nodiscard]] Result<std::vector<unsigned char>> encode_alpn_list(const std::vector<std::string>& names);
 
 }  // namespace meridian

@@ -17,7 +17,7 @@ ProxyHeader whole_proxy_header(std::size_t size, const SocketAddress& client) {
   const bool is_mapped =
       client.family() == AF_INET6 &&
       IN6_IS_ADDR_V4MAPPED(&reinterpret_cast<const sockaddr_in6*>(client.raw())->sin6_addr);
-  return {ProxyHeader::Kind::kWhole, size, is_mapped ? embedded_v4(client) : client};
+  return {ProxyHeader::Kind::kComplete, size, is_mapped ? embedded_v4(client) : client};
 }
 
 std::optional<SocketAddress> proxy_text_address(std::string_view ip, std::string_view port, int family) {
@@ -35,10 +35,10 @@ ProxyHeader parse_proxy_text(std::string_view bytes) {
   constexpr std::size_t kLongestLine = 107;
   const std::size_t feed = bytes.substr(0, kLongestLine).find('\n');
   if (feed == std::string_view::npos)
-    return {bytes.size() < kLongestLine ? ProxyHeader::Kind::kPartial : ProxyHeader::Kind::kBroken};
-  if (bytes[feed - 1] != '\r') return {ProxyHeader::Kind::kBroken};
+    return {bytes.size() < kLongestLine ? ProxyHeader::Kind::kPartial : ProxyHeader::Kind::kMalformed};
+  if (bytes[feed - 1] != '\r') return {ProxyHeader::Kind::kMalformed};
   std::string_view rest = bytes.substr(kProxyText.size(), feed - 1 - kProxyText.size());
-  if (rest == "UNKNOWN" || rest.starts_with("UNKNOWN ")) return {ProxyHeader::Kind::kWhole, feed + 1};
+  if (rest == "UNKNOWN" || rest.starts_with("UNKNOWN ")) return {ProxyHeader::Kind::kComplete, feed + 1};
   std::array<std::string_view, 4> words;
   for (std::string_view& word : words) {
     word = rest.substr(0, rest.find(' '));
@@ -46,7 +46,7 @@ ProxyHeader parse_proxy_text(std::string_view bytes) {
   }
   const int family = words[0] == "TCP4" ? AF_INET : words[0] == "TCP6" ? AF_INET6 : AF_UNSPEC;
   const std::optional<SocketAddress> client = proxy_text_address(words[1], words[3], family);
-  if (!client || !proxy_text_address(words[2], rest, family)) return {ProxyHeader::Kind::kBroken};
+  if (!client || !proxy_text_address(words[2], rest, family)) return {ProxyHeader::Kind::kMalformed};
   return whole_proxy_header(feed + 1, *client);
 }
 
@@ -57,13 +57,13 @@ SocketAddress proxy_binary_address(std::string_view addresses, bool is_v6) {
     v6.sin6_family = AF_INET6;
     std::memcpy(&v6.sin6_addr, addresses.data(), sizeof v6.sin6_addr);
     std::memcpy(&v6.sin6_port, addresses.data() + 2 * sizeof v6.sin6_addr, sizeof v6.sin6_port);
-    return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
+    return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v6), sizeof v6);
   }
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
   std::memcpy(&v4.sin_addr, addresses.data(), sizeof v4.sin_addr);
   std::memcpy(&v4.sin_port, addresses.data() + 2 * sizeof v4.sin_addr, sizeof v4.sin_port);
-  return SocketAddress::from(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
+  return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&v4), sizeof v4);
 }
 
 ProxyHeader parse_proxy_binary(std::string_view bytes) {
@@ -73,13 +73,13 @@ ProxyHeader parse_proxy_binary(std::string_view bytes) {
   const auto byte = [&](std::size_t at) -> unsigned { return static_cast<unsigned char>(bytes[at]); };
   const unsigned command = byte(12), protocol = byte(13);
   const std::size_t size = kFixedBytes + (byte(14) << 8U | byte(15));
-  if ((command != kLocal && command != kProxied) || size > ProxyHeader::kMostBytes)
-    return {ProxyHeader::Kind::kBroken};
+  if ((command != kLocal && command != kProxied) || size > ProxyHeader::kMaxBytes)
+    return {ProxyHeader::Kind::kMalformed};
   if (bytes.size() < size) return {ProxyHeader::Kind::kPartial};
-  if (command == kLocal) return {ProxyHeader::Kind::kWhole, size};
-  if ((protocol >> 4U) > 3 || (protocol & 15U) > 2) return {ProxyHeader::Kind::kBroken};
-  if (protocol != kTcp4 && protocol != kTcp6) return {ProxyHeader::Kind::kWhole, size};
-  if (size - kFixedBytes < (protocol == kTcp4 ? 12U : 36U)) return {ProxyHeader::Kind::kBroken};
+  if (command == kLocal) return {ProxyHeader::Kind::kComplete, size};
+  if ((protocol >> 4U) > 3 || (protocol & 15U) > 2) return {ProxyHeader::Kind::kMalformed};
+  if (protocol != kTcp4 && protocol != kTcp6) return {ProxyHeader::Kind::kComplete, size};
+  if (size - kFixedBytes < (protocol == kTcp4 ? 12U : 36U)) return {ProxyHeader::Kind::kMalformed};
   return whole_proxy_header(size, proxy_binary_address(bytes.substr(kFixedBytes), protocol == kTcp6));
 }
 

@@ -11,13 +11,13 @@ namespace meridian {
 // The header by which a load balancer names the client of a connection: HAProxy's PROXY protocol, version 1
 // (text) and version 2 (binary).
 struct ProxyHeader {
-  static constexpr std::size_t kMostBytes = 4096;
+  static constexpr std::size_t kMaxBytes = 4096;
 
   enum class Kind : std::uint8_t {
     kPartial,  // all bytes so far belong to a header, and more must come
-    kWhole,
+    kComplete,
     kMissing,  // the bytes begin with something else
-    kBroken,
+    kMalformed,
   };
   Kind kind = Kind::kPartial;
   std::size_t size = 0;  // of a whole header

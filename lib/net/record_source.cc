@@ -5,14 +5,14 @@
 
 namespace meridian {
 
-void RecordSource::skip_empty() {
+void TlsRecordSplitter::skip_empty() {
   while (part_ != end_ && offset_ == part_->iov_len) {
     ++part_;
     offset_ = 0;
   }
 }
 
-RecordSource::Record RecordSource::peek(std::size_t least) {
+TlsRecordSplitter::Record TlsRecordSplitter::peek(std::size_t least) {
   if (part_ == end_) return {};
   const std::size_t here = part_->iov_len - offset_;
   const bool last = part_ + 1 == end_;
@@ -20,19 +20,19 @@ RecordSource::Record RecordSource::peek(std::size_t least) {
     const char* data = static_cast<const char*>(part_->iov_base) + offset_;
     return {data, std::min(here, kRecordBytes)};
   }
-  return {scratch_, gather(least)};
+  return {scratch_, coalesce_parts(least)};
 }
 
 // Of a large part only so much is copied that whole records remain of it, to be taken where they lie.
-std::size_t RecordSource::gather(std::size_t least) {
+std::size_t TlsRecordSplitter::coalesce_parts(std::size_t least) {
   std::size_t size = 0;
   std::size_t offset = offset_;
   for (const iovec* part = part_; part != end_ && size < kRecordBytes; ++part, offset = 0) {
-    const std::size_t room = kRecordBytes - size;
+    const std::size_t free_bytes = kRecordBytes - size;
     std::size_t bytes = part->iov_len - offset;
-    if (bytes > room) {
+    if (bytes > free_bytes) {
       const std::size_t odd = bytes % kRecordBytes;
-      bytes = odd <= room && size + odd >= least ? odd : room;
+      bytes = odd <= free_bytes && size + odd >= least ? odd : free_bytes;
     }
     if (bytes != 0) std::memcpy(scratch_ + size, static_cast<const char*>(part->iov_base) + offset, bytes);
     size += bytes;
@@ -41,7 +41,7 @@ std::size_t RecordSource::gather(std::size_t least) {
   return size;
 }
 
-void RecordSource::take(std::size_t bytes) {
+void TlsRecordSplitter::consume(std::size_t bytes) {
   while (bytes != 0) {
     const std::size_t step = std::min(bytes, part_->iov_len - offset_);
     offset_ += step;

@@ -8,12 +8,12 @@ namespace meridian {
 
 // Cuts the parts of one write into TLS records of at most 16 KiB (RFC 8446 section 5.1): large parts are used
 // in place, small parts are copied together so that they share a record.
-class RecordSource {
+class TlsRecordSplitter {
  public:
   static constexpr std::size_t kRecordBytes = 16384;
 
   // `scratch` holds kRecordBytes.
-  RecordSource(const iovec* parts, int count, char* scratch)
+  TlsRecordSplitter(const iovec* parts, int count, char* scratch)
       : part_(parts), end_(parts + count), scratch_(scratch) {
     skip_empty();
   }
@@ -25,10 +25,10 @@ class RecordSource {
   // Returns the next record without removing it. The record has at least `least` bytes if that many are left:
   // OpenSSL requires that a record it could not send completely is offered again with at least as many bytes.
   Record peek(std::size_t least);
-  void take(std::size_t bytes);
+  void consume(std::size_t bytes);
 
  private:
-  std::size_t gather(std::size_t least);
+  std::size_t coalesce_parts(std::size_t least);
   void skip_empty();
 
   const iovec* part_;

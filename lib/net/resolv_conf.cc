@@ -22,13 +22,13 @@ std::vector<std::string_view> words_of(std::string_view line) {
 void add_server(ResolvConf& conf, std::string_view text) {
   Result<SocketAddress> address = SocketAddress::from_ip(text, kDnsPort);
   if (!address) address = SocketAddress::parse(text);
-  if (address && conf.servers.size() < ResolvConf::kServers) conf.servers.push_back(*address);
+  if (address && conf.servers.size() < ResolvConf::kMaxServers) conf.servers.push_back(*address);
 }
 
 // The last such line counts.
 void set_domains(ResolvConf& conf, const std::vector<std::string_view>& words) {
   conf.domains.clear();
-  for (std::size_t i = 1; i < words.size() && conf.domains.size() < ResolvConf::kDomains; ++i) {
+  for (std::size_t i = 1; i < words.size() && conf.domains.size() < ResolvConf::kMaxDomains; ++i) {
     std::string_view domain = words[i];
     if (domain.ends_with('.')) domain.remove_suffix(1);
     if (!domain.empty()) conf.domains.emplace_back(domain);
@@ -42,7 +42,7 @@ void set_option(ResolvConf& conf, std::string_view option) {
   option.remove_prefix(kDots.size());
   std::size_t dots = 0;
   const auto [end, error] = std::from_chars(option.data(), option.data() + option.size(), dots);
-  if (error == std::errc()) conf.dots = std::min(dots, ResolvConf::kMostDots);
+  if (error == std::errc()) conf.dots = std::min(dots, ResolvConf::kMaxDots);
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ ResolvConf ResolvConf::parse(std::string_view text) {
   return conf;
 }
 
-std::vector<std::string> ResolvConf::full_names(std::string_view name) const {
+std::vector<std::string> ResolvConf::expand_search_list(std::string_view name) const {
   if (name.ends_with('.')) return {std::string(name.substr(0, name.size() - 1))};
   std::vector<std::string> names;
   for (const std::string& domain : domains) names.push_back(std::string(name) + "." + domain);

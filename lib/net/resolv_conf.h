@@ -12,9 +12,9 @@ namespace meridian {
 // effect: the resolver's own deadline counts, and the order of the servers always holds.
 struct ResolvConf {
   // The limits of resolv.conf(5), and one for search domains.
-  static constexpr std::size_t kServers = 3;
-  static constexpr std::size_t kDomains = 16;
-  static constexpr std::size_t kMostDots = 15;
+  static constexpr std::size_t kMaxServers = 3;
+  static constexpr std::size_t kMaxDomains = 16;
+  static constexpr std::size_t kMaxDots = 15;
 
   std::vector<SocketAddress> servers;  // never empty: without any, the one of this machine
   std::vector<std::string> domains;    // of "search" or "domain"
@@ -26,7 +26,7 @@ struct ResolvConf {
 
   // The names to ask for, one behind the other, until one of them has addresses. A name that ends with a dot
   // stands for itself alone; one with fewer dots than `dots` is looked for below the search domains first.
-  std::vector<std::string> full_names(std::string_view name) const;
+  std::vector<std::string> expand_search_list(std::string_view name) const;
 };
 
 }  // namespace meridian

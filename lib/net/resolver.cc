@@ -52,24 +52,24 @@ struct Entry {
         std::function<void()> on_patience)
       : name(std::move(its_name)),
         deadline(loop, std::move(on_deadline)),
-        patience(loop, std::move(on_patience)) {}
+        grace_timer(loop, std::move(on_patience)) {}
 
   const std::string name;
   Addresses addresses;             // the last good answer
   std::string found_as;            // the full name that has them
   std::int64_t good_until_ms = 0;  // of `addresses`, by TTL
   std::int64_t gone_until_ms = 0;  // of `addresses`, after the news that the name is gone; 0: no such news
-  std::int64_t ask_again_ms = 0;   // until then what is known is given as it is
+  std::int64_t refresh_at_ms = 0;  // until then what is known is given as it is
   std::string failure;             // why there is nothing newer; empty after a whole answer
   std::vector<std::shared_ptr<Waiter>> waiters;
   std::vector<std::string> full_names;  // to ask for, until one has addresses
-  std::size_t asked = 0;                // which of them the question that runs is about
+  std::size_t name_index = 0;           // which of them the question that runs is about
   std::uint64_t round = 0;              // tells a late answer from one to the question that runs
   int open_questions = 0;               // 0: no question runs
   DnsAnswer v4;
   DnsAnswer v6;
   Timer deadline;
-  Timer patience;  // with something in hand, how long to wait for better
+  Timer grace_timer;  // with something in hand, how long to wait for better
 };
 
 // Of a question without a whole answer: what says most about why.
@@ -91,19 +91,19 @@ class DnsResolver final : public Resolver {
 
  private:
   Entry& entry_of(const std::string& name);
-  void make_room();
-  bool give_known(const Entry& entry, std::uint16_t port, const Done& done);
-  bool stale_is_fit(const Entry& entry) const;
-  void ask(Entry& entry);
-  void ask_for_next(Entry& entry);
-  bool tries_next(const Entry& entry) const;
+  void evict_if_full();
+  bool answer_from_cache(const Entry& entry, std::uint16_t port, const Done& done);
+  bool has_usable_addresses(const Entry& entry) const;
+  void start_lookup(Entry& entry);
+  void query_next_name(Entry& entry);
+  bool should_try_next_name(const Entry& entry) const;
   void on_answer(const std::string& name, std::uint64_t round, DnsType type, DnsAnswer answer);
-  void on_patience(const std::string& name);
-  void settle(Entry& entry);
-  void take_answer(Entry& entry);
-  void take_addresses(Entry& entry) const;
+  void on_grace_timeout(const std::string& name);
+  void finish_lookup(Entry& entry);
+  void store_answer(Entry& entry);
+  void store_addresses(Entry& entry) const;
   void report(const Entry& entry) const;
-  static void tell(Entry& entry, const Result<Addresses>& result);
+  static void notify_waiters(Entry& entry, const Result<Addresses>& result);
   static Failure failure_of(const Entry& entry);
 
   EventLoop& loop_;
@@ -111,7 +111,7 @@ class DnsResolver final : public Resolver {
   HostsFile hosts_;
   std::unordered_map<std::string, std::unique_ptr<Entry>> entries_;
   DnsClient dns_;
-  ServiceResolver services_;
+  SrvResolver services_;
 };
 
 std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::uint16_t port, Done done) {
@@ -136,8 +136,8 @@ std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::ui
     return nullptr;
   }
   Entry& entry = entry_of(asked);
-  if (entry.open_questions == 0 && entry.ask_again_ms <= loop_.now_ms()) ask(entry);
-  if (give_known(entry, port, done)) return nullptr;
+  if (entry.open_questions == 0 && entry.refresh_at_ms <= loop_.now_ms()) start_lookup(entry);
+  if (answer_from_cache(entry, port, done)) return nullptr;
   auto waiter = std::make_shared<Waiter>(Waiter{std::move(done), port});
   entry.waiters.push_back(waiter);
   return std::make_unique<Waiting>(std::move(waiter));
@@ -145,36 +145,37 @@ std::unique_ptr<Operation> DnsResolver::resolve(const std::string& host, std::ui
 
 Entry& DnsResolver::entry_of(const std::string& name) {
   if (const auto found = entries_.find(name); found != entries_.end()) return *found->second;
-  make_room();
+  evict_if_full();
   auto entry = std::make_unique<Entry>(
-      loop_, name, [this, name] { settle(*entries_.at(name)); }, [this, name] { on_patience(name); });
+      loop_, name, [this, name] { finish_lookup(*entries_.at(name)); },
+      [this, name] { on_grace_timeout(name); });
   return *entries_.emplace(name, std::move(entry)).first->second;
 }
 
 // Drops the name with the oldest answer among those without waiting requests.
-void DnsResolver::make_room() {
-  if (entries_.size() < kNames) return;
+void DnsResolver::evict_if_full() {
+  if (entries_.size() < kMaxCachedNames) return;
   auto oldest = entries_.end();
   for (auto it = entries_.begin(); it != entries_.end(); ++it) {
     if (it->second->open_questions != 0) continue;
-    if (oldest == entries_.end() || it->second->ask_again_ms < oldest->second->ask_again_ms) oldest = it;
+    if (oldest == entries_.end() || it->second->refresh_at_ms < oldest->second->refresh_at_ms) oldest = it;
   }
   if (oldest != entries_.end()) entries_.erase(oldest);
 }
 
-bool DnsResolver::stale_is_fit(const Entry& entry) const {
+bool DnsResolver::has_usable_addresses(const Entry& entry) const {
   const std::int64_t now_ms = loop_.now_ms();
-  return !entry.addresses.empty() && now_ms < entry.good_until_ms + kMostStaleMs &&
+  return !entry.addresses.empty() && now_ms < entry.good_until_ms + kMaxStaleMs &&
          (entry.gone_until_ms == 0 || now_ms < entry.gone_until_ms);
 }
 
 // Answers from the cache: with fresh addresses, with a recent failure, or, while DNS is down, at once with
 // old addresses.
-bool DnsResolver::give_known(const Entry& entry, std::uint16_t port, const Done& done) {
-  const bool fresh = loop_.now_ms() < entry.ask_again_ms;
+bool DnsResolver::answer_from_cache(const Entry& entry, std::uint16_t port, const Done& done) {
+  const bool fresh = loop_.now_ms() < entry.refresh_at_ms;
   const bool failing = !entry.failure.empty();
-  if (!fresh && !(failing && stale_is_fit(entry))) return false;
-  if (stale_is_fit(entry)) {
+  if (!fresh && !(failing && has_usable_addresses(entry))) return false;
+  if (has_usable_addresses(entry)) {
     done(with_port(entry.addresses, port));
   } else {
     done(failure_of(entry));
@@ -182,36 +183,37 @@ bool DnsResolver::give_known(const Entry& entry, std::uint16_t port, const Done&
   return true;
 }
 
-void DnsResolver::ask(Entry& entry) {
-  entry.full_names = dns_.full_names(entry.name);
-  entry.asked = 0;
+void DnsResolver::start_lookup(Entry& entry) {
+  entry.full_names = dns_.expand_search_list(entry.name);
+  entry.name_index = 0;
   entry.deadline.arm(options_.timeout_ms);
-  if (stale_is_fit(entry)) entry.patience.arm(kStaleAfterMs);
-  ask_for_next(entry);
+  if (has_usable_addresses(entry)) entry.grace_timer.arm(kStaleAfterMs);
+  query_next_name(entry);
 }
 
-void DnsResolver::ask_for_next(Entry& entry) {
+void DnsResolver::query_next_name(Entry& entry) {
   ++entry.round;
   entry.open_questions = 2;
   entry.v4 = entry.v6 = DnsAnswer{};
-  entry.v4.words = entry.v6.words = "no answer within " + std::to_string(options_.timeout_ms) + " ms";
+  entry.v4.error_text = entry.v6.error_text =
+      "no answer within " + std::to_string(options_.timeout_ms) + " ms";
   for (const DnsType type : {DnsType::kA, DnsType::kAaaa}) {
-    dns_.ask(entry.full_names[entry.asked], type,
-             [this, name = entry.name, round = entry.round, type](DnsAnswer answer) {
-               on_answer(name, round, type, std::move(answer));
-             });
+    dns_.query(entry.full_names[entry.name_index], type,
+               [this, name = entry.name, round = entry.round, type](DnsAnswer answer) {
+                 on_answer(name, round, type, std::move(answer));
+               });
   }
 }
 
 // A name that has worked may be missing for a moment. Another one of the search list, which a wildcard may
 // stand for, must not take its place then.
-bool DnsResolver::tries_next(const Entry& entry) const {
+bool DnsResolver::should_try_next_name(const Entry& entry) const {
   using Kind = DnsAnswer::Kind;
   if (entry.v4.kind == Kind::kFound || entry.v6.kind == Kind::kFound) return false;
-  if (entry.asked + 1 == entry.full_names.size()) return false;
-  if (!stale_is_fit(entry)) return true;
+  if (entry.name_index + 1 == entry.full_names.size()) return false;
+  if (!has_usable_addresses(entry)) return true;
   const bool failed = entry.v4.kind == Kind::kFailed || entry.v6.kind == Kind::kFailed;
-  return !failed && entry.full_names[entry.asked] != entry.found_as;
+  return !failed && entry.full_names[entry.name_index] != entry.found_as;
 }
 
 void DnsResolver::on_answer(const std::string& name, std::uint64_t round, DnsType type, DnsAnswer answer) {
@@ -221,50 +223,51 @@ void DnsResolver::on_answer(const std::string& name, std::uint64_t round, DnsTyp
   const bool addresses = answer.kind == DnsAnswer::Kind::kFound;
   (type == DnsType::kA ? entry.v4 : entry.v6) = std::move(answer);
   if (--entry.open_questions == 0) {
-    if (!tries_next(entry)) return settle(entry);
-    ++entry.asked;
-    return ask_for_next(entry);
+    if (!should_try_next_name(entry)) return finish_lookup(entry);
+    ++entry.name_index;
+    return query_next_name(entry);
   }
-  if (addresses && type == DnsType::kA) entry.patience.arm(kOtherFamilyMs);
+  if (addresses && type == DnsType::kA) entry.grace_timer.arm(kOtherFamilyMs);
 }
 
 // Either IPv4 addresses have come and IPv6 is late, or nothing has come and old addresses are at hand: those
 // who wait get them, while the question goes on.
-void DnsResolver::on_patience(const std::string& name) {
+void DnsResolver::on_grace_timeout(const std::string& name) {
   Entry& entry = *entries_.at(name);
-  if (entry.v4.kind == DnsAnswer::Kind::kFound) return settle(entry);
-  if (!stale_is_fit(entry)) return;
+  if (entry.v4.kind == DnsAnswer::Kind::kFound) return finish_lookup(entry);
+  if (!has_usable_addresses(entry)) return;
   entry.failure = "no answer yet";
-  tell(entry, entry.addresses);
+  notify_waiters(entry, entry.addresses);
 }
 
-void DnsResolver::settle(Entry& entry) {
+void DnsResolver::finish_lookup(Entry& entry) {
   entry.open_questions = 0;
   entry.deadline.cancel();
-  entry.patience.cancel();
-  take_answer(entry);
+  entry.grace_timer.cancel();
+  store_answer(entry);
   if (options_.on_lookup) report(entry);
-  if (stale_is_fit(entry)) {
-    tell(entry, entry.addresses);
+  if (has_usable_addresses(entry)) {
+    notify_waiters(entry, entry.addresses);
   } else {
-    tell(entry, failure_of(entry));
+    notify_waiters(entry, failure_of(entry));
   }
 }
 
-void DnsResolver::take_answer(Entry& entry) {
+void DnsResolver::store_answer(Entry& entry) {
   using Kind = DnsAnswer::Kind;
-  if (entry.v4.kind == Kind::kFound || entry.v6.kind == Kind::kFound) return take_addresses(entry);
+  if (entry.v4.kind == Kind::kFound || entry.v6.kind == Kind::kFound) return store_addresses(entry);
   const std::int64_t now_ms = loop_.now_ms();
   const DnsAnswer& worse = worse_answer(entry);
-  if (worse.kind != Kind::kFailed && entry.gone_until_ms == 0) entry.gone_until_ms = now_ms + kMostGoneMs;
-  entry.failure = worse.words;
-  entry.ask_again_ms = now_ms + kFailureTtlMs;
+  if (worse.kind != Kind::kFailed && entry.gone_until_ms == 0)
+    entry.gone_until_ms = now_ms + kMaxStaleAfterNegativeMs;
+  entry.failure = worse.error_text;
+  entry.refresh_at_ms = now_ms + kFailureTtlMs;
 }
 
 // A family that has got no answer keeps its old addresses: the machine may reach the origin by these alone.
-void DnsResolver::take_addresses(Entry& entry) const {
-  const std::string& full_name = entry.full_names[entry.asked];
-  const bool keeps_old = stale_is_fit(entry) && entry.found_as == full_name;
+void DnsResolver::store_addresses(Entry& entry) const {
+  const std::string& full_name = entry.full_names[entry.name_index];
+  const bool keeps_old = has_usable_addresses(entry) && entry.found_as == full_name;
   Addresses addresses;
   std::int64_t ttl_ms = options_.max_ttl_ms;
   for (const bool v4 : {true, false}) {
@@ -278,27 +281,27 @@ void DnsResolver::take_addresses(Entry& entry) const {
   entry.addresses = std::move(addresses);
   entry.found_as = full_name;
   const std::int64_t now_ms = loop_.now_ms();
-  entry.good_until_ms = entry.ask_again_ms = now_ms + std::max(ttl_ms, options_.min_ttl_ms);
+  entry.good_until_ms = entry.refresh_at_ms = now_ms + std::max(ttl_ms, options_.min_ttl_ms);
   entry.gone_until_ms = 0;
   entry.failure.clear();
   if (entry.v4.kind != DnsAnswer::Kind::kFailed) return;
   // Most machines need IPv4: what came without it serves while the question is asked again.
-  entry.failure = entry.v4.words;
-  entry.ask_again_ms = std::min(entry.ask_again_ms, now_ms + kFailureTtlMs);
+  entry.failure = entry.v4.error_text;
+  entry.refresh_at_ms = std::min(entry.refresh_at_ms, now_ms + kFailureTtlMs);
 }
 
 void DnsResolver::report(const Entry& entry) const {
-  using End = Lookup::End;
-  Lookup lookup;
+  using End = LookupOutcome::Status;
+  LookupOutcome lookup;
   lookup.name = entry.name;
   lookup.now_ms = loop_.now_ms();
   if (!entry.failure.empty()) {
     const DnsAnswer& worse = worse_answer(entry);
-    lookup.end = worse.kind != DnsAnswer::Kind::kFailed ? End::kGone
+    lookup.end = worse.kind != DnsAnswer::Kind::kFailed ? End::kNoSuchName
                  : worse.was_refused                    ? End::kRefused
-                                                        : End::kSilent;
+                                                        : End::kTimedOut;
     lookup.why = entry.failure;
-    if (stale_is_fit(entry))
+    if (has_usable_addresses(entry))
       lookup.out_of_date_ms = std::max<std::int64_t>(lookup.now_ms - entry.good_until_ms, 0);
   }
   options_.on_lookup(lookup);
@@ -311,7 +314,7 @@ Failure DnsResolver::failure_of(const Entry& entry) {
 
 // Those who are told may do anything, even destroy the resolver: nothing of it is touched from the first call
 // on.
-void DnsResolver::tell(Entry& entry, const Result<Addresses>& result) {
+void DnsResolver::notify_waiters(Entry& entry, const Result<Addresses>& result) {
   const std::vector<std::shared_ptr<Waiter>> waiters = std::exchange(entry.waiters, {});
   const Result<Addresses> answer = result;
   for (const auto& waiter : waiters) {

@@ -9,6 +9,6 @@ namespace meridian {
 
 // From when and until when the revocation list that ends first is valid, among the newest ones of each issuer
 // in a PEM file. Returns nullopt if the file has no list with an end.
-std::optional<Validity> first_list_to_end(const std::string& file);
+std::optional<ValidityPeriod> earliest_expiring_crl(const std::string& file);
 
 }  // namespace meridian

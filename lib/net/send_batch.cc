@@ -8,7 +8,7 @@
 namespace meridian {
 namespace {
 
-constexpr unsigned kMostSendsAtOnce = 256;
+constexpr unsigned kMaxSendsAtOnce = 256;
 
 IoResult result_of(long sent) {
   if (sent >= 0) return {IoResult::Kind::kOk, static_cast<std::size_t>(sent), 0};
@@ -18,7 +18,7 @@ IoResult result_of(long sent) {
 }
 
 IoResult send_alone(int socket, const BatchedSend::Message& message) {
-  IoRing::Pieces pieces;
+  IoRing::VectoredMessage pieces;
   pieces.set(message.first, message.second);
   const ssize_t sent = ::sendmsg(socket, &pieces.header, MSG_NOSIGNAL | MSG_DONTWAIT);
   return result_of(sent < 0 ? -errno : sent);
@@ -35,77 +35,77 @@ BatchedSend::BatchedSend(EventLoop& loop, const Stream& stream, Owner& owner) : 
 void BatchedSend::schedule() {
   if (scheduled()) return;
   result_ = {IoResult::Kind::kWouldBlock, 0, 0};
-  enter_before(batch_->waiting_);
+  insert_before(batch_->waiting_);
 }
 
-IoResult BatchedSend::withdraw() {
-  leave();
+IoResult BatchedSend::cancel() {
+  unlink();
   return std::exchange(result_, {IoResult::Kind::kWouldBlock, 0, 0});
 }
 
 SendBatch::SendBatch() = default;
 SendBatch::~SendBatch() = default;
 
-void SendBatch::run() {
+void SendBatch::flush() {
   if (empty()) return;
-  SoonLink sends;
-  sends.enter_before(waiting_);
-  waiting_.leave();
+  DeferredCallLink sends;
+  sends.insert_before(waiting_);
+  waiting_.unlink();
   if (const bool is_one = sends.next == sends.prev; is_one || !open_ring()) {
-    for (SoonLink* at = sends.next; at != &sends; at = at->next) {
+    for (DeferredCallLink* at = sends.next; at != &sends; at = at->next) {
       auto& send = static_cast<BatchedSend&>(*at);
-      send.result_ = send_alone(send.socket_, send.owner_.to_send());
+      send.result_ = send_alone(send.socket_, send.owner_.pending_message());
     }
   } else {
-    send_together(sends);
+    send_via_io_uring(sends);
   }
   // An owner may withdraw the sends of others, or destroy them: they leave the ring.
   while (sends.next != &sends) {
     auto& send = static_cast<BatchedSend&>(*sends.next);
-    const IoResult result = send.withdraw();
+    const IoResult result = send.cancel();
     send.owner_.on_sent(result);
   }
 }
 
 // Opened by the thread that uses it, when there is a use for it.
 bool SendBatch::open_ring() {
-  if (ring_ || is_refused_) return !is_refused_;
-  Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMostSendsAtOnce);
-  is_refused_ = !ring;
+  if (ring_ || ring_unavailable_) return !ring_unavailable_;
+  Result<std::unique_ptr<IoRing>> ring = IoRing::create(IoRing::kNoFile, kMaxSendsAtOnce);
+  ring_unavailable_ = !ring;
   if (ring) {
     ring_ = *std::move(ring);
-    pieces_.resize(kMostSendsAtOnce);
+    pieces_.resize(kMaxSendsAtOnce);
   }
-  return !is_refused_;
+  return !ring_unavailable_;
 }
 
-void SendBatch::send_together(SoonLink& sends) {
-  SoonLink* at = sends.next;
+void SendBatch::send_via_io_uring(DeferredCallLink& sends) {
+  DeferredCallLink* at = sends.next;
   while (at != &sends) {
-    asked_.clear();
-    for (; at != &sends && asked_.size() < kMostSendsAtOnce; at = at->next) {
+    submitted_.clear();
+    for (; at != &sends && submitted_.size() < kMaxSendsAtOnce; at = at->next) {
       auto& send = static_cast<BatchedSend&>(*at);
-      const BatchedSend::Message message = send.owner_.to_send();
+      const BatchedSend::Message message = send.owner_.pending_message();
       if (message.second.empty()) {
-        ring_->send(send.socket_, message.first, asked_.size());
+        ring_->send(send.socket_, message.first, submitted_.size());
       } else {
-        IoRing::Pieces& pieces = pieces_[asked_.size()];
+        IoRing::VectoredMessage& pieces = pieces_[submitted_.size()];
         pieces.set(message.first, message.second);
-        ring_->send(send.socket_, pieces, asked_.size());
+        ring_->send(send.socket_, pieces, submitted_.size());
       }
-      asked_.push_back(&send);
+      submitted_.push_back(&send);
     }
     ring_->submit();
-    std::size_t open = asked_.size();
+    std::size_t open = submitted_.size();
     // What the kernel has not accepted stays unsent, and is tried again when its owner sees that.
-    while (ring_->take_back()) --open;
-    IoRing::Answer answer;
+    while (ring_->pop_unsubmitted()) --open;
+    IoRing::Completion answer;
     while (open > 0) {
-      if (!ring_->take(&answer)) {
+      if (!ring_->pop_completion(&answer)) {
         ring_->submit(1);
         continue;
       }
-      asked_[answer.tag]->result_ = result_of(answer.result);
+      submitted_[answer.tag]->result_ = result_of(answer.result);
       --open;
     }
   }

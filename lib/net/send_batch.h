@@ -14,7 +14,7 @@ class SendBatch;
 
 // The data that one connection sends at the end of the loop's turn, together with all others. For messages of
 // up to some 64 KiB: larger ones are better written at once. On its loop's thread.
-class BatchedSend : private SoonLink {
+class BatchedSend : private DeferredCallLink {
  public:
   // Two pieces that follow each other, as a head and its body. The second may be empty.
   struct Message {
@@ -24,7 +24,7 @@ class BatchedSend : private SoonLink {
   class Owner {
    public:
     // The message, asked for when it is sent. The bytes must stay in place until on_sent().
-    virtual Message to_send() = 0;
+    virtual Message pending_message() = 0;
     // `result` is what Stream::write() would have returned. May destroy the owner.
     virtual void on_sent(const IoResult& result) = 0;
 
@@ -33,16 +33,16 @@ class BatchedSend : private SoonLink {
   };
 
   BatchedSend(EventLoop& loop, const Stream& stream, Owner& owner);
-  ~BatchedSend() { leave(); }
+  ~BatchedSend() { unlink(); }
   BatchedSend(const BatchedSend&) = delete;
   BatchedSend& operator=(const BatchedSend&) = delete;
 
   // False if the loop has no batch, or if the stream is not plain TCP. Write to the stream then.
-  bool possible() const { return batch_ != nullptr; }
+  bool can_batch() const { return batch_ != nullptr; }
   void schedule();
   bool scheduled() const { return next != this; }
   // Cancels the send, and returns the result so far: kWouldBlock if nothing was sent.
-  IoResult withdraw();
+  IoResult cancel();
 
  private:
   friend class SendBatch;
@@ -62,18 +62,18 @@ class SendBatch {
   SendBatch& operator=(const SendBatch&) = delete;
 
   bool empty() const { return waiting_.next == &waiting_; }
-  void run();
+  void flush();
 
  private:
   friend class BatchedSend;
   bool open_ring();
-  void send_together(SoonLink& sends);
+  void send_via_io_uring(DeferredCallLink& sends);
 
-  SoonLink waiting_;                    // the end of the ring of what is scheduled
-  std::vector<BatchedSend*> asked_;     // of io_uring, by the tag
-  std::vector<IoRing::Pieces> pieces_;  // of their messages, likewise
+  DeferredCallLink waiting_;                     // the end of the ring of what is scheduled
+  std::vector<BatchedSend*> submitted_;          // of io_uring, by the tag
+  std::vector<IoRing::VectoredMessage> pieces_;  // of their messages, likewise
   std::unique_ptr<IoRing> ring_;
-  bool is_refused_ = false;
+  bool ring_unavailable_ = false;
 };
 
 }  // namespace meridian

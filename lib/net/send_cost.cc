@@ -26,7 +26,7 @@ constexpr std::size_t kAlwaysByFile = 512 * 1024;
 constexpr std::size_t kBodiesBytes =
     2 * 1024 * 1024;  // more than the nearest caches hold, as real bodies are
 constexpr int kMeasurements = 11;
-constexpr timeval kPatience = {0, 200'000};  // where a firewall drops what goes over loopback
+constexpr timeval kSocketTimeout = {0, 200'000};  // where a firewall drops what goes over loopback
 
 std::int64_t cpu_ns() {
   timespec now{};
@@ -35,9 +35,9 @@ std::int64_t cpu_ns() {
 }
 
 // Two ends of a TCP connection over loopback.
-class Pair {
+class LoopbackPair {
  public:
-  Pair() {
+  LoopbackPair() {
     const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -47,26 +47,27 @@ class Pair {
     if (::bind(listener, raw, size) == 0 && ::listen(listener, 1) == 0 &&
         ::getsockname(listener, raw, &size) == 0) {
       reader_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-      ::setsockopt(reader_, SOL_SOCKET, SO_SNDTIMEO, &kPatience, sizeof kPatience);  // for connect(), too
-      ::setsockopt(reader_, SOL_SOCKET, SO_RCVTIMEO, &kPatience, sizeof kPatience);
+      ::setsockopt(reader_, SOL_SOCKET, SO_SNDTIMEO, &kSocketTimeout,
+                   sizeof kSocketTimeout);  // for connect(), too
+      ::setsockopt(reader_, SOL_SOCKET, SO_RCVTIMEO, &kSocketTimeout, sizeof kSocketTimeout);
       if (::connect(reader_, raw, size) == 0)
         writer_ = ::accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     }
     if (listener >= 0) ::close(listener);
   }
-  ~Pair() {
+  ~LoopbackPair() {
     for (const int end : {reader_, writer_}) {
       if (end >= 0) ::close(end);
     }
   }
-  Pair(const Pair&) = delete;
-  Pair& operator=(const Pair&) = delete;
+  LoopbackPair(const LoopbackPair&) = delete;
+  LoopbackPair& operator=(const LoopbackPair&) = delete;
 
   bool is_open() const { return writer_ >= 0; }
   // What it costs to send a response with this body, without the cost of receiving it. A file takes a system
   // call of its own behind the head. Negative: that failed.
-  std::int64_t send_ns(const Slice& body, bool by_file) {
-    const FilePlace place = body.owner->file_place(body.data);
+  std::int64_t send_ns(const SharedBytes& body, bool by_file) {
+    const FileLocation place = body.owner->file_location(body.data);
     std::array<iovec, 2> parts = {iovec{head_.data(), head_.size()},
                                   iovec{const_cast<char*>(body.data), by_file ? 0 : body.size}};
     msghdr message{};
@@ -110,13 +111,13 @@ std::int64_t median(std::vector<std::int64_t>& of) {
 
 }  // namespace
 
-std::size_t measure_least_file_bytes() {
+std::size_t measure_sendfile_threshold() {
   const std::shared_ptr<PageFile> pages = PageFile::create();
-  Pair pair;
-  if (!pages || !pair.is_open()) return EventLoop::kLeastFileBytes;
-  const Ref<PageRun> run = pages->reserve(kBodiesBytes);
-  const Slice bodies = run ? run->append(std::string(kBodiesBytes, 'b')) : Slice();
-  if (bodies.size < kBodiesBytes) return EventLoop::kLeastFileBytes;
+  LoopbackPair pair;
+  if (!pages || !pair.is_open()) return EventLoop::kMinFileBytes;
+  const Ref<PageExtent> run = pages->reserve(kBodiesBytes);
+  const SharedBytes bodies = run ? run->append(std::string(kBodiesBytes, 'b')) : SharedBytes();
+  if (bodies.size < kBodiesBytes) return EventLoop::kMinFileBytes;
   // A page that is read for the first time costs a fault, which a body that is served again and again does
   // not pay.
   unsigned pages_read = 0;
@@ -128,9 +129,9 @@ std::size_t measure_least_file_bytes() {
     std::vector<std::int64_t> by_file;
     for (int round = -2; round < kMeasurements; ++round) {  // the first two warm the connection up
       const std::size_t at = static_cast<std::size_t>(round + 2) * kSizes.back() * 2 % kBodiesBytes;
-      const std::int64_t copy_ns = pair.send_ns(bodies.sub(at, size), false);
-      const std::int64_t file_ns = pair.send_ns(bodies.sub(at + kSizes.back(), size), true);
-      if (copy_ns < 0 || file_ns < 0) return EventLoop::kLeastFileBytes;
+      const std::int64_t copy_ns = pair.send_ns(bodies.subrange(at, size), false);
+      const std::int64_t file_ns = pair.send_ns(bodies.subrange(at + kSizes.back(), size), true);
+      if (copy_ns < 0 || file_ns < 0) return EventLoop::kMinFileBytes;
       if (round < 0) continue;
       copied.push_back(copy_ns);
       by_file.push_back(file_ns);

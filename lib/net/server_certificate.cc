@@ -31,16 +31,16 @@ ServerCertificate::ServerCertificate(std::string source, std::string chain_pem, 
 }
 
 ServerCertificate::ServerCertificate(std::string source, std::string trouble)
-    : source_(std::move(source)), trouble_(std::move(trouble)), state_(State::kBroken) {}
+    : source_(std::move(source)), error_message_(std::move(trouble)), state_(State::kBroken) {}
 
 ServerCertificate::~ServerCertificate() = default;
 
-bool ServerCertificate::has_texts(std::string_view chain_pem, std::string_view key_pem) const {
+bool ServerCertificate::matches_pem(std::string_view chain_pem, std::string_view key_pem) const {
   return texts_hash_ == hash_bytes(chain_pem, hash_bytes(key_pem));
 }
 
 void ServerCertificate::set_broken(const std::string& why) {
-  trouble_ = "cannot use the certificate in " + source_ + ": " + why;
+  error_message_ = "cannot use the certificate in " + source_ + ": " + why;
   state_.store(State::kBroken, std::memory_order_release);
 }
 
@@ -65,24 +65,24 @@ Result<void> ServerCertificate::decode() {
   if (!chain) return Failure(chain.error());
   decoded->chain = *std::move(chain);
   decoded->key = read_key_pem(key_pem_);
-  if (decoded->key == nullptr) return bad_certificate("its key is missing, broken or needs a passphrase");
+  if (decoded->key == nullptr) return certificate_failure("its key is missing, broken or needs a passphrase");
   if (X509_check_private_key(decoded->chain.front().get(), decoded->key.get()) != 1)
-    return bad_certificate("the key does not belong to the certificate");
+    return certificate_failure("the key does not belong to the certificate");
   for (std::size_t i = 1; i < decoded->chain.size(); ++i) {
     if (sk_X509_push(decoded->issuers.get(), decoded->chain[i].get()) <= 0)
-      return bad_certificate("out of memory");
+      return certificate_failure("out of memory");
   }
   decoded_ = std::move(decoded);
   // OpenSSL has its own demands, such as the least size of a key.
   static SSL_CTX* const kTrials = SSL_CTX_new(TLS_server_method());
   const SslPtr trial(SSL_new(kTrials));
-  if (trial == nullptr || !offer(trial.get())) return bad_certificate(take_openssl_words());
+  if (trial == nullptr || !install_on(trial.get())) return certificate_failure(pop_openssl_error());
   return {};
 }
 
 int ServerCertificate::key_type() const { return EVP_PKEY_get_base_id(decoded_->key.get()); }
 
-bool ServerCertificate::offer(ssl_st* connection) const {
+bool ServerCertificate::install_on(ssl_st* connection) const {
   return SSL_use_cert_and_key(connection, decoded_->chain.front().get(), decoded_->key.get(),
                               decoded_->issuers.get(), 1) == 1;
 }

@@ -31,16 +31,16 @@ class ServerCertificate {
 
   const std::string& source() const { return source_; }
   const CertificateSummary& summary() const { return summary_; }
-  bool has_texts(std::string_view chain_pem, std::string_view key_pem) const;
+  bool matches_pem(std::string_view chain_pem, std::string_view key_pem) const;
   State state() const { return state_.load(std::memory_order_acquire); }
   // Decodes the texts, unless that has happened. True: this call has found them broken.
   bool load();
   // For a broken certificate: a sentence for operators.
-  const std::string& trouble() const { return trouble_; }
+  const std::string& error_message() const { return error_message_; }
 
   // The key type of a loaded certificate. A connection can offer one certificate for each type of key.
   int key_type() const;
-  bool offer(ssl_st* connection) const;
+  bool install_on(ssl_st* connection) const;
 
  private:
   struct Decoded;
@@ -56,7 +56,7 @@ class ServerCertificate {
   std::string key_pem_ GUARDED_BY(mutex_);
   // Both are written before state_ leaves kUnused, and never again.
   std::unique_ptr<Decoded> decoded_;
-  std::string trouble_;
+  std::string error_message_;
   std::atomic<State> state_{State::kUnused};
 };
 

@@ -52,7 +52,7 @@ bool is_service_name(std::string_view name) {
          name.find('.', dot + 1) != std::string_view::npos;
 }
 
-void order_for_client(std::vector<ServiceRecord>& records, Random& random) {
+void order_srv_records(std::vector<ServiceRecord>& records, Random& random) {
   std::stable_sort(records.begin(), records.end(), [](const ServiceRecord& a, const ServiceRecord& b) {
     return a.priority != b.priority ? a.priority < b.priority : a.weight < b.weight;
   });
@@ -73,7 +73,7 @@ void order_for_client(std::vector<ServiceRecord>& records, Random& random) {
   }
 }
 
-std::uint32_t least_ttl_s(const unsigned char* packet, std::size_t size) {
+std::uint32_t min_answer_ttl_s(const unsigned char* packet, std::size_t size) {
   constexpr std::size_t kTypeAndClass = 4;
   MessageReader reader(packet, size);
   reader.skip(4);

@@ -24,9 +24,9 @@ bool is_service_name(std::string_view name);
 
 // Puts the records into the order in which a client tries them: by priority, and by chance and weight among
 // equals (RFC 2782, "Usage rules").
-void order_for_client(std::vector<ServiceRecord>& records, Random& random);
+void order_srv_records(std::vector<ServiceRecord>& records, Random& random);
 
 // The least TTL of the answers in a DNS message, in seconds; 0 if the message is malformed.
-std::uint32_t least_ttl_s(const unsigned char* packet, std::size_t size);
+std::uint32_t min_answer_ttl_s(const unsigned char* packet, std::size_t size);
 
 }  // namespace meridian

@@ -31,15 +31,15 @@ void SignalWatch::block(std::initializer_list<int> signals) {
 SignalWatch::SignalWatch(EventLoop& loop, std::initializer_list<int> signals,
                          std::function<void(int)> on_signal)
     : on_signal_(std::move(on_signal)), fd_(open_for(signals)), watch_(loop, fd_, *this) {
-  watch_.want(true, false);
+  watch_.set_interest(true, false);
 }
 
 SignalWatch::~SignalWatch() {
-  watch_.want(false, false);
+  watch_.set_interest(false, false);
   ::close(fd_);
 }
 
-void SignalWatch::on_fd(bool, bool) {
+void SignalWatch::on_fd_ready(bool, bool) {
   signalfd_siginfo info{};
   while (::read(fd_, &info, sizeof info) == static_cast<ssize_t>(sizeof info))
     on_signal_(static_cast<int>(info.ssi_signo));

@@ -21,7 +21,7 @@ class SignalWatch final : FdHandler {
   SignalWatch& operator=(const SignalWatch&) = delete;
 
  private:
-  void on_fd(bool readable, bool writable) override;
+  void on_fd_ready(bool readable, bool writable) override;
 
   const std::function<void(int)> on_signal_;
   const int fd_;

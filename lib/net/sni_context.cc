@@ -22,7 +22,7 @@ SniContext::~SniContext() { SSL_CTX_free(context_); }
 Result<std::shared_ptr<SniContext>> SniContext::create(const Options& options,
                                                        std::shared_ptr<CertificateStore> store, Say say) {
   std::shared_ptr<SniContext> made(new SniContext(options, std::move(store), std::move(say)));
-  Result<std::vector<unsigned char>> alpn = alpn_wire_form(options.alpn);
+  Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
   if (!alpn) return Failure(std::move(alpn.error()));
   made->alpn_ = *std::move(alpn);
   SSL_CTX* const context = made->context_ = SSL_CTX_new(TLS_server_method());
@@ -32,25 +32,25 @@ Result<std::shared_ptr<SniContext>> SniContext::create(const Options& options,
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 1);
   SSL_CTX_set_tlsext_servername_callback(context, accept_server_name);
-  SSL_CTX_set_cert_verify_callback(context, verify_site_client, nullptr);
-  SSL_CTX_set_session_ticket_cb(context, nullptr, judge_site_session, nullptr);
-  SniHandshake::install(context);
+  SSL_CTX_set_cert_verify_callback(context, client_verify_callback, nullptr);
+  SSL_CTX_set_session_ticket_cb(context, nullptr, check_session_resumption, nullptr);
+  SniHandshake::install_callbacks(context);
   made->store_->ticket_keys().install(context);
   return made;
 }
 
-void SniContext::use(std::shared_ptr<const SniOffer> offer) {
+void SniContext::set_settings(std::shared_ptr<const SniSettings> offer) {
   const MutexLock lock(mutex_);
-  offer_.swap(offer);
+  settings_.swap(offer);
 }
 
-std::shared_ptr<const SniOffer> SniContext::offer() const {
+std::shared_ptr<const SniSettings> SniContext::current_settings() const {
   const MutexLock lock(mutex_);
-  return offer_;
+  return settings_;
 }
 
 std::unique_ptr<Stream> SniContext::accept(EventLoop& loop, int fd, const SocketAddress& peer,
-                                           RefusalWatcher& watcher) {
+                                           RejectionListener& watcher) {
   SslPtr ssl(SSL_new(context_));
   if (ssl == nullptr) {
     ERR_clear_error();
@@ -59,8 +59,8 @@ std::unique_ptr<Stream> SniContext::accept(EventLoop& loop, int fd, const Socket
   }
   SSL_set_accept_state(ssl.get());
   auto stream = std::make_unique<TlsStream>(loop, fd, peer, std::move(ssl), shared_from_this());
-  stream->count_into(handshakes_);
-  stream->follow(std::make_unique<SniHandshake>(loop, *this, stream->peer(), watcher));
+  stream->set_handshake_counters(handshakes_);
+  stream->set_sni_handshake(std::make_unique<SniHandshake>(loop, *this, stream->peer(), watcher));
   return stream;
 }
 

@@ -21,11 +21,10 @@ struct ssl_ctx_st;
 namespace meridian {
 
 // The TLS settings that a listener offers under one configuration. Immutable.
-struct SniOffer {
+struct SniSettings {
   // The handshake settings of a host's site.
   struct Host {
-    std::shared_ptr<const ClientAuthority>
-        client_authority;  // nullptr: clients are not asked for certificates
+    std::shared_ptr<const ClientCaStore> client_authority;  // nullptr: clients are not asked for certificates
   };
   // `host`: in lower case; "" for a client that names none. Returns nullopt if no site has the host. Any
   // thread.
@@ -60,13 +59,14 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
 
   const Options& options() const { return options_; }
   // For the handshakes that begin from now on.
-  void use(std::shared_ptr<const SniOffer> offer);
-  std::shared_ptr<const SniOffer> offer() const;
-  const TlsServerContext::Handshakes& handshakes() const { return handshakes_; }
+  void set_settings(std::shared_ptr<const SniSettings> offer);
+  std::shared_ptr<const SniSettings> current_settings() const;
+  const TlsServerContext::HandshakeCounters& handshake_counters() const { return handshakes_; }
 
   // The server's end of a connection that has just been accepted. Nullptr, with the descriptor closed,
   // without memory. `watcher` outlives the stream.
-  std::unique_ptr<Stream> accept(EventLoop& loop, int fd, const SocketAddress& peer, RefusalWatcher& watcher);
+  std::unique_ptr<Stream> accept(EventLoop& loop, int fd, const SocketAddress& peer,
+                                 RejectionListener& watcher);
 
  private:
   friend class SniHandshake;
@@ -77,10 +77,10 @@ class SniContext : public std::enable_shared_from_this<SniContext> {
   const Say say_;
   std::vector<unsigned char> alpn_;
   ssl_ctx_st* context_ = nullptr;
-  TlsServerContext::Handshakes handshakes_;
+  TlsServerContext::HandshakeCounters handshakes_;
   // Guards the offer in force. Held while a pointer is copied.
   mutable Mutex mutex_;
-  std::shared_ptr<const SniOffer> offer_ GUARDED_BY(mutex_);
+  std::shared_ptr<const SniSettings> settings_ GUARDED_BY(mutex_);
 };
 
 }  // namespace meridian

@@ -29,7 +29,7 @@ std::string named_host(SSL* ssl) {
   std::string_view name = hello_extension(ssl, TLSEXT_TYPE_server_name);
   name.remove_prefix(std::min(kHeadBytes, name.size()));
   if (name.ends_with('.')) name.remove_suffix(1);
-  return SocketAddress::from_ip(name, 0) ? std::string() : in_lower_case(name);
+  return SocketAddress::from_ip(name, 0) ? std::string() : to_ascii_lower(name);
 }
 
 bool is_dns_name(std::string_view host) {
@@ -48,31 +48,32 @@ bool asks_for_challenge(SSL* ssl) {
 
 }  // namespace
 
-struct SniHandshake::Waiting {
-  Waiting(EventLoop& loop, std::string its_host, std::function<void()> on_timeout)
+struct SniHandshake::CertificateWait {
+  CertificateWait(EventLoop& loop, std::string its_host, std::function<void()> on_timeout)
       : host(std::move(its_host)), timer(loop, std::move(on_timeout)) {}
   const std::string host;
-  CertificateStore::Waiter waiter;
+  CertificateStore::WaitingHandshake waiter;
   Timer timer;
 };
 
 SniHandshake::SniHandshake(EventLoop& loop, SniContext& context, const SocketAddress& peer,
-                           RefusalWatcher& watcher)
+                           RejectionListener& watcher)
     : loop_(loop), context_(context), peer_(peer), watcher_(watcher) {}
 
-SniHandshake::~SniHandshake() { end_wait(); }
+SniHandshake::~SniHandshake() { end_certificate_wait(); }
 
-SniHandshake& SniHandshake::of(SSL* ssl) { return *static_cast<SniHandshake*>(SSL_get_app_data(ssl)); }
+SniHandshake& SniHandshake::from_ssl(SSL* ssl) { return *static_cast<SniHandshake*>(SSL_get_app_data(ssl)); }
 
-void SniHandshake::install(SSL_CTX* context) {
+void SniHandshake::install_callbacks(SSL_CTX* context) {
   SSL_CTX_set_client_hello_cb(
-      context, [](SSL* ssl, int* alert, void*) { return of(ssl).on_hello(*alert); }, nullptr);
+      context, [](SSL* ssl, int* alert, void*) { return from_ssl(ssl).on_client_hello(*alert); }, nullptr);
   // Not called for a session that is resumed.
   SSL_CTX_set_cert_cb(
       context,
       [](SSL* ssl, void*) {
-        const CertificateIndex::Certificates& chosen = of(ssl).chosen_;
-        return std::all_of(chosen.begin(), chosen.end(), [&](const auto& each) { return each->offer(ssl); })
+        const CertificateIndex::Certificates& chosen = from_ssl(ssl).chosen_;
+        return std::all_of(chosen.begin(), chosen.end(),
+                           [&](const auto& each) { return each->install_on(ssl); })
                    ? 1
                    : 0;
       },
@@ -81,8 +82,8 @@ void SniHandshake::install(SSL_CTX* context) {
       context,
       [](SSL* ssl, const unsigned char** chosen, unsigned char* size, const unsigned char* offered,
          unsigned int offered_size, void*) {
-        if (!of(ssl).is_challenge_)
-          return choose_alpn(ssl, chosen, size, offered, offered_size, &of(ssl).context_.alpn_);
+        if (!from_ssl(ssl).is_acme_challenge_)
+          return choose_alpn(ssl, chosen, size, offered, offered_size, &from_ssl(ssl).context_.alpn_);
         *chosen = reinterpret_cast<const unsigned char*>(kChallengeProtocol.data() + 1);
         *size = static_cast<unsigned char>(kChallengeProtocol.size() - 1);
         return SSL_TLSEXT_ERR_OK;
@@ -92,53 +93,57 @@ void SniHandshake::install(SSL_CTX* context) {
 
 void SniHandshake::attach(SSL* ssl, std::function<void()> go_on) {
   ssl_ = ssl;
-  go_on_ = std::move(go_on);
+  resume_ = std::move(go_on);
   SSL_set_app_data(ssl, this);
 }
 
-int SniHandshake::on_hello(int& alert) {
+int SniHandshake::on_client_hello(int& alert) {
   // The client says hello again, with another key share.
   if (!chosen_.empty()) return SSL_CLIENT_HELLO_SUCCESS;
-  const std::shared_ptr<const SniOffer> offer = context_.offer();
+  const std::shared_ptr<const SniSettings> offer = context_.current_settings();
   std::string host = named_host(ssl_);
   if (asks_for_challenge(ssl_))
-    return take_challenge(host) ? SSL_CLIENT_HELLO_SUCCESS : refuse("tls-no-certificate", alert);
+    return accept_acme_challenge(host) ? SSL_CLIENT_HELLO_SUCCESS
+                                       : reject_handshake("tls-no-certificate", alert);
   const std::vector<std::string>& balancers = offer->balancer_names;
   if (std::find(balancers.begin(), balancers.end(), host) != balancers.end() && !offer->find_host(host))
     host.clear();
-  const std::optional<SniOffer::Host> site = is_dns_name(host) ? offer->find_host(host) : std::nullopt;
-  if (!site && !host.empty() && !offer->serves_any_name) return refuse("tls-unknown-name", alert);
-  if (site && !host.empty() && !choose_for(*offer, host) && !std::exchange(has_waited_, true)) {
-    const CertificateStore::Wait wait = begin_wait(host);
-    if (wait == CertificateStore::Wait::kBegun) return SSL_CLIENT_HELLO_RETRY;
-    if (wait == CertificateStore::Wait::kTooMany) return refuse("tls-too-many-waiting", alert);
+  const std::optional<SniSettings::Host> site = is_dns_name(host) ? offer->find_host(host) : std::nullopt;
+  if (!site && !host.empty() && !offer->serves_any_name) return reject_handshake("tls-unknown-name", alert);
+  if (site && !host.empty() && !select_host_certificates(*offer, host) && !std::exchange(has_waited_, true)) {
+    const CertificateStore::WaitResult wait = begin_certificate_wait(host);
+    if (wait == CertificateStore::WaitResult::kBegun) return SSL_CLIENT_HELLO_RETRY;
+    if (wait == CertificateStore::WaitResult::kTooMany)
+      return reject_handshake("tls-too-many-waiting", alert);
   }
-  if (chosen_.empty() && !choose_default(*offer, !host.empty())) return refuse("tls-no-certificate", alert);
+  if (chosen_.empty() && !select_default_certificate(*offer, !host.empty()))
+    return reject_handshake("tls-no-certificate", alert);
   if (site) client_authority_ = site->client_authority;
-  if (client_authority_ != nullptr && !client_authority_->ask(ssl_)) {
+  if (client_authority_ != nullptr && !client_authority_->request_client_certificate(ssl_)) {
     alert = SSL_AD_INTERNAL_ERROR;
     return SSL_CLIENT_HELLO_ERROR;
   }
-  bind_session(client_authority_ == nullptr ? std::string_view("open") : client_authority_->digest(), host);
+  set_session_context(client_authority_ == nullptr ? std::string_view("open") : client_authority_->digest(),
+                      host);
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
-bool SniHandshake::take_challenge(const std::string& host) {
-  is_challenge_ = choose_among({context_.store_->challenge(host)});
+bool SniHandshake::accept_acme_challenge(const std::string& host) {
+  is_acme_challenge_ = select_certificates({context_.store_->challenge_certificate(host)});
   SSL_set_num_tickets(ssl_, 0);
   SSL_set_options(ssl_, SSL_OP_NO_TICKET);
-  bind_session("challenge", host);
-  return is_challenge_;
+  set_session_context("challenge", host);
+  return is_acme_challenge_;
 }
 
 // A managed certificate stands behind the files, so that it serves only where these are broken or have
 // expired.
-bool SniHandshake::choose_for(const SniOffer& offer, const std::string& host) {
+bool SniHandshake::select_host_certificates(const SniSettings& offer, const std::string& host) {
   CertificateIndex::Certificates candidates = offer.files->find(host);
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
   const auto is_served_by = [&](const CertificateIndex::Certificates& some) {
-    if (!choose_among(some)) return false;
-    const Validity& validity = chosen_.front()->summary().validity;
+    if (!select_certificates(some)) return false;
+    const ValidityPeriod& validity = chosen_.front()->summary().validity;
     return validity.not_before_ms <= now_ms && now_ms < validity.not_after_ms;
   };
   // The host's own go before wildcards, whatever their types of key.
@@ -148,24 +153,25 @@ bool SniHandshake::choose_for(const SniOffer& offer, const std::string& host) {
     return std::find(names.begin(), names.end(), host) == names.end();
   });
   if (is_served_by(own) || is_served_by(candidates)) return true;
-  candidates.push_back(context_.store_->managed(host));
-  return choose_among(std::move(candidates));
+  candidates.push_back(context_.store_->managed_certificate(host));
+  return select_certificates(std::move(candidates));
 }
 
-bool SniHandshake::choose_default(const SniOffer& offer, bool names_host) {
+bool SniHandshake::select_default_certificate(const SniSettings& offer, bool names_host) {
   const CertificateIndex::Certificates& files = offer.files->all();
-  if (names_host) return offer.has_default && choose_among({files.front()});
-  const auto is_taken = [this](const auto& each) { return choose_among({each}); };
+  if (names_host) return offer.has_default && select_certificates({files.front()});
+  const auto is_taken = [this](const auto& each) { return select_certificates({each}); };
   const auto is_valid_and_taken = [&, now_ms = context_.store_->clock().wall_ms()](const auto& each) {
     return now_ms < each->summary().validity.not_after_ms && is_taken(each);
   };
   return (!offer.has_default && std::any_of(files.begin(), files.end(), is_valid_and_taken)) ||
-         std::any_of(files.begin(), files.end(), is_taken) || choose_among({context_.store_->any_managed()});
+         std::any_of(files.begin(), files.end(), is_taken) ||
+         select_certificates({context_.store_->any_managed_certificate()});
 }
 
 // Takes the first usable candidate for each type of key. Those that are not valid now count only if no other
 // is usable. Candidates may be nullptr.
-bool SniHandshake::choose_among(CertificateIndex::Certificates candidates) {
+bool SniHandshake::select_certificates(CertificateIndex::Certificates candidates) {
   const std::int64_t now_ms = context_.store_->clock().wall_ms();
   const auto is_valid = [now_ms](const std::shared_ptr<ServerCertificate>& each) {
     return each->summary().validity.not_before_ms <= now_ms && now_ms < each->summary().validity.not_after_ms;
@@ -175,7 +181,7 @@ bool SniHandshake::choose_among(CertificateIndex::Certificates candidates) {
   chosen_.clear();
   for (std::shared_ptr<ServerCertificate>& each : candidates) {
     if (!chosen_.empty() && is_valid(chosen_.front()) && !is_valid(each)) break;
-    if (each->load()) context_.say_(each->trouble());
+    if (each->load()) context_.say_(each->error_message());
     if (each->state() != ServerCertificate::State::kLoaded) continue;
     const auto has_its_type = [&](const auto& other) { return other->key_type() == each->key_type(); };
     if (std::none_of(chosen_.begin(), chosen_.end(), has_its_type)) chosen_.push_back(std::move(each));
@@ -183,25 +189,25 @@ bool SniHandshake::choose_among(CertificateIndex::Certificates candidates) {
   return !chosen_.empty();
 }
 
-CertificateStore::Wait SniHandshake::begin_wait(const std::string& host) {
+CertificateStore::WaitResult SniHandshake::begin_certificate_wait(const std::string& host) {
   const auto go_on = [this] {
-    const std::function<void()> next = go_on_;
-    end_wait();
+    const std::function<void()> next = resume_;
+    end_certificate_wait();
     next();
   };
-  waiting_ = std::make_shared<Waiting>(loop_, host, go_on);
-  waiting_->waiter = {&loop_, [go_on, still = std::weak_ptr<Waiting>(waiting_)] {
+  waiting_ = std::make_shared<CertificateWait>(loop_, host, go_on);
+  waiting_->waiter = {&loop_, [go_on, still = std::weak_ptr<CertificateWait>(waiting_)] {
                         if (!still.expired()) go_on();
                       }};
-  const CertificateStore::Wait wait = context_.store_->begin_wait(host, waiting_->waiter);
-  if (wait == CertificateStore::Wait::kBegun)
-    waiting_->timer.arm(CertificateStore::kMostWaitMs);
+  const CertificateStore::WaitResult wait = context_.store_->begin_wait(host, waiting_->waiter);
+  if (wait == CertificateStore::WaitResult::kBegun)
+    waiting_->timer.arm(CertificateStore::kMaxWaitMs);
   else
     waiting_.reset();
   return wait;
 }
 
-void SniHandshake::end_wait() {
+void SniHandshake::end_certificate_wait() {
   if (waiting_ == nullptr) return;
   context_.store_->end_wait(waiting_->host, waiting_->waiter);
   waiting_.reset();
@@ -209,20 +215,21 @@ void SniHandshake::end_wait() {
 
 // OpenSSL resumes a session only in the context in which it began. A ticket carries the client's certificate
 // and the verdict on it, so the context has the host and the authorities.
-void SniHandshake::bind_session(std::string_view settings, const std::string& host) {
+void SniHandshake::set_session_context(std::string_view settings, const std::string& host) {
   const std::string context = sha256(std::to_string(host.size()) + " " + host + std::string(settings));
   SSL_set_session_id_context(ssl_, reinterpret_cast<const unsigned char*>(context.data()),
                              SSL_MAX_SID_CTX_LENGTH);
 }
 
-int SniHandshake::refuse(std::string_view reason, int& alert) {
-  watcher_.on_refused(reason, peer_);
+int SniHandshake::reject_handshake(std::string_view reason, int& alert) {
+  watcher_.on_rejected(reason, peer_);
   alert = SSL_AD_UNRECOGNIZED_NAME;
   return SSL_CLIENT_HELLO_ERROR;
 }
 
 void SniHandshake::finish() {
-  if (client_authority_ != nullptr) shown_ = std::make_unique<ShownCertificate>(ssl_, *client_authority_);
+  if (client_authority_ != nullptr)
+    client_certificate_ = std::make_unique<PresentedCertificate>(ssl_, *client_authority_);
   client_authority_.reset();
   chosen_ = CertificateIndex::Certificates();
 }

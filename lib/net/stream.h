@@ -30,16 +30,16 @@ class StreamHandler {
   ~StreamHandler() = default;
 };
 
-class ShownCertificate;
+class PresentedCertificate;
 
 // Is notified of connections that are closed before they can carry a request. Called on their loop.
-class RefusalWatcher {
+class RejectionListener {
  public:
   // `reason`: a stable token, such as "tls-unknown-name".
-  virtual void on_refused(std::string_view reason, const SocketAddress& peer) = 0;
+  virtual void on_rejected(std::string_view reason, const SocketAddress& peer) = 0;
 
  protected:
-  ~RefusalWatcher() = default;
+  ~RejectionListener() = default;
 };
 
 struct TlsInfo {
@@ -57,7 +57,7 @@ struct TlsInfo {
   std::int64_t client_until_ms = 0;  // expiry, since the Unix epoch
   // On a server of SniContext, in place of the fields above: the client's answer to the request for a
   // certificate. Null if the client was not asked.
-  const ShownCertificate* shown = nullptr;
+  const PresentedCertificate* client_certificate = nullptr;
 };
 
 // A non-blocking byte stream on one loop: TCP, TLS over TCP, or a pair in memory for tests. Readiness is
@@ -67,7 +67,7 @@ class Stream {
  public:
   virtual ~Stream() = default;
   virtual void set_handler(StreamHandler* handler) = 0;
-  virtual void want(bool readable, bool writable) = 0;
+  virtual void set_interest(bool readable, bool writable) = 0;
   // If this returns fewer bytes than requested, no more are available now, and another read only costs a
   // system call.
   virtual IoResult read(char* to, std::size_t size) = 0;
@@ -75,10 +75,10 @@ class Stream {
   // bytes that were not accepted, because TLS may have encrypted them already.
   virtual IoResult write(const iovec* parts, int count) = 0;
   // From this size on a part of a file is to be written by write_file(); SIZE_MAX: that does not work.
-  virtual std::size_t least_file_bytes() const { return SIZE_MAX; }
+  virtual std::size_t min_sendfile_bytes() const { return SIZE_MAX; }
   // Writes the parts, followed by `size` bytes of a file, which are not copied. The file's pages must never
   // be written again.
-  virtual IoResult write_file(const iovec* parts, int count, const FilePlace& place, std::size_t size);
+  virtual IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);
   // Sends FIN after everything that was written; with TLS, close_notify and FIN.
   virtual void shutdown_write() = 0;
   // Makes the destructor send RST instead of FIN, so that the peer cannot take the received data for
@@ -90,13 +90,13 @@ class Stream {
   virtual const SocketAddress& local() const = 0;
   // Bytes that were written and that the peer's system has not confirmed; 0 where that is not known. For
   // rare questions: it costs a system call.
-  virtual std::size_t unconfirmed_bytes() const { return 0; }
+  virtual std::size_t unacked_bytes() const { return 0; }
   // True when the peer of an idle connection has sent data or disconnected, so that the connection can no
   // longer be used.
   virtual bool stale() const = 0;
   virtual int fd() const = 0;  // -1 in memory
   // A description of the last kError if errno is not specific enough, as for a TLS failure. Otherwise empty.
-  virtual std::string_view failure() const { return {}; }
+  virtual std::string_view error_detail() const { return {}; }
 };
 
 }  // namespace meridian

@@ -14,7 +14,7 @@ std::uint64_t round_trip_us(int socket) {
 }
 
 // A kernel that refuses only queues more.
-void limit_unsent(int socket, std::size_t bytes) {
+void limit_unsent_bytes(int socket, std::size_t bytes) {
   const int value = static_cast<int>(bytes);
   ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &value, sizeof value);
 }

@@ -10,6 +10,6 @@ namespace meridian {
 std::uint64_t round_trip_us(int socket);
 
 // The socket takes no more while it holds `bytes` that it has not sent yet. Bytes on their way do not count.
-void limit_unsent(int socket, std::size_t bytes);
+void limit_unsent_bytes(int socket, std::size_t bytes);
 
 }  // namespace meridian

@@ -13,7 +13,7 @@
 
 namespace meridian {
 
-IoResult Stream::write_file(const iovec*, int, const FilePlace&, std::size_t) {
+IoResult Stream::write_file(const iovec*, int, const FileLocation&, std::size_t) {
   CHECK(false);  // least_file_bytes() said no
   return {};
 }
@@ -32,11 +32,11 @@ class TcpStream final : public Stream, private FdHandler {
       : loop_(loop), socket_(fd, peer), watch_(loop, fd, *this) {}
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
-  void want(bool readable, bool writable) override { watch_.want(readable, writable); }
+  void set_interest(bool readable, bool writable) override { watch_.set_interest(readable, writable); }
   IoResult read(char* to, std::size_t size) override { return socket_.read(to, size); }
   IoResult write(const iovec* parts, int count) override { return socket_.write(parts, count); }
-  std::size_t least_file_bytes() const override { return loop_.least_file_bytes(); }
-  IoResult write_file(const iovec* parts, int count, const FilePlace& place, std::size_t size) override {
+  std::size_t min_sendfile_bytes() const override { return loop_.min_sendfile_bytes(); }
+  IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size) override {
     return socket_.write_file(parts, count, place, size);
   }
   void shutdown_write() override { socket_.shutdown_write(); }
@@ -44,13 +44,13 @@ class TcpStream final : public Stream, private FdHandler {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return socket_.peer(); }
   const SocketAddress& local() const override { return socket_.local(); }
-  std::size_t unconfirmed_bytes() const override { return socket_.unconfirmed_bytes(); }
+  std::size_t unacked_bytes() const override { return socket_.unacked_bytes(); }
   bool stale() const override { return socket_.readable(); }
   int fd() const override { return socket_.fd(); }
 
  private:
   // A watch reports one direction at a time, so that nothing is touched after the handler has been called.
-  void on_fd(bool readable, bool) override {
+  void on_fd_ready(bool readable, bool) override {
     if (handler_ == nullptr) return;
     if (readable) {
       handler_->on_readable();
@@ -80,7 +80,7 @@ const SocketAddress& TcpSocket::local() const {
     sockaddr_storage storage{};
     socklen_t size = sizeof storage;
     auto* raw = reinterpret_cast<sockaddr*>(&storage);
-    if (::getsockname(fd_, raw, &size) == 0) local_ = SocketAddress::from(raw, size);
+    if (::getsockname(fd_, raw, &size) == 0) local_ = SocketAddress::from_sockaddr(raw, size);
   }
   return local_;
 }
@@ -110,7 +110,7 @@ IoResult TcpSocket::write(const iovec* parts, int count) {
   }
 }
 
-IoResult TcpSocket::write_file(const iovec* parts, int count, const FilePlace& place, std::size_t size) {
+IoResult TcpSocket::write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size) {
   std::size_t before = 0;
   if (count > 0) {
     std::size_t offered = 0;
@@ -140,7 +140,7 @@ IoResult TcpSocket::write_file(const iovec* parts, int count, const FilePlace& p
 
 void TcpSocket::shutdown_write() { ::shutdown(fd_, SHUT_WR); }
 
-std::size_t TcpSocket::unconfirmed_bytes() const {
+std::size_t TcpSocket::unacked_bytes() const {
   int bytes = 0;
   return ::ioctl(fd_, SIOCOUTQ, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
 }

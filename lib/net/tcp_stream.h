@@ -22,11 +22,11 @@ class TcpSocket {
   const SocketAddress& local() const;
   IoResult read(char* to, std::size_t size);
   IoResult write(const iovec* parts, int count);
-  IoResult write_file(const iovec* parts, int count, const FilePlace& place, std::size_t size);
+  IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size);
   void shutdown_write();
   void reset_on_close() { reset_on_close_ = true; }
   bool will_reset() const { return reset_on_close_; }
-  std::size_t unconfirmed_bytes() const;
+  std::size_t unacked_bytes() const;
   // Something can be read: bytes, the end, or an error.
   bool readable() const;
 

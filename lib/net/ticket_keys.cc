@@ -44,12 +44,12 @@ void derive(const std::string& secret, std::string_view purpose, std::int64_t pe
 
 }  // namespace
 
-TicketKeys::TicketKeys(const Clock& clock, std::int64_t life_ms)
+SessionTicketKeys::SessionTicketKeys(const Clock& clock, std::int64_t life_ms)
     : clock_(clock), life_ms_(life_ms), aes_(EVP_CIPHER_fetch(nullptr, "AES-256-CBC", nullptr)) {
   CHECK(aes_ != nullptr);
 }
 
-TicketKeys::~TicketKeys() {
+SessionTicketKeys::~SessionTicketKeys() {
   MutexLock lock(mutex_);
   if (current_) OPENSSL_cleanse(&*current_, sizeof(Key));
   if (previous_) OPENSSL_cleanse(&*previous_, sizeof(Key));
@@ -57,14 +57,14 @@ TicketKeys::~TicketKeys() {
   EVP_CIPHER_free(aes_);
 }
 
-void TicketKeys::use_secret(std::string secret) {
+void SessionTicketKeys::set_secret(std::string secret) {
   MutexLock lock(mutex_);
   if (secret == secret_) return;
   secret_ = std::move(secret);
   derived_.clear();
 }
 
-void TicketKeys::derive_keys() {
+void SessionTicketKeys::derive_keys() {
   const std::int64_t wall_ms = clock_.wall_ms();
   if (secret_.empty() || (!derived_.empty() && wall_ms / life_ms_ == period_)) return;
   period_ = wall_ms / life_ms_;
@@ -74,51 +74,51 @@ void TicketKeys::derive_keys() {
     derive(secret_, "name", period, key.name);
     derive(secret_, "cipher", period, key.cipher);
     derive(secret_, "mac", period, key.mac);
-    key.born_ms = clock_.mono_ms() - (wall_ms - period++ * life_ms_);
+    key.created_ms = clock_.mono_ms() - (wall_ms - period++ * life_ms_);
   }
 }
 
-void TicketKeys::install(SSL_CTX* context) {
+void SessionTicketKeys::install(SSL_CTX* context) {
   SSL_CTX_set_app_data(context, this);
   SSL_CTX_set_tlsext_ticket_key_evp_cb(context, on_ticket);
   SSL_CTX_set_timeout(context, static_cast<long>(life_ms_ / 1000));
 }
 
-int TicketKeys::on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
-                          EVP_MAC_CTX* mac, int sealing) {
-  auto* keys = static_cast<TicketKeys*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
-  if (sealing == 1) return keys->seal(name, iv, cipher, mac);
-  const int opened = keys->open(name, iv, cipher, mac);
+int SessionTicketKeys::on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
+                                 EVP_MAC_CTX* mac, int sealing) {
+  auto* keys = static_cast<SessionTicketKeys*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+  if (sealing == 1) return keys->init_encryption(name, iv, cipher, mac);
+  const int opened = keys->init_decryption(name, iv, cipher, mac);
   // Clients of TLS 1.3 use a ticket once (RFC 8446 appendix C.4): without a new one the next handshake would
   // be full.
   return opened == kGood && SSL_version(ssl) == TLS1_3_VERSION ? kGoodButOld : opened;
 }
 
-bool TicketKeys::fresh_key(Key& key, std::int64_t now_ms) {
-  key.born_ms = now_ms;
+bool SessionTicketKeys::generate_key(Key& key, std::int64_t now_ms) {
+  key.created_ms = now_ms;
   return RAND_bytes(key.name.data(), static_cast<int>(key.name.size())) == 1 &&
          RAND_priv_bytes(key.cipher.data(), static_cast<int>(key.cipher.size())) == 1 &&
          RAND_priv_bytes(key.mac.data(), static_cast<int>(key.mac.size())) == 1;
 }
 
-std::optional<TicketKeys::Key> TicketKeys::current() {
+std::optional<SessionTicketKeys::Key> SessionTicketKeys::current_key() {
   const std::int64_t now_ms = clock_.mono_ms();
   MutexLock lock(mutex_);
   derive_keys();
   if (!derived_.empty()) return derived_[1];
-  if (!current_ || now_ms - current_->born_ms >= life_ms_) {
+  if (!current_ || now_ms - current_->created_ms >= life_ms_) {
     Key key;
-    if (!fresh_key(key, now_ms)) return std::nullopt;
+    if (!generate_key(key, now_ms)) return std::nullopt;
     previous_ = current_;
     current_ = key;
   }
   return current_;
 }
 
-std::optional<TicketKeys::Key> TicketKeys::find(const unsigned char* name) {
+std::optional<SessionTicketKeys::Key> SessionTicketKeys::find(const unsigned char* name) {
   const std::int64_t now_ms = clock_.mono_ms();
   const auto fits = [&](const std::optional<Key>& key) {
-    return key && now_ms - key->born_ms < 2 * life_ms_ &&
+    return key && now_ms - key->created_ms < 2 * life_ms_ &&
            std::equal(key->name.begin(), key->name.end(), name);
   };
   MutexLock lock(mutex_);
@@ -131,8 +131,9 @@ std::optional<TicketKeys::Key> TicketKeys::find(const unsigned char* name) {
   return std::nullopt;
 }
 
-int TicketKeys::seal(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac) {
-  std::optional<Key> key = current();
+int SessionTicketKeys::init_encryption(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
+                                       EVP_MAC_CTX* mac) {
+  std::optional<Key> key = current_key();
   if (!key || RAND_bytes(iv, kIvBytes) != 1) return kFailed;
   std::copy(key->name.begin(), key->name.end(), name);
   const bool set = EVP_EncryptInit_ex(cipher, aes_, nullptr, key->cipher.data(), iv) == 1 &&
@@ -141,11 +142,11 @@ int TicketKeys::seal(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cip
   return set ? kGood : kFailed;
 }
 
-int TicketKeys::open(const unsigned char* name, const unsigned char* iv, EVP_CIPHER_CTX* cipher,
-                     EVP_MAC_CTX* mac) {
+int SessionTicketKeys::init_decryption(const unsigned char* name, const unsigned char* iv,
+                                       EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac) {
   std::optional<Key> key = find(name);
   if (!key) return kUnknownTicket;
-  const bool old = clock_.mono_ms() - key->born_ms >= life_ms_;
+  const bool old = clock_.mono_ms() - key->created_ms >= life_ms_;
   const bool set = EVP_DecryptInit_ex(cipher, aes_, nullptr, key->cipher.data(), iv) == 1 &&
                    set_mac_key(mac, key->mac.data(), key->mac.size());
   OPENSSL_cleanse(&*key, sizeof(Key));

@@ -16,31 +16,32 @@ namespace meridian {
 // The keys that encrypt session tickets (RFC 5077 section 4, which OpenSSL also uses for TLS 1.3). They are
 // random, or derived from a secret and the period of the wall clock, so that all holders of the secret change
 // keys at the same time without a message. From any thread: the lock is held while a key is copied.
-class TicketKeys {
+class SessionTicketKeys {
  public:
-  TicketKeys(const Clock& clock, std::int64_t life_ms);
-  ~TicketKeys();
-  TicketKeys(const TicketKeys&) = delete;
-  TicketKeys& operator=(const TicketKeys&) = delete;
+  SessionTicketKeys(const Clock& clock, std::int64_t life_ms);
+  ~SessionTicketKeys();
+  SessionTicketKeys(const SessionTicketKeys&) = delete;
+  SessionTicketKeys& operator=(const SessionTicketKeys&) = delete;
 
   // Makes `context` encrypt its tickets with these keys, which must outlive it and its connections.
   void install(SSL_CTX* context);
   // Tickets of the secret before are no longer opened. Empty: random keys.
-  void use_secret(std::string secret);
+  void set_secret(std::string secret);
 
  private:
   struct Key {
     std::array<unsigned char, 16> name;
     std::array<unsigned char, 32> cipher;
     std::array<unsigned char, 32> mac;
-    std::int64_t born_ms;  // on the monotonic clock
+    std::int64_t created_ms;  // on the monotonic clock
   };
   static int on_ticket(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
                        EVP_MAC_CTX* mac, int sealing);
-  static bool fresh_key(Key& key, std::int64_t now_ms);
-  int seal(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac);
-  int open(const unsigned char* name, const unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac);
-  std::optional<Key> current();
+  static bool generate_key(Key& key, std::int64_t now_ms);
+  int init_encryption(unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac);
+  int init_decryption(const unsigned char* name, const unsigned char* iv, EVP_CIPHER_CTX* cipher,
+                      EVP_MAC_CTX* mac);
+  std::optional<Key> current_key();
   std::optional<Key> find(const unsigned char* name);
   void derive_keys() REQUIRES(mutex_);
 

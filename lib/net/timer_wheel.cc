@@ -5,7 +5,7 @@
 
 namespace meridian {
 
-void TimerWheel::place(Timer& timer) {
+void TimerWheel::schedule(Timer& timer) {
   const std::int64_t last = position_ + static_cast<std::int64_t>(kSlots) - 1;
   const std::int64_t tick = std::clamp(tick_of(timer.deadline_ms_), position_ + 1, last);
   if (timer.slot_tick_ != 0) {
@@ -15,7 +15,7 @@ void TimerWheel::place(Timer& timer) {
   link(timer, tick);
 }
 
-void TimerWheel::forget(Timer& timer) {
+void TimerWheel::remove(Timer& timer) {
   if (timer.slot_tick_ != 0) unlink(timer);
   if (firing_ == &timer) firing_ = nullptr;
 }
@@ -81,7 +81,7 @@ void TimerWheel::run_slot() {
     if (tick_of(timer.deadline_ms_) <= position_) {
       fire(timer);
     } else {
-      place(timer);
+      schedule(timer);
     }
   }
 }
@@ -98,13 +98,13 @@ void TimerWheel::fire(Timer& timer) {
 
 Timer::Timer(EventLoop& loop, std::function<void()> on_fire) : loop_(loop), on_fire_(std::move(on_fire)) {}
 
-Timer::~Timer() { loop_.wheel().forget(*this); }
+Timer::~Timer() { loop_.wheel().remove(*this); }
 
 // At least a millisecond ahead: a timer that arms itself with no delay while it fires waits for the next
 // turn.
 void Timer::arm(std::int64_t delay_ms) {
   deadline_ms_ = loop_.deadline_base_ms() + std::max<std::int64_t>(delay_ms, 1);
-  loop_.wheel().place(*this);
+  loop_.wheel().schedule(*this);
 }
 
 }  // namespace meridian

@@ -22,8 +22,8 @@ class TimerWheel {
   TimerWheel& operator=(const TimerWheel&) = delete;
 
   // Puts a timer with a deadline into its slot: a new timer, or one whose slot would come too late.
-  void place(Timer& timer);
-  void forget(Timer& timer);
+  void schedule(Timer& timer);
+  void remove(Timer& timer);
   // Fires the timers that are due, ordered by deadline with the precision of a tick.
   void advance(std::int64_t now_ms);
   // The time of the next call to advance(), perhaps slightly before a timer is due. 0: no timer is armed.

@@ -31,7 +31,7 @@ struct TlsServerOptions {
   std::string client_ca_pem = {};
   // Also accepts clients without a certificate, or with one that is not trusted; TlsInfo then names no
   // client. So an edge whose certificate is no longer valid can still ask for a new one.
-  bool client_may_be_unknown = false;
+  bool allow_unverified_clients = false;
 };
 
 // Certificates and session tickets of one listener, shared by all workers. reload() swaps the certificate for
@@ -51,21 +51,21 @@ class TlsServerContext {
   [[nodiscard]] virtual Result<void> reload() = 0;
   // Uses other options for new connections, except `alpn`. On failure the old ones stay. When the client
   // authorities change, earlier sessions are not resumed.
-  [[nodiscard]] virtual Result<void> replace(const TlsServerOptions& options) = 0;
+  [[nodiscard]] virtual Result<void> replace_options(const TlsServerOptions& options) = 0;
   // The time in which every certificate of the chain is valid. Zeros: there is no certificate yet.
-  virtual Validity certificate_validity() = 0;
+  virtual ValidityPeriod certificate_validity() = 0;
   // For lib/net: a connection's state, to be freed by the caller. The context must outlive it. Returns
   // nullptr if memory is short, or there is no certificate yet.
   virtual ssl_st* new_connection() = 0;
 
   // Handshakes on all workers since the context was made.
-  struct Handshakes {
+  struct HandshakeCounters {
     std::atomic<std::uint64_t> full{0}, resumed{0}, failed{0};
   };
-  Handshakes& handshakes() { return handshakes_; }
+  HandshakeCounters& handshake_counters() { return handshakes_; }
 
  private:
-  Handshakes handshakes_;
+  HandshakeCounters handshakes_;
 };
 
 // The server's end of a connection that has just been accepted. Nullptr, with the descriptor closed, without
@@ -96,14 +96,14 @@ struct TlsClientOptions {
 class TlsClientContext {
  public:
   // Server names whose sessions are kept; the oldest goes first.
-  static constexpr std::size_t kSessions = 1024;
+  static constexpr std::size_t kMaxSessionNames = 1024;
 
   [[nodiscard]] static Result<std::shared_ptr<TlsClientContext>> create(const TlsClientOptions& options);
   virtual ~TlsClientContext() = default;
   // Uses other options for new connections, and drops all sessions. On failure the old ones stay.
-  [[nodiscard]] virtual Result<void> replace(const TlsClientOptions& options) = 0;
+  [[nodiscard]] virtual Result<void> replace_options(const TlsClientOptions& options) = 0;
   // The time in which every certificate of the chain that it shows is valid. Zeros: it shows none.
-  virtual Validity certificate_validity() = 0;
+  virtual ValidityPeriod certificate_validity() = 0;
   // For lib/net, as TlsServerContext's. `server_name`: a DNS name (sent as SNI, RFC 6066 section 3) or an IP
   // address; the certificate must be valid for it.
   virtual ssl_st* new_connection(const std::string& server_name) = 0;

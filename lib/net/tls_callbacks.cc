@@ -14,7 +14,7 @@ int choose_alpn(SSL*, const unsigned char** chosen, unsigned char* chosen_size, 
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-int verify_and_go_on(X509_STORE_CTX* context, void*) {
+int verify_optional_client_cert(X509_STORE_CTX* context, void*) {
   if (X509_verify_cert(context) == 1) return 1;
   auto* const ssl =
       static_cast<SSL*>(X509_STORE_CTX_get_ex_data(context, SSL_get_ex_data_X509_STORE_CTX_idx()));
@@ -23,8 +23,8 @@ int verify_and_go_on(X509_STORE_CTX* context, void*) {
   return 1;
 }
 
-SSL_TICKET_RETURN judge_again(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t,
-                              SSL_TICKET_STATUS status, void*) {
+SSL_TICKET_RETURN recheck_ticket_certificate(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t,
+                                             SSL_TICKET_STATUS status, void*) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   const X509* const client = SSL_SESSION_get0_peer(session);

@@ -15,12 +15,12 @@ int choose_alpn(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_si
 
 // A client with an untrusted certificate is accepted like one without a certificate: TlsInfo has the result.
 // Such a client gets no session ticket, because the result may change, for example when a clock is corrected.
-int verify_and_go_on(X509_STORE_CTX* context, void*);
+int verify_optional_client_cert(X509_STORE_CTX* context, void*);
 
 // The chain of a session was judged when the session began, and its client shows no certificate again. The
 // authorities are compared by the session's context, so only the time is left.
-SSL_TICKET_RETURN judge_again(SSL* ssl, SSL_SESSION* session, const unsigned char*, std::size_t,
-                              SSL_TICKET_STATUS status, void*);
+SSL_TICKET_RETURN recheck_ticket_certificate(SSL* ssl, SSL_SESSION* session, const unsigned char*,
+                                             std::size_t, SSL_TICKET_STATUS status, void*);
 
 // Accepts every name; saying so makes OpenSSL keep the name in the session.
 int accept_server_name(SSL* ssl, int*, void*);

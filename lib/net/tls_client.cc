@@ -30,9 +30,9 @@ int name_index() {
 constexpr std::size_t kSessionsOfName = 8;
 
 // The latest sessions of each server name; the name that came first goes when there are too many.
-class Sessions {
+class SessionCache {
  public:
-  explicit Sessions(std::size_t limit) : limit_(limit) {}
+  explicit SessionCache(std::size_t limit) : limit_(limit) {}
 
   void put(const std::string& name, SslSessionPtr session) {
     MutexLock lock(mutex_);
@@ -82,9 +82,9 @@ class Sessions {
 
 class ClientContext final : public TlsClientContext {
  public:
-  ClientContext() : sessions_(kSessions) {}
+  ClientContext() : sessions_(kMaxSessionNames) {}
 
-  Result<void> replace(const TlsClientOptions& options) override {
+  Result<void> replace_options(const TlsClientOptions& options) override {
     auto fresh = std::make_shared<Settings>();
     if (Result<void> set = fresh->set_up(options, *this); !set) return set;
     {
@@ -95,7 +95,7 @@ class ClientContext final : public TlsClientContext {
     return {};
   }
 
-  Validity certificate_validity() override { return current()->validity; }
+  ValidityPeriod certificate_validity() override { return current()->validity; }
 
   SSL* new_connection(const std::string& server_name) override {
     const std::shared_ptr<const Settings> settings = current();
@@ -111,7 +111,7 @@ class ClientContext final : public TlsClientContext {
   struct Settings {
     SslContextPtr context;
     bool verify = true;
-    Validity validity;
+    ValidityPeriod validity;
 
     Result<void> set_up(const TlsClientOptions& options, ClientContext& owner) {
       context.reset(SSL_CTX_new(TLS_client_method()));
@@ -120,8 +120,8 @@ class ClientContext final : public TlsClientContext {
       if (Result<void> set = set_common_options(context.get(), "1.2"); !set) return set;
       if (Result<void> set = set_trust(options); !set) return set;
       if (Result<void> set = set_certificate(options); !set) return set;
-      validity = validity_of(context.get());
-      const Result<std::vector<unsigned char>> alpn = alpn_wire_form(options.alpn);
+      validity = chain_validity(context.get());
+      const Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
       if (!alpn) return Failure(alpn.error());
       if (SSL_CTX_set_alpn_protos(context.get(), alpn->data(), static_cast<unsigned int>(alpn->size())) != 0)
         return tls_failure("cannot set the ALPN names", ErrorSource::kEdge);
@@ -139,7 +139,7 @@ class ClientContext final : public TlsClientContext {
    private:
     Result<void> set_certificate(const TlsClientOptions& options) {
       if (!options.certificate_pem.empty())
-        return use_certificate(context.get(), options.certificate_pem, options.key_pem);
+        return load_certificate_pem(context.get(), options.certificate_pem, options.key_pem);
       if (options.certificate_file.empty()) return {};
       return load_certificate(context.get(), options.certificate_file, options.key_file);
     }
@@ -150,12 +150,12 @@ class ClientContext final : public TlsClientContext {
       if (!options.ca_file.empty() && SSL_CTX_load_verify_file(context.get(), options.ca_file.c_str()) != 1)
         return tls_failure("cannot use the CA certificates in " + options.ca_file);
       if (!options.ca_pem.empty()) {
-        if (Result<void> trusted = trust_authorities(context.get(), options.ca_pem); !trusted) return trusted;
+        if (Result<void> trusted = add_trusted_cas(context.get(), options.ca_pem); !trusted) return trusted;
       }
       const bool is_named = !options.ca_file.empty() || !options.ca_pem.empty() || !options.pin.empty();
       if (verify && !is_named && SSL_CTX_set_default_verify_paths(context.get()) != 1)
         return tls_failure("cannot use the system's CA certificates");
-      if (!options.pin.empty()) trust_pin(context.get(), options.pin);
+      if (!options.pin.empty()) trust_pinned_certificate(context.get(), options.pin);
       ERR_clear_error();
       return {};
     }
@@ -202,14 +202,14 @@ class ClientContext final : public TlsClientContext {
   // Guards the settings in force. Held while a pointer is copied.
   Mutex mutex_;
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
-  Sessions sessions_;
+  SessionCache sessions_;
 };
 
 }  // namespace
 
 Result<std::shared_ptr<TlsClientContext>> TlsClientContext::create(const TlsClientOptions& options) {
   auto context = std::make_shared<ClientContext>();
-  if (Result<void> set = context->replace(options); !set) return Failure(std::move(set.error()));
+  if (Result<void> set = context->replace_options(options); !set) return Failure(std::move(set.error()));
   return context;
 }
 

@@ -36,7 +36,7 @@ int verify(X509_STORE_CTX* context, void*) {
 
 }  // namespace
 
-void trust_pin(SSL_CTX* context, const std::string& fingerprint) {
+void trust_pinned_certificate(SSL_CTX* context, const std::string& fingerprint) {
   SSL_CTX_set_ex_data(context, pin_index(), new std::string(fingerprint));
   SSL_CTX_set_cert_verify_callback(context, verify, nullptr);
 }

@@ -8,6 +8,6 @@ namespace meridian {
 
 // Trusts the certificate in a server's chain that has this SHA-256 digest (64 hex digits) as an additional
 // authority. Everything else is still verified: the name, the validity, the purposes, and each signature.
-void trust_pin(SSL_CTX* context, const std::string& fingerprint);
+void trust_pinned_certificate(SSL_CTX* context, const std::string& fingerprint);
 
 }  // namespace meridian

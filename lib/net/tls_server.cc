@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kSessionContext = "meridian";
 
 // Changes with the authorities that a context trusts, wherever they came from.
-std::string digest_of_authorities(SSL_CTX* context) {
+std::string digest_of_trusted_cas(SSL_CTX* context) {
   const X509ListPtr all(X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context)));
   std::vector<std::string> prints;
   for (int i = 0; i < sk_X509_num(all.get()); ++i) {
@@ -36,16 +36,16 @@ class ServerContext final : public TlsServerContext {
   ServerContext(const TlsServerOptions& options, std::vector<unsigned char> alpn, const Clock& clock)
       : alpn_(std::move(alpn)), keys_(clock, kTicketKeyLifeMs), options_(options) {}
 
-  Result<void> reload() override { return replace(options()); }
+  Result<void> reload() override { return replace_options(options()); }
 
-  Result<void> replace(const TlsServerOptions& options) override {
+  Result<void> replace_options(const TlsServerOptions& options) override {
     SslContextPtr fresh;
     if (!options.certificate_file.empty() || !options.certificate_pem.empty()) {
       fresh.reset(SSL_CTX_new(TLS_server_method()));
       if (fresh == nullptr) return tls_failure("cannot create a TLS context", ErrorSource::kEdge);
       if (Result<void> set = set_up(fresh.get(), options); !set) return set;
     }
-    const Validity validity = fresh == nullptr ? Validity() : validity_of(fresh.get());
+    const ValidityPeriod validity = fresh == nullptr ? ValidityPeriod() : chain_validity(fresh.get());
     MutexLock lock(mutex_);
     options_ = options;
     context_.swap(fresh);
@@ -53,7 +53,7 @@ class ServerContext final : public TlsServerContext {
     return {};
   }
 
-  Validity certificate_validity() override {
+  ValidityPeriod certificate_validity() override {
     MutexLock lock(mutex_);
     return validity_;
   }
@@ -76,14 +76,14 @@ class ServerContext final : public TlsServerContext {
     if (Result<void> set = set_common_options(context, options.min_version); !set) return set;
     Result<void> loaded = options.certificate_pem.empty()
                               ? load_certificate(context, options.certificate_file, options.key_file)
-                              : use_certificate(context, options.certificate_pem, options.key_pem);
+                              : load_certificate_pem(context, options.certificate_pem, options.key_pem);
     if (!loaded) return loaded;
-    if (Result<void> set = ask_for_certificate(context, options); !set) return set;
+    if (Result<void> set = configure_client_auth(context, options); !set) return set;
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 1);
     // Clients that were trusted by other authorities must show their certificate again, because a session
     // ticket contains it.
-    const std::string group = digest_of_authorities(context);
+    const std::string group = digest_of_trusted_cas(context);
     SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>(group.data()),
                                    SSL_MAX_SID_CTX_LENGTH);
     SSL_CTX_set_tlsext_servername_callback(context, accept_server_name);
@@ -95,7 +95,7 @@ class ServerContext final : public TlsServerContext {
 
   // A session that is resumed has its client's certificate in the ticket; tickets of other listeners cannot
   // be opened here, as each context has keys of its own.
-  Result<void> ask_for_certificate(SSL_CTX* context, const TlsServerOptions& options) {
+  Result<void> configure_client_auth(SSL_CTX* context, const TlsServerOptions& options) {
     if (options.client_ca_file.empty() && options.client_ca_pem.empty()) return {};
     ERR_clear_error();
     if (!options.client_ca_file.empty()) {
@@ -108,15 +108,16 @@ class ServerContext final : public TlsServerContext {
       SSL_CTX_set_client_CA_list(context, names);
     }
     if (!options.client_ca_pem.empty()) {
-      if (Result<void> trusted = trust_authorities(context, options.client_ca_pem); !trusted) return trusted;
+      if (Result<void> trusted = add_trusted_cas(context, options.client_ca_pem); !trusted) return trusted;
       const auto authorities = read_certificates_pem(options.client_ca_pem);
       for (const X509Ptr& each : *authorities) SSL_CTX_add_client_CA(context, each.get());
     }
     SSL_CTX_set_verify(
-        context, SSL_VERIFY_PEER | (options.client_may_be_unknown ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
+        context, SSL_VERIFY_PEER | (options.allow_unverified_clients ? 0 : SSL_VERIFY_FAIL_IF_NO_PEER_CERT),
         nullptr);
-    if (options.client_may_be_unknown) SSL_CTX_set_cert_verify_callback(context, verify_and_go_on, nullptr);
-    SSL_CTX_set_session_ticket_cb(context, nullptr, judge_again, nullptr);
+    if (options.allow_unverified_clients)
+      SSL_CTX_set_cert_verify_callback(context, verify_optional_client_cert, nullptr);
+    SSL_CTX_set_session_ticket_cb(context, nullptr, recheck_ticket_certificate, nullptr);
     return {};
   }
 
@@ -127,19 +128,19 @@ class ServerContext final : public TlsServerContext {
   }
 
   const std::vector<unsigned char> alpn_;
-  TicketKeys keys_;
+  SessionTicketKeys keys_;
   // Guards the certificate in force. Held while a pointer is copied.
   Mutex mutex_;
   TlsServerOptions options_ GUARDED_BY(mutex_);
   SslContextPtr context_ GUARDED_BY(mutex_);
-  Validity validity_ GUARDED_BY(mutex_);
+  ValidityPeriod validity_ GUARDED_BY(mutex_);
 };
 
 }  // namespace
 
 Result<std::shared_ptr<TlsServerContext>> TlsServerContext::create(const TlsServerOptions& options,
                                                                    const Clock& clock) {
-  Result<std::vector<unsigned char>> alpn = alpn_wire_form(options.alpn);
+  Result<std::vector<unsigned char>> alpn = encode_alpn_list(options.alpn);
   if (!alpn) return Failure(std::move(alpn.error()));
   auto context = std::make_shared<ServerContext>(options, std::move(*alpn), clock);
   if (Result<void> loaded = context->reload(); !loaded) return Failure(std::move(loaded.error()));

@@ -16,7 +16,7 @@
 
 namespace meridian {
 
-static_assert(EventLoop::kScratchBytes >= RecordSource::kRecordBytes);
+static_assert(EventLoop::kScratchBytes >= TlsRecordSplitter::kRecordBytes);
 
 TlsStream::TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr ssl,
                      std::shared_ptr<const void> context)
@@ -25,9 +25,11 @@ TlsStream::TlsStream(EventLoop& loop, int fd, const SocketAddress& peer, SslPtr 
       ssl_(std::move(ssl)),
       loop_(loop),
       watch_(loop, fd, *this),
-      again_(loop, [this] { notify(want_read_ && at_hand(), want_write_ && phase_ == Phase::kFailed); }) {
-  if (SSL_set_fd(ssl_.get(), fd) != 1) fail_with(ENOMEM, take_openssl_words());
-  watch_what_is_needed();
+      deferred_notify_(loop, [this] {
+        notify_handler(want_read_ && has_pending_read(), want_write_ && phase_ == Phase::kFailed);
+      }) {
+  if (SSL_set_fd(ssl_.get(), fd) != 1) fail_with(ENOMEM, pop_openssl_error());
+  update_poll_interest();
 }
 
 // Ends with close_notify, so that the peer can tell an end from a cut (RFC 8446 section 6.1); only one
@@ -40,65 +42,67 @@ TlsStream::~TlsStream() {
   }
 }
 
-void TlsStream::follow(std::unique_ptr<SniHandshake> handshake) {
+void TlsStream::set_sni_handshake(std::unique_ptr<SniHandshake> handshake) {
   sni_ = std::move(handshake);
-  sni_->attach(ssl_.get(), [this] { shake_hands(); });
+  sni_->attach(ssl_.get(), [this] { continue_handshake(); });
 }
 
-void TlsStream::want(bool readable, bool writable) {
+void TlsStream::set_interest(bool readable, bool writable) {
   want_read_ = readable;
   want_write_ = writable;
-  watch_what_is_needed();
-  if (!lifeline_.in_scope() && ((want_read_ && at_hand()) || (want_write_ && phase_ == Phase::kFailed)))
-    again_.schedule();
+  update_poll_interest();
+  if (!lifeline_.in_scope() &&
+      ((want_read_ && has_pending_read()) || (want_write_ && phase_ == Phase::kFailed)))
+    deferred_notify_.schedule();
 }
 
-bool TlsStream::at_hand() const {
+bool TlsStream::has_pending_read() const {
   if (phase_ == Phase::kHandshake) return false;
   return phase_ == Phase::kFailed || ended_ || (!starved_ && SSL_has_pending(ssl_.get()) == 1);
 }
 
-void TlsStream::watch_what_is_needed() {
-  if (phase_ == Phase::kFailed || waiting_ == Waiting::kDeaf) return watch_.want(false, false);
-  if (phase_ == Phase::kHandshake) return watch_.want(!read_needs_writable_, read_needs_writable_);
+void TlsStream::update_poll_interest() {
+  if (phase_ == Phase::kFailed || waiting_ == Waiting::kNotPolling) return watch_.set_interest(false, false);
+  if (phase_ == Phase::kHandshake) return watch_.set_interest(!read_needs_writable_, read_needs_writable_);
   const bool reading = want_read_ && !ended_;
   const bool writing = want_write_ || ending_;
-  watch_.want((reading && !read_needs_writable_) || (writing && write_needs_readable_),
-              (writing && !write_needs_readable_) || (reading && read_needs_writable_));
+  watch_.set_interest((reading && !read_needs_writable_) || (writing && write_needs_readable_),
+                      (writing && !write_needs_readable_) || (reading && read_needs_writable_));
 }
 
-void TlsStream::on_fd(bool readable, bool writable) {
+void TlsStream::on_fd_ready(bool readable, bool writable) {
   if (readable) starved_ = false;
-  if (phase_ == Phase::kHandshake) return waiting_ == Waiting::kNo ? shake_hands() : look_while_waiting();
-  if (ending_ && writable) end_writing();
-  notify(want_read_ && (read_needs_writable_ ? writable : readable),
-         want_write_ && (write_needs_readable_ ? readable : writable));
+  if (phase_ == Phase::kHandshake)
+    return waiting_ == Waiting::kNo ? continue_handshake() : check_client_disconnect();
+  if (ending_ && writable) send_close_notify();
+  notify_handler(want_read_ && (read_needs_writable_ ? writable : readable),
+                 want_write_ && (write_needs_readable_ ? readable : writable));
 }
 
-void TlsStream::notify(bool readable, bool writable) {
+void TlsStream::notify_handler(bool readable, bool writable) {
   if (handler_ == nullptr || !(readable || writable)) return;
   {
-    const Lifeline::Scope scope(lifeline_);
+    const DestructionGuard::Scope scope(lifeline_);
     if (readable) handler_->on_readable();
     if (scope.alive() && writable && want_write_ && handler_ != nullptr) handler_->on_writable();
     if (!scope.alive()) return;
   }
-  want(want_read_, want_write_);
+  set_interest(want_read_, want_write_);
 }
 
 // A client that has left gives its place among those that wait to another.
-void TlsStream::look_while_waiting() {
+void TlsStream::check_client_disconnect() {
   char byte = 0;
   const ssize_t got = ::recv(socket_.fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  waiting_ = Waiting::kDeaf;
-  if (got > 0) return watch_what_is_needed();
-  sni_->end_wait();
+  waiting_ = Waiting::kNotPolling;
+  if (got > 0) return update_poll_interest();
+  sni_->end_certificate_wait();
   fail_with(ECONNRESET, "the client left while it waited for a certificate");
-  notify(want_read_, want_write_);
+  notify_handler(want_read_, want_write_);
 }
 
-void TlsStream::shake_hands() {
+void TlsStream::continue_handshake() {
   ERR_clear_error();
   waiting_ = Waiting::kNo;
   read_needs_writable_ = false;
@@ -109,7 +113,7 @@ void TlsStream::shake_hands() {
     info_.handshake_us = loop_.now_us() - began_us_;
     if (sni_ != nullptr) {
       sni_->finish();
-      ended_ = sni_->is_challenge();
+      ended_ = sni_->is_acme_challenge();
     }
     if (handshakes_ != nullptr)
       ++(SSL_session_reused(ssl_.get()) == 1 ? handshakes_->resumed : handshakes_->full);
@@ -124,17 +128,17 @@ void TlsStream::shake_hands() {
         read_needs_writable_ = true;
         break;
       default:
-        shortfall(result, false);
+        handle_ssl_error(result, false);
     }
   }
-  watch_what_is_needed();
+  update_poll_interest();
   if (phase_ == Phase::kHandshake) return;
   // The request may have come along with the end of the handshake; a failure is reported to every waiting
   // handler.
-  notify(want_read_ && at_hand(), want_write_);
+  notify_handler(want_read_ && has_pending_read(), want_write_);
 }
 
-IoResult TlsStream::shortfall(int result, bool writing) {
+IoResult TlsStream::handle_ssl_error(int result, bool writing) {
   const int system_error = errno;
   const int cause = SSL_get_error(ssl_.get(), result);
   if (cause == SSL_ERROR_WANT_READ) {
@@ -162,20 +166,20 @@ IoResult TlsStream::shortfall(int result, bool writing) {
   } else if (const long verdict = SSL_get_verify_result(ssl_.get());
              phase_ == Phase::kHandshake && verdict != X509_V_OK &&
              SSL_get_verify_mode(ssl_.get()) != SSL_VERIFY_NONE) {
-    fail_with(EPROTO, take_openssl_words() + ": " + X509_verify_cert_error_string(verdict));
+    fail_with(EPROTO, pop_openssl_error() + ": " + X509_verify_cert_error_string(verdict));
   } else {
-    fail_with(EPROTO, take_openssl_words());
+    fail_with(EPROTO, pop_openssl_error());
   }
   return {IoResult::Kind::kError, 0, error_};
 }
 
-void TlsStream::fail_with(int error, std::string words) {
+void TlsStream::fail_with(int error, std::string message) {
   ERR_clear_error();
   if (phase_ == Phase::kHandshake && handshakes_ != nullptr) ++handshakes_->failed;
   phase_ = Phase::kFailed;
   error_ = error;
-  failure_ = std::move(words);
-  watch_what_is_needed();
+  failure_ = std::move(message);
+  update_poll_interest();
 }
 
 // One call of SSL_read gives one record at most, so it is asked again as long as OpenSSL has something in its
@@ -193,14 +197,14 @@ IoResult TlsStream::read(char* to, std::size_t size) {
     errno = 0;
     const int result = SSL_read_ex(ssl_.get(), to + total, size - total, &got);
     if (result != 1) {
-      stopped = shortfall(result, false);
+      stopped = handle_ssl_error(result, false);
       break;
     }
     total += got;
     if (SSL_has_pending(ssl_.get()) == 0) break;
   }
-  watch_what_is_needed();
-  if (!lifeline_.in_scope() && want_read_ && at_hand()) again_.schedule();
+  update_poll_interest();
+  if (!lifeline_.in_scope() && want_read_ && has_pending_read()) deferred_notify_.schedule();
   if (total == 0 && size != 0) return stopped;
   return {IoResult::Kind::kOk, total, 0};
 }
@@ -211,23 +215,23 @@ IoResult TlsStream::write(const iovec* parts, int count) {
   if (ending_ || write_ended_) return {IoResult::Kind::kError, 0, EPIPE};
   if (ERR_peek_error() != 0) ERR_clear_error();
   write_needs_readable_ = false;
-  RecordSource source(parts, count, loop_.scratch());
+  TlsRecordSplitter source(parts, count, loop_.scratch());
   std::size_t total = 0;
   for (;;) {
-    const RecordSource::Record record = source.peek(record_bytes_);
+    const TlsRecordSplitter::Record record = source.peek(record_bytes_);
     if (record.size == 0) break;
     std::size_t sent = 0;
     errno = 0;
     const int result = SSL_write_ex(ssl_.get(), record.data, record.size, &sent);
     if (result != 1) {
-      const IoResult stopped = shortfall(result, true);
+      const IoResult stopped = handle_ssl_error(result, true);
       if (stopped.kind == IoResult::Kind::kWouldBlock) record_bytes_ = std::max(record_bytes_, record.size);
-      watch_what_is_needed();
+      update_poll_interest();
       if (total == 0) return stopped;
       break;
     }
     record_bytes_ = 0;
-    source.take(sent);
+    source.consume(sent);
     total += sent;
   }
   return {IoResult::Kind::kOk, total, 0};
@@ -236,18 +240,18 @@ IoResult TlsStream::write(const iovec* parts, int count) {
 void TlsStream::shutdown_write() {
   if (phase_ != Phase::kOpen || write_ended_) return;
   ending_ = true;
-  end_writing();
+  send_close_notify();
 }
 
-void TlsStream::end_writing() {
+void TlsStream::send_close_notify() {
   ERR_clear_error();
   const int result = SSL_shutdown(ssl_.get());
-  if (result < 0 && SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_WRITE) return watch_what_is_needed();
+  if (result < 0 && SSL_get_error(ssl_.get(), result) == SSL_ERROR_WANT_WRITE) return update_poll_interest();
   ERR_clear_error();
   ending_ = false;
   write_ended_ = true;
   socket_.shutdown_write();
-  watch_what_is_needed();
+  update_poll_interest();
 }
 
 // A TLS 1.3 server may send session tickets at any time: bytes on the socket are not yet bytes for us.
@@ -262,16 +266,16 @@ bool TlsStream::stale() const {
 }
 
 const TlsInfo* TlsStream::tls() const {
-  if (phase_ == Phase::kOpen && info_.version.empty()) read_info();
+  if (phase_ == Phase::kOpen && info_.version.empty()) fill_tls_info();
   return &info_;
 }
 
-void TlsStream::read_info() const {
+void TlsStream::fill_tls_info() const {
   const SSL* ssl = ssl_.get();
   info_.version = SSL_get_version(ssl);
   info_.cipher = SSL_get_cipher_name(ssl);
   info_.resumed = SSL_session_reused(ssl) == 1;
-  if (sni_ != nullptr) info_.shown = sni_->shown();
+  if (sni_ != nullptr) info_.client_certificate = sni_->client_certificate();
   // The client of a site must never pass for an edge or an operator.
   info_.client_verified =
       sni_ == nullptr && SSL_is_server(ssl) == 1 && (SSL_get_verify_mode(ssl) & SSL_VERIFY_PEER) != 0 &&
@@ -280,14 +284,14 @@ void TlsStream::read_info() const {
     const X509* const certificate = SSL_get0_peer_certificate(ssl);
     info_.client_name = client_name_ = common_name_of(X509_get_subject_name(certificate));
     info_.client_serial = client_serial_ = serial_of(certificate);
-    info_.client_until_ms = ms_of(X509_get0_notAfter(certificate));
+    info_.client_until_ms = asn1_time_to_unix_ms(X509_get0_notAfter(certificate));
   }
   const unsigned char* alpn = nullptr;
   unsigned int alpn_size = 0;
   SSL_get0_alpn_selected(ssl, &alpn, &alpn_size);
   if (alpn != nullptr) info_.alpn = {reinterpret_cast<const char*>(alpn), alpn_size};
   if (const char* name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name))
-    server_name_ = in_lower_case(name);
+    server_name_ = to_ascii_lower(name);
   info_.server_name = server_name_;
 }
 
@@ -300,7 +304,7 @@ std::unique_ptr<Stream> make_tls_server_stream(EventLoop& loop, int fd, const So
     return nullptr;
   }
   auto stream = std::make_unique<TlsStream>(loop, fd, peer, std::move(ssl), context);
-  stream->count_into(context->handshakes());
+  stream->set_handshake_counters(context->handshake_counters());
   return stream;
 }
 

@@ -27,55 +27,55 @@ class TlsStream final : public Stream, private FdHandler {
   ~TlsStream() override;
 
   // Counts how the handshake ends; `handshakes` belongs to the context.
-  void count_into(TlsServerContext::Handshakes& handshakes) { handshakes_ = &handshakes; }
+  void set_handshake_counters(TlsServerContext::HandshakeCounters& handshakes) { handshakes_ = &handshakes; }
   // For a connection of SniContext: `handshake` chooses what the client gets, and may make it wait.
-  void follow(std::unique_ptr<SniHandshake> handshake);
+  void set_sni_handshake(std::unique_ptr<SniHandshake> handshake);
   // Begins the handshake now instead of when the peer has spoken: for the client's side.
-  void start() { shake_hands(); }
-  bool handshaken() const { return phase_ == Phase::kOpen; }
+  void start() { continue_handshake(); }
+  bool is_handshake_done() const { return phase_ == Phase::kOpen; }
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
-  void want(bool readable, bool writable) override;
+  void set_interest(bool readable, bool writable) override;
   IoResult read(char* to, std::size_t size) override;
   IoResult write(const iovec* parts, int count) override;
   void shutdown_write() override;
   void reset_on_close() override { socket_.reset_on_close(); }
-  std::size_t unconfirmed_bytes() const override { return socket_.unconfirmed_bytes(); }
+  std::size_t unacked_bytes() const override { return socket_.unacked_bytes(); }
   const TlsInfo* tls() const override;
   const SocketAddress& peer() const override { return socket_.peer(); }
   const SocketAddress& local() const override { return socket_.local(); }
   bool stale() const override;
   int fd() const override { return socket_.fd(); }
-  std::string_view failure() const override { return failure_; }
+  std::string_view error_detail() const override { return failure_; }
 
  private:
   enum class Phase : std::uint8_t { kHandshake, kOpen, kFailed };
   // The result of a call to OpenSSL that transferred nothing.
-  IoResult shortfall(int result, bool writing);
-  void fail_with(int error, std::string words);
-  void on_fd(bool readable, bool writable) override;
-  void shake_hands();
-  void look_while_waiting();
-  void notify(bool readable, bool writable);
-  void watch_what_is_needed();
-  void end_writing();
-  bool at_hand() const;
-  void read_info() const;
+  IoResult handle_ssl_error(int result, bool writing);
+  void fail_with(int error, std::string message);
+  void on_fd_ready(bool readable, bool writable) override;
+  void continue_handshake();
+  void check_client_disconnect();
+  void notify_handler(bool readable, bool writable);
+  void update_poll_interest();
+  void send_close_notify();
+  bool has_pending_read() const;
+  void fill_tls_info() const;
 
   const std::shared_ptr<const void> context_;
-  TlsServerContext::Handshakes* handshakes_ = nullptr;
+  TlsServerContext::HandshakeCounters* handshakes_ = nullptr;
   TcpSocket socket_;
   std::unique_ptr<SniHandshake> sni_;
   SslPtr ssl_;
   EventLoop& loop_;
   FdWatch watch_;
-  Soon again_;
+  DeferredCall deferred_notify_;
   StreamHandler* handler_ = nullptr;
-  Lifeline lifeline_;
+  DestructionGuard lifeline_;
   Phase phase_ = Phase::kHandshake;
   // The state of a handshake that waits for a certificate. kDeaf: the client has sent more meanwhile, so that
   // the socket stays readable.
-  enum class Waiting : std::uint8_t { kNo, kYes, kDeaf } waiting_ = Waiting::kNo;
+  enum class Waiting : std::uint8_t { kNo, kYes, kNotPolling } waiting_ = Waiting::kNo;
   bool want_read_ = false;
   bool want_write_ = false;
   bool read_needs_writable_ = false;  // OpenSSL must write before it can read on, and the other way round

@@ -18,64 +18,65 @@ std::string sha256_of_der(const unsigned char* der, int size) {
 
 }  // namespace
 
-int no_passphrase(char*, int, int, void*) { return -1; }
+int reject_passphrase_prompt(char*, int, int, void*) { return -1; }
 
-Failure bad_certificate(std::string sentence) {
+Failure certificate_failure(std::string sentence) {
   ERR_clear_error();
   return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(sentence));
 }
 
-BioPtr bio_of(std::string_view pem) {
-  return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(std::min(pem.size(), kMostPemBytes))));
+BioPtr make_read_bio(std::string_view pem) {
+  return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(std::min(pem.size(), kMaxPemBytes))));
 }
 
 BioPtr memory_bio() { return BioPtr(BIO_new(BIO_s_mem())); }
 
-std::string text_of(BIO* memory) {
+std::string bio_contents(BIO* memory) {
   char* data = nullptr;
   const long size = BIO_get_mem_data(memory, &data);
   return size <= 0 ? std::string() : std::string(data, static_cast<std::size_t>(size));
 }
 
 KeyPtr read_key_pem(std::string_view pem) {
-  const BioPtr bio = bio_of(pem);
-  KeyPtr key(bio == nullptr ? nullptr : PEM_read_bio_PrivateKey(bio.get(), nullptr, no_passphrase, nullptr));
+  const BioPtr bio = make_read_bio(pem);
+  KeyPtr key(bio == nullptr ? nullptr
+                            : PEM_read_bio_PrivateKey(bio.get(), nullptr, reject_passphrase_prompt, nullptr));
   ERR_clear_error();
   return key;
 }
 
 X509Ptr read_certificate_pem(std::string_view pem) {
-  const BioPtr bio = bio_of(pem);
-  X509Ptr certificate(bio == nullptr ? nullptr
-                                     : PEM_read_bio_X509(bio.get(), nullptr, no_passphrase, nullptr));
+  const BioPtr bio = make_read_bio(pem);
+  X509Ptr certificate(
+      bio == nullptr ? nullptr : PEM_read_bio_X509(bio.get(), nullptr, reject_passphrase_prompt, nullptr));
   ERR_clear_error();
   return certificate;
 }
 
 Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem) {
-  if (pem.size() > kMostPemBytes) return bad_certificate("the certificates are longer than allowed");
-  const BioPtr bio = bio_of(pem);
-  if (bio == nullptr) return bad_certificate("out of memory for certificates");
+  if (pem.size() > kMaxPemBytes) return certificate_failure("the certificates are longer than allowed");
+  const BioPtr bio = make_read_bio(pem);
+  if (bio == nullptr) return certificate_failure("out of memory for certificates");
   std::vector<X509Ptr> found;
   while (true) {
-    X509Ptr next(PEM_read_bio_X509(bio.get(), nullptr, no_passphrase, nullptr));
+    X509Ptr next(PEM_read_bio_X509(bio.get(), nullptr, reject_passphrase_prompt, nullptr));
     if (next == nullptr) break;
-    if (found.size() == kMostCertificatesInChain)
-      return bad_certificate("there are more certificates than allowed");
+    if (found.size() == kMaxCertificatesInChain)
+      return certificate_failure("there are more certificates than allowed");
     found.push_back(std::move(next));
   }
   // The end of a text is what OpenSSL calls a missing beginning.
   const unsigned long error = ERR_peek_last_error();
   const bool is_end = ERR_GET_LIB(error) == ERR_LIB_PEM && ERR_GET_REASON(error) == PEM_R_NO_START_LINE;
   ERR_clear_error();
-  if (!is_end) return bad_certificate("a certificate cannot be read");
-  if (found.empty()) return bad_certificate("the text has no certificate");
+  if (!is_end) return certificate_failure("a certificate cannot be read");
+  if (found.empty()) return certificate_failure("the text has no certificate");
   return found;
 }
 
-std::string pem_of(X509* certificate) {
+std::string certificate_to_pem(X509* certificate) {
   const BioPtr bio = memory_bio();
-  return bio != nullptr && PEM_write_bio_X509(bio.get(), certificate) == 1 ? text_of(bio.get())
+  return bio != nullptr && PEM_write_bio_X509(bio.get(), certificate) == 1 ? bio_contents(bio.get())
                                                                            : std::string();
 }
 
@@ -113,7 +114,7 @@ std::string serial_of(const X509* certificate) {
   const BigNumberPtr number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
   char* const digits = number == nullptr ? nullptr : BN_bn2hex(number.get());
   if (digits == nullptr) return {};
-  const std::string text = in_lower_case(digits);
+  const std::string text = to_ascii_lower(digits);
   OPENSSL_free(digits);
   const std::size_t first = text.find_first_not_of('0');
   return first == std::string::npos ? "0" : text.substr(first);
@@ -135,7 +136,7 @@ std::string public_key_digest(EVP_PKEY* key) {
   return digest;
 }
 
-std::string in_lower_case(std::string_view text) {
+std::string to_ascii_lower(std::string_view text) {
   std::string lower(text);
   for (char& c : lower) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -143,7 +144,7 @@ std::string in_lower_case(std::string_view text) {
   return lower;
 }
 
-std::int64_t ms_of(const ASN1_TIME* time) {
+std::int64_t asn1_time_to_unix_ms(const ASN1_TIME* time) {
   std::tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) {
     ERR_clear_error();

@@ -43,22 +43,22 @@ using BigNumberPtr = std::unique_ptr<BIGNUM, X509Deleter>;
 using X509ListPtr = std::unique_ptr<STACK_OF(X509), X509Deleter>;
 
 // Given to OpenSSL, which would otherwise ask on the terminal for a key's passphrase.
-int no_passphrase(char*, int, int, void*);
+int reject_passphrase_prompt(char*, int, int, void*);
 
 // An error for input that cannot be accepted. Also empties this thread's queue of OpenSSL errors.
-Failure bad_certificate(std::string sentence);
+Failure certificate_failure(std::string sentence);
 
 // Reads from `pem`, which must outlive it.
-BioPtr bio_of(std::string_view pem);
+BioPtr make_read_bio(std::string_view pem);
 BioPtr memory_bio();
-std::string text_of(BIO* memory);
+std::string bio_contents(BIO* memory);
 
 // Returns nullptr if the text has no private key, or only one with a passphrase.
 KeyPtr read_key_pem(std::string_view pem);
 X509Ptr read_certificate_pem(std::string_view pem);
 // All certificates of a text; an error when there is none, too many, or one is broken.
 [[nodiscard]] Result<std::vector<X509Ptr>> read_certificates_pem(std::string_view pem);
-std::string pem_of(X509* certificate);
+std::string certificate_to_pem(X509* certificate);
 
 // Returns a distinguished name that has only this common name, or nullptr on failure.
 X509NamePtr make_subject(std::string_view common_name);
@@ -72,9 +72,9 @@ std::string serial_of(const X509* certificate);
 std::string fingerprint_of(const X509* certificate);
 std::string public_key_digest(EVP_PKEY* key);
 // ASCII letters only, as in host names.
-std::string in_lower_case(std::string_view text);
+std::string to_ascii_lower(std::string_view text);
 // Milliseconds since the Unix epoch.
-std::int64_t ms_of(const ASN1_TIME* time);
+std::int64_t asn1_time_to_unix_ms(const ASN1_TIME* time);
 // Returns true if `time` is now or earlier by the system clock, or is malformed.
 bool is_in_the_past(const ASN1_TIME* time);
 

@@ -11,9 +11,9 @@ namespace meridian::probe {
 
 // Resolves names, and IP addresses, to those addresses alone that the rules allow: declaring an edge must not
 // make other edges connect to addresses that only they can reach. On one loop.
-class AllowedResolver final : public Resolver {
+class FilteringResolver final : public Resolver {
  public:
-  AllowedResolver(Resolver& resolver, std::shared_ptr<const AddressRules> rules)
+  FilteringResolver(Resolver& resolver, std::shared_ptr<const OutboundAddressRules> rules)
       : resolver_(resolver), rules_(std::move(rules)) {}
   // kRefused: no address is allowed.
   [[nodiscard]] std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
@@ -21,7 +21,7 @@ class AllowedResolver final : public Resolver {
 
  private:
   Resolver& resolver_;
-  const std::shared_ptr<const AddressRules> rules_;
+  const std::shared_ptr<const OutboundAddressRules> rules_;
 };
 
 }  // namespace meridian::probe

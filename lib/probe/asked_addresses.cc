@@ -10,7 +10,7 @@ namespace meridian::probe {
 namespace {
 
 // "https://edge.example:8443" at another address; "" when it is no url.
-std::string moved_to(const std::string& address, std::string_view url) {
+std::string replace_url_host(const std::string& address, std::string_view url) {
   const std::size_t mark = url.find("://");
   std::string_view host, port;
   if (mark == std::string_view::npos) return {};
@@ -22,9 +22,9 @@ std::string moved_to(const std::string& address, std::string_view url) {
 
 }  // namespace
 
-std::vector<std::string> asked_addresses(const std::vector<std::string>& edges,
-                                         const std::vector<SocketAddress>& region,
-                                         const std::vector<std::string>& host_names) {
+std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
+                                           const std::vector<SocketAddress>& region,
+                                           const std::vector<std::string>& host_names) {
   std::vector<std::string> hosts = host_names;
   for (const SocketAddress& address : region)
     hosts.push_back(address.family() == AF_INET6 ? "[" + address.ip() + "]" : address.ip());
@@ -32,7 +32,7 @@ std::vector<std::string> asked_addresses(const std::vector<std::string>& edges,
   std::vector<std::string> asked;
   for (const std::string& url : edges) {
     for (const std::string& address : hosts) {
-      std::string moved = moved_to(address, url);
+      std::string moved = replace_url_host(address, url);
       if (!moved.empty() && std::find(asked.begin(), asked.end(), moved) == asked.end())
         asked.push_back(std::move(moved));
     }

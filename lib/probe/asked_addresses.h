@@ -10,14 +10,14 @@ namespace meridian::probe {
 
 // Where observers ask a region, as urls: at its own addresses, if the fleet's document has some, because
 // clients are sent there. Schemes and ports are those of its edges. Otherwise at the edges themselves.
-std::vector<std::string> asked_addresses(const std::vector<std::string>& edges,
-                                         const std::vector<SocketAddress>& region,
-                                         const std::vector<std::string>& host_names = {});
+std::vector<std::string> region_probe_urls(const std::vector<std::string>& edges,
+                                           const std::vector<SocketAddress>& region,
+                                           const std::vector<std::string>& host_names = {});
 
 // Returns an empty list if the region has no entry.
 template <class Address>
-std::vector<Address> of_region(const std::map<std::string, std::vector<Address>>& all,
-                               const std::string& region) {
+std::vector<Address> addresses_of_region(const std::map<std::string, std::vector<Address>>& all,
+                                         const std::string& region) {
   const auto found = all.find(region);
   return found == all.end() ? std::vector<Address>() : found->second;
 }

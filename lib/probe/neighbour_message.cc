@@ -15,11 +15,11 @@ namespace {
 constexpr std::string_view kVersion = "MNB1";
 constexpr std::size_t kNonceBytes = sizeof(Aes256Gcm::Nonce);
 constexpr std::size_t kHeadBytes = kVersion.size() + kNonceBytes;
-constexpr std::size_t kMostTextBytes = MessageSeal::kMostBytes - kHeadBytes - Aes256Gcm::kTagBytes;
+constexpr std::size_t kMaxTextBytes = MessageCipher::kMaxBytes - kHeadBytes - Aes256Gcm::kTagBytes;
 constexpr std::size_t kSecretDigits = 32;
-constexpr std::size_t kMostSecrets = 8;
+constexpr std::size_t kMaxSecrets = 8;
 // Of a reason: the whole one stands in the metrics and logs of the observer itself.
-constexpr std::size_t kMostWhyBytes = 120;
+constexpr std::size_t kMaxWhyBytes = 120;
 
 Failure bad(std::string why) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why)); }
 
@@ -29,7 +29,7 @@ void shorten(std::vector<wire::AddressFault>& faults) {
   for (wire::AddressFault& fault : faults) {
     const bool is_alike =
         previous != nullptr && previous->site == fault.site && previous->state == fault.state;
-    fault.why = is_alike ? previous->why : std::string(wire::fitting(fault.why, kMostWhyBytes));
+    fault.why = is_alike ? previous->why : std::string(wire::truncate_utf8(fault.why, kMaxWhyBytes));
     previous = &fault;
   }
 }
@@ -38,8 +38,8 @@ std::string text_of(const NeighbourMessage& message) {
   std::string text;
   wire::JsonWriter writer(text);
   writer.begin_object().key("name").string(message.from.name).key("region").string(message.from.region);
-  writer.key("run").number(message.run).key("sent_us").integer(message.sent_us);
-  write(message.sight, writer.key("sight"));
+  writer.key("run").number(message.run_id).key("sent_us").integer(message.sent_us);
+  write(message.view, writer.key("sight"));
   writer.end_object();
   return text;
 }
@@ -47,17 +47,17 @@ std::string text_of(const NeighbourMessage& message) {
 Result<NeighbourMessage> message_of(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   NeighbourMessage message;
-  message.from.name = wire::read_name(fields, "name");
-  message.from.region = wire::read_name(fields, "region");
-  message.run = fields.number("run");
+  message.from.name = wire::read_edge_or_region_name(fields, "name");
+  message.from.region = wire::read_edge_or_region_name(fields, "region");
+  message.run_id = fields.number("run");
   message.sent_us = static_cast<std::int64_t>(fields.number("sent_us", INT64_MAX));
   if (const wire::Json* const sight = fields.object("sight")) {
-    Result<wire::Sight> seen = wire::parse_sight(*sight);
+    Result<wire::HealthView> seen = wire::parse_health_view(*sight);
     if (!seen) return Failure(seen.error());
-    message.sight = *std::move(seen);
+    message.view = *std::move(seen);
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return message;
@@ -65,7 +65,7 @@ Result<NeighbourMessage> message_of(std::string_view text) {
 
 }  // namespace
 
-Result<MessageSeal> MessageSeal::parse(std::string_view text) {
+Result<MessageCipher> MessageCipher::parse(std::string_view text) {
   std::vector<Aes256Gcm::Key> keys;
   for (int number = 1; !text.empty(); ++number) {
     std::string_view line = text.substr(0, text.find('\n'));
@@ -80,11 +80,11 @@ Result<MessageSeal> MessageSeal::parse(std::string_view text) {
     keys.push_back(derive_key(derive_key({}, line), "neighbours"));
   }
   if (keys.empty()) return bad("the file is empty");
-  keys.resize(std::min(keys.size(), kMostSecrets));
-  return MessageSeal(std::move(keys));
+  keys.resize(std::min(keys.size(), kMaxSecrets));
+  return MessageCipher(std::move(keys));
 }
 
-std::string MessageSeal::sealed(std::string text) const {
+std::string MessageCipher::encrypt_datagram(std::string text) const {
   Aes256Gcm::Nonce nonce;
   fill_random(nonce.data(), nonce.size());
   std::string datagram(kVersion);
@@ -92,33 +92,33 @@ std::string MessageSeal::sealed(std::string text) const {
   datagram.resize(datagram.size() + Aes256Gcm::kTagBytes);
   char* const bytes = datagram.data() + kHeadBytes;
   const bool is_sealed =
-      Aes256Gcm(keys_.front()).seal(nonce, kVersion, bytes, text.size(), bytes + text.size());
+      Aes256Gcm(keys_.front()).encrypt(nonce, kVersion, bytes, text.size(), bytes + text.size());
   return is_sealed ? datagram : std::string();
 }
 
-std::vector<std::string> MessageSeal::seal(const NeighbourMessage& message) const {
+std::vector<std::string> MessageCipher::encrypt(const NeighbourMessage& message) const {
   NeighbourMessage part = message;
-  part.sight.regions.clear();
+  part.view.regions.clear();
   std::vector<std::string> datagrams;
   std::string text = text_of(part);
-  for (wire::Observation each : message.sight.regions) {
-    each.why = wire::fitting(each.why, kMostWhyBytes);
+  for (wire::Observation each : message.view.regions) {
+    each.why = wire::truncate_utf8(each.why, kMaxWhyBytes);
     if (each.faults) shorten(*each.faults);
-    part.sight.regions.push_back(std::move(each));
+    part.view.regions.push_back(std::move(each));
     std::string longer = text_of(part);
-    if (longer.size() > kMostTextBytes && part.sight.regions.size() > 1) {
-      datagrams.push_back(sealed(std::move(text)));
-      part.sight.regions.erase(part.sight.regions.begin(), part.sight.regions.end() - 1);
+    if (longer.size() > kMaxTextBytes && part.view.regions.size() > 1) {
+      datagrams.push_back(encrypt_datagram(std::move(text)));
+      part.view.regions.erase(part.view.regions.begin(), part.view.regions.end() - 1);
       ++part.sent_us;
       longer = text_of(part);
     }
     text = std::move(longer);
   }
-  datagrams.push_back(sealed(std::move(text)));
+  datagrams.push_back(encrypt_datagram(std::move(text)));
   return datagrams;
 }
 
-Result<NeighbourMessage> MessageSeal::open(std::string_view datagram) const {
+Result<NeighbourMessage> MessageCipher::decrypt(std::string_view datagram) const {
   if (datagram.size() < kHeadBytes + Aes256Gcm::kTagBytes || !datagram.starts_with(kVersion))
     return bad("the datagram is not a neighbour's message, or has another version");
   Aes256Gcm::Nonce nonce;
@@ -127,7 +127,8 @@ Result<NeighbourMessage> MessageSeal::open(std::string_view datagram) const {
   const std::size_t size = rest.size() - Aes256Gcm::kTagBytes;
   for (const Aes256Gcm::Key& key : keys_) {
     std::string text(rest.substr(0, size));
-    if (Aes256Gcm(key).open(nonce, kVersion, text.data(), size, rest.data() + size)) return message_of(text);
+    if (Aes256Gcm(key).decrypt(nonce, kVersion, text.data(), size, rest.data() + size))
+      return message_of(text);
   }
   return bad("the message was encrypted with another secret");
 }

@@ -14,9 +14,9 @@ namespace meridian::probe {
 namespace {
 
 // Datagrams that one turn of the loop reads, whoever sends them.
-constexpr int kMostAtOnce = 64;
+constexpr int kMaxAtOnce = 64;
 // So many messages may get lost before what a neighbour said of a region no longer counts.
-constexpr std::int64_t kKeepMs = 4 * Neighbours::kTellMs;
+constexpr std::int64_t kKeepMs = 4 * NeighbourGossip::kBroadcastIntervalMs;
 // Then the operator is told.
 constexpr std::int64_t kSilentMs = 5000;
 
@@ -25,7 +25,7 @@ Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
   socklen_t size = sizeof bound;
   const bool is_bound = fd >= 0 && ::bind(fd, address.raw(), address.raw_size()) == 0 &&
                         ::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0;
-  if (is_bound) return SocketAddress::from(reinterpret_cast<const sockaddr*>(&bound), size);
+  if (is_bound) return SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&bound), size);
   const int error = errno;
   return bind_failure("cannot listen for neighbours at " + address.to_string() + " by UDP", address.port(),
                       error);
@@ -33,7 +33,7 @@ Result<SocketAddress> bind_to(int fd, const SocketAddress& address) {
 
 }  // namespace
 
-Result<std::unique_ptr<Neighbours>> Neighbours::open(Options options, Parts parts) {
+Result<std::unique_ptr<NeighbourGossip>> NeighbourGossip::open(Options options, Dependencies parts) {
   const int fd = ::socket(options.listen.family(), SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   const Result<SocketAddress> bound = bind_to(fd, options.listen);
   if (!bound) {
@@ -41,47 +41,47 @@ Result<std::unique_ptr<Neighbours>> Neighbours::open(Options options, Parts part
     return Failure(bound.error());
   }
   options.listen = *bound;
-  return std::unique_ptr<Neighbours>(new Neighbours(fd, std::move(options), std::move(parts)));
+  return std::unique_ptr<NeighbourGossip>(new NeighbourGossip(fd, std::move(options), std::move(parts)));
 }
 
-Neighbours::Neighbours(int fd, Options options, Parts parts)
+NeighbourGossip::NeighbourGossip(int fd, Options options, Dependencies parts)
     : options_(std::move(options)),
       parts_(std::move(parts)),
       socket_(fd),
       run_(random_u64()),
       watch_(parts_.loop, fd, *this),
-      timer_(parts_.loop, [this] { tell(); }) {
-  use(options_.addresses);
-  watch_.want(true, false);
+      timer_(parts_.loop, [this] { broadcast_view(); }) {
+  set_addresses(options_.addresses);
+  watch_.set_interest(true, false);
   timer_.arm(1);
 }
 
-Neighbours::Socket::~Socket() { ::close(fd); }
+NeighbourGossip::Socket::~Socket() { ::close(fd); }
 
-void Neighbours::use(const std::vector<SocketAddress>& addresses) {
-  const std::vector<Known> before = std::exchange(known_, {});
+void NeighbourGossip::set_addresses(const std::vector<SocketAddress>& addresses) {
+  const std::vector<NeighbourState> before = std::exchange(neighbours_, {});
   for (const SocketAddress& address : addresses) {
     if (address == options_.listen) continue;
     const auto found = std::find_if(before.begin(), before.end(),
-                                    [&](const Known& each) { return each.address == address; });
-    known_.push_back(found == before.end() ? Known() : *found);
-    known_.back().address = address;
+                                    [&](const NeighbourState& each) { return each.address == address; });
+    neighbours_.push_back(found == before.end() ? NeighbourState() : *found);
+    neighbours_.back().address = address;
   }
 }
 
-void Neighbours::tell() {
-  timer_.arm(kTellMs);
-  NeighbourMessage message{.from = options_.self, .run = run_, .sight = parts_.sight()};
-  message.sight.again_ms = kTellMs;
+void NeighbourGossip::broadcast_view() {
+  timer_.arm(kBroadcastIntervalMs);
+  NeighbourMessage message{.from = options_.self, .run_id = run_, .view = parts_.local_view()};
+  message.view.next_report_within_ms = kBroadcastIntervalMs;
   // Neighbours take only what is newer, also if this clock was set back. What was sent before a larger step
   // they have refused.
   const std::int64_t now_us = parts_.loop.clock().wall_ms() * 1000;
-  message.sent_us = last_us_ - now_us > kMostClockMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
-  const std::vector<std::string> datagrams = options_.seal.seal(message);
+  message.sent_us = last_us_ - now_us > kMaxClockMs * 1000 ? now_us : std::max(now_us, last_us_ + 1);
+  const std::vector<std::string> datagrams = options_.seal.encrypt(message);
   last_us_ = message.sent_us + static_cast<std::int64_t>(datagrams.size());
-  for (Known& to : known_) {
-    if (to.is_heard && parts_.loop.clock().mono_ms() - to.heard_ms > kSilentMs) {
-      to.is_heard = false;
+  for (NeighbourState& to : neighbours_) {
+    if (to.is_alive && parts_.loop.clock().mono_ms() - to.received_ms > kSilentMs) {
+      to.is_alive = false;
       parts_.say("neighbour " + to.address.to_string() + " is silent");
     }
     // What cannot be sent is lost, as it may be on the way: the next message follows soon.
@@ -90,80 +90,81 @@ void Neighbours::tell() {
   }
 }
 
-void Neighbours::on_fd(bool, bool) {
-  std::array<char, MessageSeal::kMostFragmentedBytes> buffer;
-  for (int i = 0; i < kMostAtOnce; ++i) {
+void NeighbourGossip::on_fd_ready(bool, bool) {
+  std::array<char, MessageCipher::kMaxFragmentedBytes> buffer;
+  for (int i = 0; i < kMaxAtOnce; ++i) {
     sockaddr_in6 from{};
     socklen_t size = sizeof from;
     const ssize_t got =
         ::recvfrom(socket_.fd, buffer.data(), buffer.size(), 0, reinterpret_cast<sockaddr*>(&from), &size);
     if (got < 0 && errno != ECONNREFUSED && errno != EINTR) return;
     if (got > 0)
-      take({buffer.data(), static_cast<std::size_t>(got)},
-           SocketAddress::from(reinterpret_cast<const sockaddr*>(&from), size));
+      handle_message({buffer.data(), static_cast<std::size_t>(got)},
+                     SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&from), size));
   }
 }
 
-void Neighbours::take(std::string_view datagram, const SocketAddress& from) {
-  const Result<NeighbourMessage> message = options_.seal.open(datagram);
-  const auto known =
-      std::find_if(known_.begin(), known_.end(), [&](const Known& each) { return each.address == from; });
-  if (known == known_.end()) {
-    if (message && message->run != run_ && !std::exchange(has_stranger_, true))
+void NeighbourGossip::handle_message(std::string_view datagram, const SocketAddress& from) {
+  const Result<NeighbourMessage> message = options_.seal.decrypt(datagram);
+  const auto known = std::find_if(neighbours_.begin(), neighbours_.end(),
+                                  [&](const NeighbourState& each) { return each.address == from; });
+  if (known == neighbours_.end()) {
+    if (message && message->run_id != run_ && !std::exchange(logged_unknown_sender_, true))
       parts_.say(message->from.name + " sends from " + from.to_string() +
                  ", which is not among this node's neighbours: its messages are ignored until it is");
     return;
   }
-  if (message && message->run == run_) {
+  if (message && message->run_id == run_) {
     known->is_self = true;
     return;
   }
-  const std::string trouble = take(message, *known);
-  if (!trouble.empty() && trouble != known->trouble)
+  const std::string trouble = handle_message(message, *known);
+  if (!trouble.empty() && trouble != known->last_error)
     parts_.say("ignoring messages from neighbour " + from.to_string() + ": " + trouble);
-  known->trouble = trouble;
+  known->last_error = trouble;
   if (!trouble.empty()) return;
-  if (!std::exchange(known->is_heard, true))
+  if (!std::exchange(known->is_alive, true))
     parts_.say("receiving messages from neighbour " + from.to_string() + ": " + known->last.from.name +
                " in " + known->last.from.region);
-  parts_.heard();
+  parts_.on_message();
 }
 
 // What is wrong with the message; "" when nothing is.
-std::string Neighbours::take(const Result<NeighbourMessage>& message, Known& from) {
+std::string NeighbourGossip::handle_message(const Result<NeighbourMessage>& message, NeighbourState& from) {
   if (!message) return message.error().context;
   if (message->from.name == options_.self.name)
     return "the neighbour has the same name as this node; give each a name of its own (`observe.name`)";
   const std::int64_t wall_ms = parts_.loop.clock().wall_ms();
-  if (std::abs(message->sent_us / 1000 - wall_ms) > kMostClockMs)
+  if (std::abs(message->sent_us / 1000 - wall_ms) > kMaxClockMs)
     return "the neighbour's clock and this node's differ by more than 30 seconds; set both by NTP";
   // One that came while both clocks were wrong must not keep out all that follow.
-  const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMostClockMs;
-  if (is_comparable && message->sent_us <= from.last.sent_us) return from.trouble;
+  const bool is_comparable = from.last.sent_us / 1000 - wall_ms <= kMaxClockMs;
+  if (is_comparable && message->sent_us <= from.last.sent_us) return from.last_error;
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();
   from.last = *message;
-  from.heard_ms = now_ms;
-  for (const wire::Observation& each : message->sight.regions) from.regions[each.region] = {each, now_ms};
+  from.received_ms = now_ms;
+  for (const wire::Observation& each : message->view.regions) from.regions[each.region] = {each, now_ms};
   std::erase_if(from.regions, [&](const auto& each) { return now_ms - each.second.second > kKeepMs; });
   return {};
 }
 
-std::vector<std::pair<std::string, bool>> Neighbours::presence() const {
+std::vector<std::pair<std::string, bool>> NeighbourGossip::liveness_by_address() const {
   std::vector<std::pair<std::string, bool>> all;
-  for (const Known& each : known_) {
-    if (!each.is_self) all.emplace_back(each.address.to_string(), each.is_heard);
+  for (const NeighbourState& each : neighbours_) {
+    if (!each.is_self) all.emplace_back(each.address.to_string(), each.is_alive);
   }
   return all;
 }
 
-std::vector<Neighbours::Heard> Neighbours::heard() const {
+std::vector<NeighbourGossip::NeighbourReport> NeighbourGossip::latest_reports() const {
   const std::int64_t now_ms = parts_.loop.clock().mono_ms();
-  std::vector<Heard> all;
-  for (const Known& each : known_) {
-    if (each.heard_ms == 0) continue;
-    Heard& heard = all.emplace_back(Heard{each.last.from, each.last.sight, now_ms - each.heard_ms});
-    heard.sight.regions.clear();
-    for (const auto& [region, said] : each.regions) heard.sight.regions.push_back(said.first);
+  std::vector<NeighbourReport> all;
+  for (const NeighbourState& each : neighbours_) {
+    if (each.received_ms == 0) continue;
+    NeighbourReport& heard =
+        all.emplace_back(NeighbourReport{each.last.from, each.last.view, now_ms - each.received_ms});
+    heard.view.regions.clear();
+    for (const auto& [region, said] : each.regions) heard.view.regions.push_back(said.first);
   }
   return all;
 }

@@ -21,60 +21,62 @@ class NodeObserver {
  public:
   struct Options {
     std::string program;  // "meridian-dns"
-    health::Member self;
-    std::optional<Neighbours::Options> neighbours;  // nothing: it observes alone
+    health::ObserverCandidate self;
+    std::optional<NeighbourGossip::Options> neighbours;  // nothing: it observes alone
     // Whether an answer from another region shows that this node is not cut off, as one from an origin does.
     bool trusts_regions = false;
   };
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
-    std::function<void()> news;  // this node or a neighbour has found something
+    std::function<void()> on_update;  // this node or a neighbour has found something
     std::function<void(const std::string&)> say;
   };
-  [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Parts parts);
+  [[nodiscard]] static Result<std::unique_ptr<NodeObserver>> create(Options options, Dependencies parts);
   ~NodeObserver();
   NodeObserver(const NodeObserver&) = delete;
   NodeObserver& operator=(const NodeObserver&) = delete;
 
   // See ObserverThread. `origins`: see OriginCheck.
-  void use(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
-  void use_edges(std::vector<ObservedEdge> edges) { thread_.use_edges(std::move(edges)); }
+  void configure(std::optional<ObserverThread::Settings> settings, std::vector<std::string> origins);
+  void set_edges(std::vector<ObservedEdge> edges) { thread_.set_edges(std::move(edges)); }
 
   // Replaces the socket for neighbours by one that has no neighbours yet. After a failure there is no socket.
-  [[nodiscard]] Result<void> open_neighbours(const SocketAddress& listen, const MessageSeal& seal);
-  void use_neighbours(const std::vector<SocketAddress>& addresses);
+  [[nodiscard]] Result<void> open_neighbours(const SocketAddress& listen, const MessageCipher& seal);
+  void set_neighbours(const std::vector<SocketAddress>& addresses);
   void close_neighbours() { neighbours_.reset(); }
 
   // See health::UnreachedRegions.
-  void expect(std::set<std::string> regions) { unreached_.expect(std::move(regions)); }
+  void set_expected_regions(std::set<std::string> regions) {
+    unreached_.set_expected_regions(std::move(regions));
+  }
   // The regions that have answered this node since its start.
-  std::set<std::string> reached() const;
+  std::set<std::string> reached_regions() const;
 
   // The observations of one node.
-  struct Voice {
-    health::Member member;
-    wire::Sight sight;
+  struct NodeReport {
+    health::ObserverCandidate member;
+    wire::HealthView view;
     std::int64_t age_ms = 0;  // since it was heard
   };
   // This node comes first. Call often: while probes fail and no neighbour of another region is heard, this
   // asks origins whether the node is cut off.
-  std::vector<Voice> voices();
-  const Neighbours* neighbours() const { return neighbours_.get(); }
+  std::vector<NodeReport> collect_reports();
+  const NeighbourGossip* neighbours() const { return neighbours_.get(); }
 
  private:
-  NodeObserver(Options options, Parts parts);
-  wire::Sight own_sight();
-  void on_news();
-  void share_work();
+  NodeObserver(Options options, Dependencies parts);
+  wire::HealthView build_local_view();
+  void on_neighbour_update();
+  void rebalance_probes();
 
   const Options options_;
-  const Parts parts_;
-  std::vector<health::Member> nodes_;  // that share the work
-  std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
+  const Dependencies parts_;
+  std::vector<health::ObserverCandidate> nodes_;  // that share the work
+  std::shared_ptr<bool> alive_token_ = std::make_shared<bool>(true);
   health::UnreachedRegions unreached_;
-  OriginCheck origins_;
+  OriginReachabilityCheck origins_;
   ObserverThread thread_;
-  std::unique_ptr<Neighbours> neighbours_;
+  std::unique_ptr<NeighbourGossip> neighbours_;
 };
 
 }  // namespace meridian::probe

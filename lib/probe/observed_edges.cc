@@ -6,7 +6,7 @@
 
 namespace meridian::probe {
 
-void ObservedEdges::take(wire::FollowedEdge edge) {
+void ObservedEdges::apply_edge_update(wire::EdgeRecordView edge) {
   if (!edge.has_joined || edge.region.empty()) {
     edges_.erase(edge.name);
     return;
@@ -15,7 +15,7 @@ void ObservedEdges::take(wire::FollowedEdge edge) {
   observed = {std::move(edge.name), std::move(edge.region), std::move(edge.addresses), edge.is_draining};
 }
 
-std::vector<ObservedEdge> ObservedEdges::all() const {
+std::vector<ObservedEdge> ObservedEdges::participating_edges() const {
   std::set<std::string_view> serving;
   for (const auto& [name, edge] : edges_) {
     if (!edge.is_draining) serving.insert(edge.region);

@@ -22,9 +22,9 @@ struct ObservedEdge {
 class ObservedEdges {
  public:
   void clear() { edges_.clear(); }
-  void take(wire::FollowedEdge edge);
+  void apply_edge_update(wire::EdgeRecordView edge);
   // By name.
-  std::vector<ObservedEdge> all() const;
+  std::vector<ObservedEdge> participating_edges() const;
 
  private:
   std::map<std::string, ObservedEdge> edges_;

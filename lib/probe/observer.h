@@ -18,14 +18,14 @@
 namespace meridian::probe {
 
 // The inputs of an observer.
-struct ObserverOrders {
-  health::Rules rules;
-  std::shared_ptr<const AddressRules> reach;                           // which addresses edges may have
+struct ObserverConfig {
+  health::HealthCheckRules rules;
+  std::shared_ptr<const OutboundAddressRules> reach;                   // which addresses edges may have
   std::vector<ObservedEdge> edges;                                     // of the whole fleet
   std::map<std::string, std::vector<SocketAddress>> region_addresses;  // of those that have some
   // Control nodes and name servers that observe together, this one included. Empty: this is an edge, and the
   // edges observe together.
-  std::vector<health::Member> nodes;
+  std::vector<health::ObserverCandidate> nodes;
   std::map<std::string, std::vector<std::string>> region_host_names = {};  // probed like `region_addresses`
   std::shared_ptr<const SiteDirectory::Sites> sites = {};
 };
@@ -33,9 +33,9 @@ struct ObserverOrders {
 // Watches the regions that this program has to observe (lib/health/observers.h). A control node or name
 // server also watches its own region: its vote does not count there, but shows that the region's silence is
 // not a broken network path. On one loop.
-class Observer {
+class RegionObserver {
  public:
-  struct Parts {
+  struct Dependencies {
     EventLoop& loop;
     std::string program;  // in the requests, such as "meridian-edge"
     std::string self;
@@ -45,34 +45,34 @@ class Observer {
     std::function<void()> probed;
     std::function<void(const std::string&)> say;
   };
-  [[nodiscard]] static Result<std::unique_ptr<Observer>> create(Parts parts);
-  Observer(const Observer&) = delete;
-  Observer& operator=(const Observer&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<RegionObserver>> create(Dependencies parts);
+  RegionObserver(const RegionObserver&) = delete;
+  RegionObserver& operator=(const RegionObserver&) = delete;
 
-  void use(const ObserverOrders& orders);
-  struct Seen {
+  void configure(const ObserverConfig& config);
+  struct RegionStatus {
     wire::Observation observation;
-    RegionWatch::Counts counts;
+    RegionProber::ProbeCounts counts;
     bool is_in_doubt = false;  // recent probes contradict the observation
     bool was_reached = true;   // the region has answered this observer at least once
   };
   // The regions of which it knows something, by name.
-  std::vector<Seen> seen() const;
+  std::vector<RegionStatus> region_statuses() const;
 
  private:
-  struct Watches {
-    std::unique_ptr<SiteWatch> sites;
-    std::unique_ptr<RegionWatch> addresses;
+  struct RegionProbers {
+    std::unique_ptr<SiteFaultDetector> sites;
+    std::unique_ptr<RegionProber> addresses;
   };
-  explicit Observer(Parts parts);
-  void look_at_requests();
-  Watches watch(const std::string& region);
-  void name_unreached(const std::string& region) const;
+  explicit RegionObserver(Dependencies parts);
+  void check_failed_requests();
+  RegionProbers create_probers(const std::string& region);
+  void warn_if_never_reached(const std::string& region) const;
 
-  const Parts parts_;
+  const Dependencies parts_;
   std::unique_ptr<Resolver> resolver_;
   ProbeContext context_;
-  std::map<std::string, Watches> watches_;
+  std::map<std::string, RegionProbers> watches_;
   std::string own_region_;  // of a control node or name server
   bool is_node_ = false;
   std::uint64_t lost_requests_ = 0;

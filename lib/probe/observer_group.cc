@@ -11,33 +11,33 @@ std::string serialize(const ObserverGroup& group) {
   writer.begin_object().key("self").string(group.self.to_string());
   if (!group.secret.empty()) writer.key("secret").string(group.secret);
   if (!group.refusal.empty()) writer.key("refusal").string(group.refusal);
-  writer.key("complete").flag(group.is_complete).key("members").begin_array();
+  writer.key("complete").boolean(group.is_complete).key("members").begin_array();
   for (const SocketAddress& member : group.members) writer.string(member.to_string());
   writer.end_array().end_object();
   return text;
 }
 
 Result<ObserverGroup> parse_observer_group(std::string_view text) {
-  constexpr std::size_t kMostBytes = 1000;
+  constexpr std::size_t kMaxBytes = 1000;
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   ObserverGroup group;
-  group.self = SocketAddress::parse(fields.text("self", 1, kMostBytes)).value_or(SocketAddress());
-  if (!group.self.valid()) fields.wrong("self", "must be an address and port");
-  group.secret = fields.text_or("secret", "", kMostBytes);
-  if (!group.secret.empty() && !MessageSeal::parse(group.secret))
-    fields.wrong("secret", "must have 32 hex digits");
-  group.refusal = fields.text_or("refusal", "", kMostBytes);
-  group.is_complete = fields.flag("complete");
-  if (const wire::Json* const members = fields.array("members", ObserverGroup::kMostMembers)) {
+  group.self = SocketAddress::parse(fields.text("self", 1, kMaxBytes)).value_or(SocketAddress());
+  if (!group.self.valid()) fields.report_invalid("self", "must be an address and port");
+  group.secret = fields.text_or("secret", "", kMaxBytes);
+  if (!group.secret.empty() && !MessageCipher::parse(group.secret))
+    fields.report_invalid("secret", "must have 32 hex digits");
+  group.refusal = fields.text_or("refusal", "", kMaxBytes);
+  group.is_complete = fields.boolean("complete");
+  if (const wire::Json* const members = fields.array("members", ObserverGroup::kMaxMembers)) {
     for (const wire::Json& each : members->items()) {
       const Result<SocketAddress> member = SocketAddress::parse(each.text());
       if (member && member->port() != 0 && !member->is_any())
         group.members.push_back(*member);
       else
-        fields.wrong("members", "must have addresses with ports");
+        fields.report_invalid("members", "must have addresses with ports");
     }
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
@@ -49,7 +49,7 @@ std::string observer_registration(std::uint16_t port) { return "{\"port\":" + st
 Result<std::uint16_t> parse_observer_registration(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text);
   if (!json) return Failure(json.error());
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   const auto port = static_cast<std::uint16_t>(fields.number("port", UINT16_MAX));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

@@ -13,7 +13,7 @@
 namespace meridian::probe {
 
 struct ObserverGroup {
-  static constexpr std::size_t kMostMembers = 256;
+  static constexpr std::size_t kMaxMembers = 256;
 
   // The caller's IP address as the control node sees it, and the UDP port that the caller has sent.
   SocketAddress self;

@@ -5,48 +5,48 @@
 
 namespace meridian::probe {
 
-void ObserverThread::use(std::optional<Settings> settings) {
+void ObserverThread::configure(std::optional<Settings> settings) {
   const bool is_on = settings.has_value();
   {
     MutexLock lock(mutex_);
     is_on_ = is_on;
     if (settings) {
-      orders_.rules = settings->rules;
-      orders_.reach = std::move(settings->reach);
-      orders_.region_addresses = std::move(settings->region_addresses);
-      orders_.region_host_names = std::move(settings->region_host_names);
-      orders_.sites = std::move(settings->sites);
+      config_.rules = settings->rules;
+      config_.reach = std::move(settings->reach);
+      config_.region_addresses = std::move(settings->region_addresses);
+      config_.region_host_names = std::move(settings->region_host_names);
+      config_.sites = std::move(settings->sites);
     }
   }
   if (!is_on && !thread_.joinable()) return;
   if (const auto started = start(); !started)
     return parts_.say("cannot observe other regions: " + started.error().context);
-  call_thread();
+  post_config_update();
 }
 
-void ObserverThread::use_edges(std::vector<ObservedEdge> edges) {
+void ObserverThread::set_edges(std::vector<ObservedEdge> edges) {
   {
     MutexLock lock(mutex_);
-    orders_.edges = std::move(edges);
+    config_.edges = std::move(edges);
   }
-  call_thread();
+  post_config_update();
 }
 
-void ObserverThread::use_nodes(std::vector<health::Member> nodes) {
+void ObserverThread::set_nodes(std::vector<health::ObserverCandidate> nodes) {
   {
     MutexLock lock(mutex_);
-    orders_.nodes = std::move(nodes);
+    config_.nodes = std::move(nodes);
   }
-  call_thread();
+  post_config_update();
 }
 
 // Many edges may come at once: the thread looks at all of them together.
-void ObserverThread::call_thread() {
+void ObserverThread::post_config_update() {
   {
     MutexLock lock(mutex_);
-    if (!has_loop_ || std::exchange(has_orders_, true)) return;
+    if (!has_loop_ || std::exchange(has_pending_config_, true)) return;
   }
-  loop_->post([this] { take_orders(); });
+  loop_->post([this] { apply_pending_config(); });
 }
 
 Result<void> ObserverThread::start() {
@@ -62,46 +62,47 @@ Result<void> ObserverThread::start() {
   return {};
 }
 
-void ObserverThread::take_orders() {
-  ObserverOrders orders;
+void ObserverThread::apply_pending_config() {
+  ObserverConfig orders;
   bool is_on = false;
   {
     MutexLock lock(mutex_);
-    orders = orders_;
+    orders = config_;
     is_on = is_on_;
-    has_orders_ = false;
+    has_pending_config_ = false;
   }
   if (!is_on) {
     observer_.reset();
-    return publish();
+    return publish_results();
   }
   if (observer_ == nullptr) {
-    auto made = Observer::create(
-        {*loop_, parts_.program, parts_.self, parts_.lost_requests, [this] { publish(); }, parts_.say});
+    auto made = RegionObserver::create({*loop_, parts_.program, parts_.self, parts_.lost_requests,
+                                        [this] { publish_results(); }, parts_.say});
     if (!made) return parts_.say("cannot observe other regions: " + made.error().context);
     observer_ = *std::move(made);
   }
-  observer_->use(orders);
-  publish();
+  observer_->configure(orders);
+  publish_results();
 }
 
-void ObserverThread::publish() {
-  std::vector<Observer::Seen> seen = observer_ == nullptr ? std::vector<Observer::Seen>() : observer_->seen();
-  if (parts_.looked) parts_.looked(seen);
+void ObserverThread::publish_results() {
+  std::vector<RegionObserver::RegionStatus> seen =
+      observer_ == nullptr ? std::vector<RegionObserver::RegionStatus>() : observer_->region_statuses();
+  if (parts_.on_results) parts_.on_results(seen);
   bool has_changed = false;
   {
     MutexLock lock(mutex_);
     has_changed = !std::equal(
-        seen.begin(), seen.end(), seen_.begin(), seen_.end(),
-        [](const auto& a, const auto& b) { return is_same_finding(a.observation, b.observation); });
-    seen_ = std::move(seen);
+        seen.begin(), seen.end(), region_statuses_.begin(), region_statuses_.end(),
+        [](const auto& a, const auto& b) { return is_same_observation(a.observation, b.observation); });
+    region_statuses_ = std::move(seen);
   }
   if (has_changed) parts_.changed();
 }
 
-std::optional<std::vector<Observer::Seen>> ObserverThread::seen() const {
+std::optional<std::vector<RegionObserver::RegionStatus>> ObserverThread::region_statuses() const {
   MutexLock lock(mutex_);
-  return is_on_ ? std::optional(seen_) : std::nullopt;
+  return is_on_ ? std::optional(region_statuses_) : std::nullopt;
 }
 
 void ObserverThread::stop() {
@@ -115,10 +116,10 @@ void ObserverThread::stop() {
   observer_.reset();
 }
 
-std::vector<wire::Observation> observations(const std::vector<Observer::Seen>& seen) {
+std::vector<wire::Observation> observations(const std::vector<RegionObserver::RegionStatus>& seen) {
   std::vector<wire::Observation> all;
   all.reserve(seen.size());
-  for (const Observer::Seen& each : seen) all.push_back(each.observation);
+  for (const RegionObserver::RegionStatus& each : seen) all.push_back(each.observation);
   return all;
 }
 

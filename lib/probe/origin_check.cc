@@ -10,7 +10,7 @@
 
 namespace meridian::probe {
 
-OriginCheck::Server OriginCheck::server_of(std::string_view url) {
+OriginReachabilityCheck::Server OriginReachabilityCheck::parse_origin_url(std::string_view url) {
   const std::size_t mark = url.find("://");
   if (mark == std::string_view::npos) return {};
   const std::string_view rest = url.substr(mark + 3);
@@ -23,30 +23,33 @@ OriginCheck::Server OriginCheck::server_of(std::string_view url) {
   return server;
 }
 
-OriginCheck::OriginCheck(EventLoop& loop, std::function<void()> found)
+OriginReachabilityCheck::OriginReachabilityCheck(EventLoop& loop, std::function<void()> found)
     : loop_(loop), found_(std::move(found)), resolver_(Resolver::create(loop, {})) {}
 
-void OriginCheck::use(std::vector<std::string> origins, std::shared_ptr<const AddressRules> reach) {
+void OriginReachabilityCheck::set_origins(std::vector<std::string> origins,
+                                          std::shared_ptr<const OutboundAddressRules> reach) {
   attempts_.clear();
   origins_ = std::move(origins);
-  allowed_ = std::make_shared<AllowedResolver>(*resolver_, std::move(reach));
+  allowed_ = std::make_shared<FilteringResolver>(*resolver_, std::move(reach));
 }
 
-bool OriginCheck::reaches() const { return loop_.clock().mono_ms() - reached_ms_ < kKeepMs; }
+bool OriginReachabilityCheck::is_any_reachable() const {
+  return loop_.clock().mono_ms() - reached_ms_ < kResultTtlMs;
+}
 
-void OriginCheck::want() {
+void OriginReachabilityCheck::check_if_due() {
   const std::int64_t now_ms = loop_.clock().mono_ms();
   // Asks again before the answer is too old.
-  if (now_ms - asked_ms_ < kTimeoutMs || now_ms - reached_ms_ < kKeepMs / 2) return;
-  asked_ms_ = now_ms;
+  if (now_ms - last_check_ms_ < kTimeoutMs || now_ms - reached_ms_ < kResultTtlMs / 2) return;
+  last_check_ms_ = now_ms;
   attempts_.clear();
-  for (std::size_t i = 0; i < std::min(kMostAtOnce, origins_.size()); ++i)
-    ask(origins_[next_++ % origins_.size()]);
+  for (std::size_t i = 0; i < std::min(kMaxAtOnce, origins_.size()); ++i)
+    try_connect(origins_[next_++ % origins_.size()]);
 }
 
 // That a connection is accepted is enough: TLS and paths are no matter of whether the way is open.
-void OriginCheck::ask(const std::string& origin) {
-  const Server server = server_of(origin);
+void OriginReachabilityCheck::try_connect(const std::string& origin) {
+  const Server server = parse_origin_url(origin);
   if (server.host.empty()) return;
   const auto attempt = std::make_shared<Attempt>();
   attempts_.push_back(attempt);

@@ -15,37 +15,37 @@ namespace meridian::probe {
 
 // Whether this node reaches any origin, for a node that has no other way to find out whether it is cut off.
 // The check opens connections, and only while the answer is needed. On one loop.
-class OriginCheck {
+class OriginReachabilityCheck {
  public:
   // How long an answer counts.
-  static constexpr std::int64_t kKeepMs = 2000;
+  static constexpr std::int64_t kResultTtlMs = 2000;
   static constexpr std::int64_t kTimeoutMs = 1000;
   // Origins that are asked at once. The others take their turns.
-  static constexpr std::size_t kMostAtOnce = 3;
+  static constexpr std::size_t kMaxAtOnce = 3;
 
   struct Server {
     std::string host;        // empty: the url is none
     std::uint16_t port = 0;  // 0: those of the host's SRV records
     bool operator==(const Server&) const = default;
   };
-  static Server server_of(std::string_view url);
+  static Server parse_origin_url(std::string_view url);
 
-  OriginCheck(EventLoop& loop, std::function<void()> found);
-  OriginCheck(const OriginCheck&) = delete;
-  OriginCheck& operator=(const OriginCheck&) = delete;
+  OriginReachabilityCheck(EventLoop& loop, std::function<void()> found);
+  OriginReachabilityCheck(const OriginReachabilityCheck&) = delete;
+  OriginReachabilityCheck& operator=(const OriginReachabilityCheck&) = delete;
 
   // "http://app.example:3000", and which addresses they may have.
-  void use(std::vector<std::string> origins, std::shared_ptr<const AddressRules> reach);
+  void set_origins(std::vector<std::string> origins, std::shared_ptr<const OutboundAddressRules> reach);
   // Asks, unless it does so already or knows the answer.
-  void want();
-  bool reaches() const;
+  void check_if_due();
+  bool is_any_reachable() const;
 
  private:
   struct Attempt {
     std::unique_ptr<Operation> resolving;
     std::unique_ptr<Operation> connecting;
   };
-  void ask(const std::string& origin);
+  void try_connect(const std::string& origin);
 
   EventLoop& loop_;
   const std::function<void()> found_;
@@ -53,10 +53,10 @@ class OriginCheck {
   std::shared_ptr<Resolver> allowed_;
   std::vector<std::string> origins_;
   std::size_t next_ = 0;
-  UnansweredAddresses unanswered_;  // attempts that are given up write to it
+  UnresponsiveAddresses unanswered_;  // attempts that are given up write to it
   std::vector<std::shared_ptr<Attempt>> attempts_;
-  std::int64_t asked_ms_ = -kTimeoutMs;
-  std::int64_t reached_ms_ = -kKeepMs;
+  std::int64_t last_check_ms_ = -kTimeoutMs;
+  std::int64_t reached_ms_ = -kResultTtlMs;
 };
 
 }  // namespace meridian::probe

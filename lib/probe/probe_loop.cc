@@ -24,35 +24,35 @@ std::string host_of(const std::string& url) {
   return address ? address->ip() : std::string(host);
 }
 
-ProbeLoop::ProbeLoop(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms)
+PeriodicProber::PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms)
     : context_(context),
       callbacks_(std::move(callbacks)),
-      finish_(context.loop, [this] { finish(); }),
-      timer_(context.loop, [this] { begin(); }) {
+      finish_(context.loop, [this] { finish_probe(); }),
+      timer_(context.loop, [this] { start_probe(); }) {
   timer_.arm(std::max<std::int64_t>(first_ms, 1));
 }
 
-void ProbeLoop::hurry() {
-  if (!is_running_) wait(context_.rules.interval_ms / 4);
+void PeriodicProber::probe_soon() {
+  if (!is_running_) schedule_next_probe(context_.rules.interval_ms / 4);
 }
 
-void ProbeLoop::wait(std::int64_t pause_ms) {
+void PeriodicProber::schedule_next_probe(std::int64_t pause_ms) {
   const std::int64_t rest_ms = began_ms_ ? *began_ms_ + pause_ms - context_.loop.clock().mono_ms() : 0;
   timer_.arm(std::max<std::int64_t>(rest_ms, 1));
 }
 
-void ProbeLoop::begin() {
+void PeriodicProber::start_probe() {
   began_ms_ = context_.loop.clock().mono_ms();
   const std::optional<Request> request = callbacks_.next();
-  if (!request) return wait(callbacks_.pause_ms());
+  if (!request) return schedule_next_probe(callbacks_.pause_ms());
   is_running_ = true;
   timeout_ms_ = context_.rules.timeout_ms + request->extra_ms;
   send(*request);
 }
 
-void ProbeLoop::send(const Request& request) {
-  Result<http::ClientServer> server =
-      http::parse_server(request.url, request.server_name.empty() ? context_.tls : context_.dated_tls);
+void PeriodicProber::send(const Request& request) {
+  Result<http::ServerEndpoint> server = http::parse_server_url(
+      request.url, request.server_name.empty() ? context_.tls : context_.date_checking_tls);
   if (!server) return on_failure(server.error());
   server->site = request.host;
   server->server_name = request.server_name;
@@ -65,15 +65,15 @@ void ProbeLoop::send(const Request& request) {
   if (request.is_direct) http::append_field(sent.fields, "If-Match", "*");
   sent.timeout_ms = timeout_ms_;
   http::Client::StreamHandlers handlers;
-  handlers.on_head = [this](const http::ResponseHead& head) { on_head(head); };
+  handlers.on_head = [this](const http::ResponseHead& head) { on_response_head(head); };
   handlers.on_bytes = [](std::string_view) {};
   handlers.on_end = [this](const Result<void>& end) {
     if (!end && !response_) on_failure(end.error());
   };
-  operation_ = client_->stream(std::move(sent), std::move(handlers));
+  operation_ = client_->send_streaming(std::move(sent), std::move(handlers));
 }
 
-void ProbeLoop::on_head(const http::ResponseHead& head) {
+void PeriodicProber::on_response_head(const http::ResponseHead& head) {
   Response& response = response_.emplace(Response());
   response.probe.status = head.status;
   if (const http::Field* const field = head.fields.find(wire::EdgeCondition::kField))
@@ -89,21 +89,21 @@ void ProbeLoop::on_head(const http::ResponseHead& head) {
   finish_.schedule();
 }
 
-void ProbeLoop::on_failure(const Error& error) {
+void PeriodicProber::on_failure(const Error& error) {
   Response& response = response_.emplace(Response());
   response.probe.why = error.context;
   response.is_allowed = error.code != ErrorCode::kRefused;
   finish_.schedule();
 }
 
-void ProbeLoop::finish() {
+void PeriodicProber::finish_probe() {
   operation_.reset();
   client_.reset();
   Response response = *std::exchange(response_, std::nullopt);
-  response.probe.took_ms = context_.loop.clock().mono_ms() - *began_ms_;
-  if (response.probe.took_ms <= timeout_ms_ + kStandstillMs) callbacks_.done(response);
+  response.probe.latency_ms = context_.loop.clock().mono_ms() - *began_ms_;
+  if (response.probe.latency_ms <= timeout_ms_ + kStandstillMs) callbacks_.done(response);
   is_running_ = false;
-  wait(callbacks_.pause_ms());
+  schedule_next_probe(callbacks_.pause_ms());
 }
 
 }  // namespace meridian::probe

@@ -19,16 +19,17 @@ struct ProbeContext {
   EventLoop& loop;
   std::string agent;                      // the User-Agent, for the logs of proxies in front of a region
   std::shared_ptr<TlsClientContext> tls;  // accepts every certificate
-  std::shared_ptr<TlsClientContext> dated_tls;  // accepts every certificate within its validity period
+  std::shared_ptr<TlsClientContext>
+      date_checking_tls;  // accepts every certificate within its validity period
   std::shared_ptr<Resolver> resolver = {};
-  health::Rules rules = {};
+  health::HealthCheckRules rules = {};
 };
 
 // Returns the IP address, without brackets, or the host name of a URL.
 std::string host_of(const std::string& url);
 
 // Sends one GET request after another, each on a new connection, and reads the response heads. On one loop.
-class ProbeLoop {
+class PeriodicProber {
  public:
   struct Request {
     std::string url;   // scheme, address and port
@@ -41,7 +42,7 @@ class ProbeLoop {
     bool is_direct = false;
   };
   struct Response {
-    health::Probe probe;
+    health::ProbeResult probe;
     bool is_allowed = true;  // false if the observer may not connect to the address
     bool is_cached = false;
     bool is_local = false;  // the edge has made the response itself, such as a redirect
@@ -53,20 +54,20 @@ class ProbeLoop {
     std::function<void(const Response&)> done;
     std::function<std::int64_t()> pause_ms;  // from the start of one request to the start of the next
   };
-  ProbeLoop(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms);
-  ProbeLoop(const ProbeLoop&) = delete;
-  ProbeLoop& operator=(const ProbeLoop&) = delete;
+  PeriodicProber(const ProbeContext& context, Callbacks callbacks, std::int64_t first_ms);
+  PeriodicProber(const PeriodicProber&) = delete;
+  PeriodicProber& operator=(const PeriodicProber&) = delete;
 
   // Starts the next request early: a quarter of the probe interval after the last one.
-  void hurry();
+  void probe_soon();
 
  private:
-  void begin();
+  void start_probe();
   void send(const Request& request);
-  void on_head(const http::ResponseHead& head);
+  void on_response_head(const http::ResponseHead& head);
   void on_failure(const Error& error);
-  void finish();
-  void wait(std::int64_t pause_ms);
+  void finish_probe();
+  void schedule_next_probe(std::int64_t pause_ms);
 
   const ProbeContext& context_;
   const Callbacks callbacks_;
@@ -78,7 +79,7 @@ class ProbeLoop {
   std::optional<Response> response_;
   std::optional<std::int64_t> began_ms_;
   std::int64_t timeout_ms_ = 0;  // of the running request
-  Soon finish_;
+  DeferredCall finish_;
   Timer timer_;
 };
 

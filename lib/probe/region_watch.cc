@@ -8,81 +8,81 @@
 
 namespace meridian::probe {
 
-struct RegionWatch::Target {
+struct RegionProber::Target {
   std::vector<std::string> urls;  // several only in a region with more than kMostProbed
   std::string host;               // empty if there are several URLs
-  health::Mind probes;
+  health::ProbeState probes;
   std::size_t current = 0;
   bool is_draining = false;
   bool is_allowed = true;
-  std::unique_ptr<ProbeLoop> loop = {};
+  std::unique_ptr<PeriodicProber> loop = {};
 };
 
-RegionWatch::RegionWatch(const ProbeContext& context, Callbacks callbacks)
+RegionProber::RegionProber(const ProbeContext& context, Callbacks callbacks)
     : context_(context), callbacks_(std::move(callbacks)) {}
 
-RegionWatch::~RegionWatch() = default;
+RegionProber::~RegionProber() = default;
 
-void RegionWatch::use(std::vector<std::string> urls) {
+void RegionProber::set_urls(std::vector<std::string> urls) {
   // Neighbouring addresses often fail together, so each target gets a mix of them.
   std::sort(urls.begin(), urls.end(), [](const std::string& a, const std::string& b) {
     return std::pair(hash_bytes(a), std::string_view(a)) < std::pair(hash_bytes(b), std::string_view(b));
   });
   urls.erase(std::unique(urls.begin(), urls.end()), urls.end());
-  std::vector<std::vector<std::string>> groups(std::min(urls.size(), kMostProbed));
+  std::vector<std::vector<std::string>> groups(std::min(urls.size(), kMaxProbed));
   for (std::size_t i = 0; i < urls.size(); ++i) groups[i % groups.size()].push_back(std::move(urls[i]));
   std::vector<std::unique_ptr<Target>> before = std::exchange(targets_, {});
   for (std::vector<std::string>& group : groups) {
     const auto kept = std::find_if(before.begin(), before.end(),
                                    [&](const auto& target) { return target && target->urls == group; });
     targets_.push_back(kept != before.end() ? std::move(*kept) : make_target(std::move(group)));
-    targets_.back()->probes.use(context_.rules);
+    targets_.back()->probes.set_rules(context_.rules);
   }
 }
 
-std::unique_ptr<RegionWatch::Target> RegionWatch::make_target(std::vector<std::string> urls) {
+std::unique_ptr<RegionProber::Target> RegionProber::make_target(std::vector<std::string> urls) {
   std::string host = urls.size() == 1 ? host_of(urls.front()) : std::string();
   auto made =
-      std::make_unique<Target>(Target{std::move(urls), std::move(host), health::Mind(context_.rules)});
+      std::make_unique<Target>(Target{std::move(urls), std::move(host), health::ProbeState(context_.rules)});
   Target& target = *made;
   // All observers get the fleet configuration at the same time, and must not probe in step.
   const auto first_ms = static_cast<std::int64_t>(context_.loop.random().u64() %
                                                   static_cast<std::uint64_t>(context_.rules.interval_ms));
-  ProbeLoop::Callbacks callbacks{
+  PeriodicProber::Callbacks callbacks{
       .next =
           [&target] {
-            return ProbeLoop::Request{target.urls[target.current], std::string(kObservedHost)};
+            return PeriodicProber::Request{target.urls[target.current], std::string(kHealthProbeHost)};
           },
-      .done = [this, &target](const ProbeLoop::Response& response) { on_response(target, response); },
-      .pause_ms = [&target] { return target.probes.pause_ms(); }};
-  target.loop = std::make_unique<ProbeLoop>(context_, std::move(callbacks), first_ms);
+      .done = [this, &target](const PeriodicProber::Response& response) { on_response(target, response); },
+      .pause_ms = [&target] { return target.probes.probe_interval_ms(); }};
+  target.loop = std::make_unique<PeriodicProber>(context_, std::move(callbacks), first_ms);
   return made;
 }
 
-void RegionWatch::hurry() {
-  for (const auto& target : targets_) target->loop->hurry();
+void RegionProber::probe_soon() {
+  for (const auto& target : targets_) target->loop->probe_soon();
 }
 
-void RegionWatch::on_response(Target& target, const ProbeLoop::Response& response) {
-  const health::Probe& probe = response.probe;
+void RegionProber::on_response(Target& target, const PeriodicProber::Response& response) {
+  const health::ProbeResult& probe = response.probe;
   const std::string& url = target.urls[target.current];
   const bool is_good = probe.status != 0 && probe.status < 500;
   if (!is_good) target.current = (target.current + 1) % target.urls.size();
   target.is_allowed = response.is_allowed;
   if (!response.is_allowed) return callbacks_.not_allowed(probe.why);
   ++(is_good ? counts_.answered : probe.status == 0 ? counts_.silent : counts_.failed);
-  const bool was_in_doubt = target.probes.is_in_doubt();
-  target.probes.take(probe);
-  was_good_ = was_good_ || target.probes.was_good();
+  const bool was_in_doubt = target.probes.has_contradicting_probes();
+  target.probes.record_probe(probe);
+  has_ever_succeeded_ = has_ever_succeeded_ || target.probes.has_ever_succeeded();
   if (probe.status != 0) target.is_draining = response.condition.is_draining;
   // The other addresses show whether the change concerns the whole region.
-  if (!was_in_doubt && target.probes.is_in_doubt()) hurry();
+  if (!was_in_doubt && target.probes.has_contradicting_probes()) probe_soon();
   if (is_good) callbacks_.answered(url, response.condition);
   callbacks_.probed();
 }
 
-std::vector<health::AddressReading> RegionWatch::readings() const {
-  std::vector<health::AddressReading> readings;
+std::vector<health::AddressProbeResults> RegionProber::address_readings() const {
+  std::vector<health::AddressProbeResults> readings;
   for (const auto& target : targets_) {
     if (target->is_allowed) readings.push_back({target->host, &target->probes, target->is_draining});
   }

@@ -13,19 +13,20 @@ constexpr std::int64_t kSlowPageMs = 5000;
 
 }  // namespace
 
-SiteCheck::SiteCheck(const ProbeContext& context, health::ProbedSite site,
-                     std::vector<std::string> references, std::function<void()> changed)
+SiteFaultCheck::SiteFaultCheck(const ProbeContext& context, health::ProbedSite site,
+                               std::vector<std::string> references, std::function<void()> changed)
     : context_(context),
       site_(std::move(site)),
       changed_(std::move(changed)),
       references_(std::move(references)),
-      reference_loop_(context,
-                      {.next = [this] { return next_reference(); },
-                       .done = [this](const ProbeLoop::Response& response) { on_reference(response); },
-                       .pause_ms = [this] { return reference_pause_ms(); }},
-                      context.rules.interval_ms / 4) {}
+      reference_loop_(
+          context,
+          {.next = [this] { return next_reference_request(); },
+           .done = [this](const PeriodicProber::Response& response) { on_reference_response(response); },
+           .pause_ms = [this] { return reference_pause_ms(); }},
+          context.rules.interval_ms / 4) {}
 
-void SiteCheck::use(health::ProbedSite site, std::vector<std::string> references) {
+void SiteFaultCheck::reconfigure(health::ProbedSite site, std::vector<std::string> references) {
   site_ = std::move(site);
   references_ = std::move(references);
   std::erase_if(suspects_, [this](const auto& each) {
@@ -33,24 +34,27 @@ void SiteCheck::use(health::ProbedSite site, std::vector<std::string> references
   });
 }
 
-void SiteCheck::suspect(const std::string& url) {
+void SiteFaultCheck::mark_suspect(const std::string& url) {
   Suspect& suspect = suspects_[url];
   suspect.suspected_ms = context_.loop.clock().mono_ms();
   if (suspect.loop != nullptr) return;
-  ProbeLoop::Callbacks callbacks{
+  PeriodicProber::Callbacks callbacks{
       // A page that is slow everywhere must not time out here.
       .next =
           [this, url, &suspect] {
             suspect.was_direct = is_direct_;
-            return request_to(url, 2 * reference_ms_);
+            return build_request(url, 2 * reference_ms_);
           },
-      .done = [this, &suspect](const ProbeLoop::Response& response) { on_suspect(suspect, response); },
-      .pause_ms = [this,
-                   &suspect] { return suspect.comparison.pause_ms(reference_results_, context_.rules); }};
-  suspect.loop = std::make_unique<ProbeLoop>(context_, std::move(callbacks), 0);
+      .done = [this, &suspect](
+                  const PeriodicProber::Response& response) { on_suspect_response(suspect, response); },
+      .pause_ms =
+          [this, &suspect] {
+            return suspect.comparison.probe_interval_ms(reference_results_, context_.rules);
+          }};
+  suspect.loop = std::make_unique<PeriodicProber>(context_, std::move(callbacks), 0);
 }
 
-bool SiteCheck::expire() {
+bool SiteFaultCheck::expire_suspects() {
   const std::int64_t oldest_ms =
       context_.loop.clock().mono_ms() - kSuspicionIntervals * context_.rules.interval_ms;
   std::erase_if(suspects_, [oldest_ms](const auto& each) {
@@ -60,7 +64,7 @@ bool SiteCheck::expire() {
 }
 
 // Each request has a new cache key, so that it reaches the origin.
-ProbeLoop::Request SiteCheck::request_to(const std::string& url, std::int64_t extra_ms) const {
+PeriodicProber::Request SiteFaultCheck::build_request(const std::string& url, std::int64_t extra_ms) const {
   const std::string number = std::to_string(context_.loop.random().u64());
   const char* const separator = site_.path.find('?') == std::string::npos ? "?" : "&";
   return {
@@ -73,8 +77,8 @@ ProbeLoop::Request SiteCheck::request_to(const std::string& url, std::int64_t ex
 }
 
 // Returns "" for a good response, and nullopt for one that says nothing about the origin.
-std::optional<std::string> SiteCheck::failure_of(const ProbeLoop::Response& response) {
-  const health::Probe& probe = response.probe;
+std::optional<std::string> SiteFaultCheck::failure_reason(const PeriodicProber::Response& response) {
+  const health::ProbeResult& probe = response.probe;
   if (probe.status == 0) return "no answer: " + probe.why;
   if (probe.status >= 500) return "status " + std::to_string(probe.status);
   if (uses_random_path()) return "";
@@ -82,21 +86,21 @@ std::optional<std::string> SiteCheck::failure_of(const ProbeLoop::Response& resp
   return response.is_cached ? std::nullopt : std::optional<std::string>("");
 }
 
-bool SiteCheck::has_failing_suspect() const {
+bool SiteFaultCheck::has_failing_suspect() const {
   return std::any_of(suspects_.begin(), suspects_.end(), [this](const auto& each) {
     return each.second.comparison.needs_reference(context_.rules);
   });
 }
 
-void SiteCheck::on_suspect(Suspect& suspect, const ProbeLoop::Response& response) {
-  std::optional<std::string> failure = failure_of(response);
+void SiteFaultCheck::on_suspect_response(Suspect& suspect, const PeriodicProber::Response& response) {
+  std::optional<std::string> failure = failure_reason(response);
   if (!failure) return;
   if (!has_failing_suspect()) is_direct_ = failure->empty() ? !suspect.was_direct : suspect.was_direct;
-  suspect.comparison.add(*std::move(failure));
-  compare();
+  suspect.comparison.add_result(*std::move(failure));
+  update_fault_states();
 }
 
-std::optional<ProbeLoop::Request> SiteCheck::next_reference() {
+std::optional<PeriodicProber::Request> SiteFaultCheck::next_reference_request() {
   const auto fails = [this](const auto& each) {
     return each.second.comparison.needs_reference(context_.rules);
   };
@@ -111,54 +115,56 @@ std::optional<ProbeLoop::Request> SiteCheck::next_reference() {
     // The other scheme may only redirect.
     if (url.starts_with("https:") != failing->first.starts_with("https:")) continue;
     const auto suspect = suspects_.find(url);
-    if (suspect == suspects_.end() || !fails(*suspect)) return request_to(url, kSlowPageMs);
+    if (suspect == suspects_.end() || !fails(*suspect)) return build_request(url, kSlowPageMs);
   }
   // The site fails at every address.
   reference_results_.add(false);
-  compare();
+  update_fault_states();
   return std::nullopt;
 }
 
-void SiteCheck::on_reference(const ProbeLoop::Response& response) {
-  const std::optional<std::string> failure = failure_of(response);
+void SiteFaultCheck::on_reference_response(const PeriodicProber::Response& response) {
+  const std::optional<std::string> failure = failure_reason(response);
   if (!failure) return;
   const bool had_failed = reference_results_.failures(1) > 0;
   const bool is_good = failure->empty() && !response.is_local;
   reference_results_.add(is_good);
   if (is_good)
-    reference_ms_ = response.probe.took_ms;
+    reference_ms_ = response.probe.latency_ms;
   else
     ++reference_;
   if (is_good && had_failed) {
-    for (const auto& [url, suspect] : suspects_) suspect.loop->hurry();
+    for (const auto& [url, suspect] : suspects_) suspect.loop->probe_soon();
   }
-  compare();
+  update_fault_states();
 }
 
-bool SiteCheck::fails_everywhere() const {
+bool SiteFaultCheck::fails_everywhere() const {
   return reference_results_.failures(kQuickReferences) == kQuickReferences;
 }
 
-std::int64_t SiteCheck::reference_pause_ms() const {
+std::int64_t SiteFaultCheck::reference_pause_ms() const {
   const std::int64_t interval_ms = context_.rules.interval_ms;
-  if (reference_results_.is_clean(health::SiteComparison::kCleanReferences)) return interval_ms;
+  if (reference_results_.all_recent_succeeded(health::SiteFaultDetector::kCleanReferences))
+    return interval_ms;
   return fails_everywhere() ? health::kIdleSiteIntervals * interval_ms : interval_ms / 4;
 }
 
-void SiteCheck::compare() {
+void SiteFaultCheck::update_fault_states() {
   bool has_changed = false;
   for (auto& [url, suspect] : suspects_) {
     const bool was_faulty = suspect.comparison.is_faulty();
-    suspect.comparison.compare(reference_results_, context_.rules);
+    suspect.comparison.compare_with_reference(reference_results_, context_.rules);
     has_changed = has_changed || was_faulty != suspect.comparison.is_faulty();
   }
   if (has_changed) changed_();
 }
 
-void SiteCheck::add_faults(std::vector<wire::AddressFault>& to) const {
+void SiteFaultCheck::add_faults(std::vector<wire::AddressFault>& to) const {
   std::map<std::string, std::string> why_by_address;
   for (const auto& [url, suspect] : suspects_) {
-    if (suspect.comparison.is_faulty()) why_by_address.emplace(host_of(url), suspect.comparison.why());
+    if (suspect.comparison.is_faulty())
+      why_by_address.emplace(host_of(url), suspect.comparison.failure_reason());
   }
   for (const auto& [address, why] : why_by_address)
     to.push_back({address, site_.name, wire::AddressState::kFailing, why});

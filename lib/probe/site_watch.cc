@@ -17,7 +17,7 @@ bool may_serve(const health::ProbedSite& site, const std::string& region) {
 }
 
 // The words are those of OpenSSL's X509_verify_cert_error_string().
-bool is_out_of_date(const health::Probe& probe) {
+bool is_out_of_date(const health::ProbeResult& probe) {
   return probe.why.find("certificate has expired") != std::string::npos ||
          probe.why.find("certificate is not yet valid") != std::string::npos;
 }
@@ -50,10 +50,12 @@ std::vector<std::string> SiteDirectory::urls_for(const health::ProbedSite& site,
   return all;
 }
 
-SiteWatch::SiteWatch(const ProbeContext& context, std::string region, std::function<void()> changed)
+SiteFaultDetector::SiteFaultDetector(const ProbeContext& context, std::string region,
+                                     std::function<void()> changed)
     : context_(context), region_(std::move(region)), changed_(std::move(changed)) {}
 
-void SiteWatch::use(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls) {
+void SiteFaultDetector::configure(std::shared_ptr<const SiteDirectory> directory,
+                                  const std::vector<std::string>& urls) {
   directory_ = std::move(directory);
   std::erase_if(endpoints_, [&](const auto& each) {
     return std::find(urls.begin(), urls.end(), each.first) == urls.end();
@@ -61,38 +63,38 @@ void SiteWatch::use(std::shared_ptr<const SiteDirectory> directory, const std::v
   std::erase_if(checks_, [this](const auto& each) { return directory_->find(each.first) == nullptr; });
   for (const auto& [token, check] : checks_) {
     const health::ProbedSite& site = *directory_->find(token);
-    check->use(site, directory_->urls_for(site, region_));
+    check->reconfigure(site, directory_->urls_for(site, region_));
   }
 }
 
-void SiteWatch::on_answer(const std::string& url, const wire::EdgeCondition& condition) {
+void SiteFaultDetector::on_probe_response(const std::string& url, const wire::EdgeCondition& condition) {
   const auto [found, is_new] = endpoints_.try_emplace(url);
   if (is_new && url.starts_with("https:")) check_certificates(url, found->second);
-  std::erase_if(checks_, [](const auto& each) { return !each.second->expire(); });
-  for (const std::uint64_t token : condition.failing_sites) suspect(token, url);
+  std::erase_if(checks_, [](const auto& each) { return !each.second->expire_suspects(); });
+  for (const std::uint64_t token : condition.failing_sites) mark_suspect(token, url);
 }
 
 // One site in each interval. The edge answers from memory, so only the handshake concerns the site.
-void SiteWatch::check_certificates(const std::string& url, Endpoint& endpoint) {
-  const auto next = [this, url, &endpoint]() -> std::optional<ProbeLoop::Request> {
+void SiteFaultDetector::check_certificates(const std::string& url, Endpoint& endpoint) {
+  const auto next = [this, url, &endpoint]() -> std::optional<PeriodicProber::Request> {
     const SiteDirectory::Sites& sites = directory_->sites();
     if (sites.empty()) return std::nullopt;
     const health::ProbedSite& site = sites[endpoint.next_site++ % sites.size()];
     if (!may_serve(site, region_)) return std::nullopt;
     endpoint.checked_token = site.tokens.front();
-    return ProbeLoop::Request{url, std::string(kObservedHost), site.host};
+    return PeriodicProber::Request{url, std::string(kHealthProbeHost), site.host};
   };
-  const auto done = [this, url, &endpoint](const ProbeLoop::Response& response) {
-    if (is_out_of_date(response.probe)) suspect(endpoint.checked_token, url);
+  const auto done = [this, url, &endpoint](const PeriodicProber::Response& response) {
+    if (is_out_of_date(response.probe)) mark_suspect(endpoint.checked_token, url);
   };
-  endpoint.certificates = std::make_unique<ProbeLoop>(
-      context_, ProbeLoop::Callbacks{next, done, [this] { return context_.rules.interval_ms; }},
+  endpoint.certificates = std::make_unique<PeriodicProber>(
+      context_, PeriodicProber::Callbacks{next, done, [this] { return context_.rules.interval_ms; }},
       context_.rules.interval_ms / 2);
 }
 
 // Sites whose origins are down for good must not keep other sites from being checked.
-bool SiteWatch::make_room() {
-  if (checks_.size() < kMostChecked) return true;
+bool SiteFaultDetector::ensure_check_slot() {
+  if (checks_.size() < kMaxChecked) return true;
   const auto evicted = std::find_if(checks_.begin(), checks_.end(),
                                     [](const auto& each) { return each.second->fails_everywhere(); });
   if (evicted == checks_.end()) return false;
@@ -101,7 +103,7 @@ bool SiteWatch::make_room() {
   return true;
 }
 
-void SiteWatch::suspect(std::uint64_t token, const std::string& url) {
+void SiteFaultDetector::mark_suspect(std::uint64_t token, const std::string& url) {
   const health::ProbedSite* const site = directory_->find(token);
   if (site == nullptr || !may_serve(*site, region_)) return;
   auto check = checks_.find(site->tokens.front());
@@ -109,20 +111,21 @@ void SiteWatch::suspect(std::uint64_t token, const std::string& url) {
     const std::int64_t oldest_ms =
         context_.loop.clock().mono_ms() - kEvictedIntervals * context_.rules.interval_ms;
     std::erase_if(evicted_ms_, [oldest_ms](const auto& each) { return each.second < oldest_ms; });
-    if (evicted_ms_.contains(site->tokens.front()) || !make_room()) return;
-    auto made = std::make_unique<SiteCheck>(context_, *site, directory_->urls_for(*site, region_), changed_);
+    if (evicted_ms_.contains(site->tokens.front()) || !ensure_check_slot()) return;
+    auto made =
+        std::make_unique<SiteFaultCheck>(context_, *site, directory_->urls_for(*site, region_), changed_);
     check = checks_.emplace(site->tokens.front(), std::move(made)).first;
   }
-  check->second->suspect(url);
+  check->second->mark_suspect(url);
 }
 
-std::vector<wire::AddressFault> SiteWatch::faults() const {
+std::vector<wire::AddressFault> SiteFaultDetector::faults() const {
   std::vector<wire::AddressFault> faults;
   for (const auto& [token, check] : checks_) check->add_faults(faults);
   std::map<std::string, std::size_t> sites_by_address;
   for (const wire::AddressFault& fault : faults) ++sites_by_address[fault.address];
   for (const auto& [address, sites] : sites_by_address) {
-    if (sites < kMostChecked) continue;
+    if (sites < kMaxChecked) continue;
     faults.push_back({address, "", wire::AddressState::kFailing,
                       "all " + std::to_string(sites) + " checked sites fail here, and work elsewhere"});
   }

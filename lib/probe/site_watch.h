@@ -36,19 +36,19 @@ class SiteDirectory {
 // Finds the sites that fail at addresses of one region while they work elsewhere. A site is suspected if an
 // edge reports many 5xx responses for it, or if its certificate has expired; a SiteCheck then decides. A
 // healthy region causes no request to any origin. On one loop.
-class SiteWatch {
+class SiteFaultDetector {
  public:
   // The most sites that are checked at once. If all of them fail at an address, it fails for all sites.
-  static constexpr std::size_t kMostChecked = wire::EdgeCondition::kMostSites;
+  static constexpr std::size_t kMaxChecked = wire::EdgeCondition::kMaxSites;
 
   // `context` outlives the watch. `changed` is called when faults() changes.
-  SiteWatch(const ProbeContext& context, std::string region, std::function<void()> changed);
-  SiteWatch(const SiteWatch&) = delete;
-  SiteWatch& operator=(const SiteWatch&) = delete;
+  SiteFaultDetector(const ProbeContext& context, std::string region, std::function<void()> changed);
+  SiteFaultDetector(const SiteFaultDetector&) = delete;
+  SiteFaultDetector& operator=(const SiteFaultDetector&) = delete;
 
-  void use(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
+  void configure(std::shared_ptr<const SiteDirectory> directory, const std::vector<std::string>& urls);
   // Takes an edge's answer to a regular probe.
-  void on_answer(const std::string& url, const wire::EdgeCondition& condition);
+  void on_probe_response(const std::string& url, const wire::EdgeCondition& condition);
   std::vector<wire::AddressFault> faults() const;
 
  private:
@@ -56,18 +56,18 @@ class SiteWatch {
   struct Endpoint {
     std::size_t next_site = 0;  // of the certificate checks
     std::uint64_t checked_token = 0;
-    std::unique_ptr<ProbeLoop> certificates;  // nullptr without TLS
+    std::unique_ptr<PeriodicProber> certificates;  // nullptr without TLS
   };
   void check_certificates(const std::string& url, Endpoint& endpoint);
-  bool make_room();
-  void suspect(std::uint64_t token, const std::string& url);
+  bool ensure_check_slot();
+  void mark_suspect(std::uint64_t token, const std::string& url);
 
   const ProbeContext& context_;
   const std::string region_;
   const std::function<void()> changed_;
   std::shared_ptr<const SiteDirectory> directory_;
-  std::map<std::string, Endpoint> endpoints_;                   // by URL
-  std::map<std::uint64_t, std::unique_ptr<SiteCheck>> checks_;  // by the site's first token
+  std::map<std::string, Endpoint> endpoints_;                        // by URL
+  std::map<std::uint64_t, std::unique_ptr<SiteFaultCheck>> checks_;  // by the site's first token
   std::map<std::uint64_t, std::int64_t> evicted_ms_;  // of sites that fail everywhere, by the same token
 };
 

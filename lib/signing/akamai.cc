@@ -24,9 +24,9 @@ bool each_piece(std::string_view text, char separator, const Take& take) {
   return true;
 }
 
-bool read_token_field(std::string_view name, std::string_view value, Grant& to) {
+bool read_token_field(std::string_view name, std::string_view value, AccessGrant& to) {
   if (name == "exp" || name == "st") {
-    const std::optional<std::int64_t> time_s = from_seconds(value);
+    const std::optional<std::int64_t> time_s = parse_unix_seconds(value);
     (name == "exp" ? to.expires_s : to.begins_s) = time_s.value_or(0);
     return time_s.has_value();
   }
@@ -37,15 +37,15 @@ bool read_token_field(std::string_view name, std::string_view value, Grant& to) 
   }
   if (name != "acl") return name == "id" || name == "data";
   return each_piece(value, '!', [&](std::string_view path) {
-    append_patterns({}, path, to.urls);
+    append_url_patterns({}, path, to.urls);
     return true;
   });
 }
 
 // Unknown and repeated fields are refused. Else a client for whom an app signs the path "/a~acl=*" could
 // present the signed text, with its "url=", as a token for everything.
-std::optional<Grant> read_token_fields(std::string_view fields) {
-  Grant grant;
+std::optional<AccessGrant> read_token_fields(std::string_view fields) {
+  AccessGrant grant;
   std::vector<std::string_view> names;
   const bool is_well = each_piece(fields, '~', [&](std::string_view field) {
     const std::size_t equals = field.find('=');
@@ -77,18 +77,18 @@ bool has_acl(std::string_view token) {
   return token.find(kHmacField) != std::string_view::npos && token.find("~acl=") != std::string_view::npos;
 }
 
-Expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::string_view target,
-                                              const Keys& keys) {
+Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token, std::string_view target,
+                                                    const Keys& keys) {
   const std::string text =
       token.find(kHmacField) == std::string_view::npos ? percent_decoded(token) : std::string(token);
-  const Unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
+  const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   const std::size_t mark = text.rfind(kHmacField);
   if (mark == std::string::npos) return malformed;
   const std::string fields = text.substr(0, mark);
   const std::string hmac = from_hex(text.substr(mark + kHmacField.size())).value_or("");
-  std::optional<Grant> grant = read_token_fields(fields);
+  std::optional<AccessGrant> grant = read_token_fields(fields);
   if (!grant || (hmac.size() != 32 && hmac.size() != 20)) return malformed;
-  const Scheme scheme{hmac.size() == 32 ? Digest::kSha256 : Digest::kSha1};
+  const SignatureScheme scheme{hmac.size() == 32 ? DigestAlgorithm::kSha256 : DigestAlgorithm::kSha1};
   const auto is_signed = [&](const std::string& message) {
     return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
       return each.key.kind() == Key::Kind::kSecret && each.key.verifies(scheme, message, hmac);
@@ -97,22 +97,23 @@ Expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::strin
   const bool holds = grant->urls.empty() ? is_signed(fields + "~url=" + std::string(target)) ||
                                                is_signed(fields + "~url=" + escaped_early(target))
                                          : is_signed(fields);
-  if (!holds) return Unexpected<SignatureFault>(SignatureFault::kWrong);
+  if (!holds) return Unexpected<SignatureError>(SignatureError::kMismatch);
   return *std::move(grant);
 }
 
-Result<std::string> sign_akamai(const Wish& wish, const Key& secret) {
-  if (wish.paths.find_first_of("~&;# ") != std::string_view::npos) {
+Result<std::string> sign_akamai(const SigningRequest& request, const Key& secret) {
+  if (request.paths.find_first_of("~&;# ") != std::string_view::npos) {
     return fail(
         ErrorCode::kInvalid, ErrorSource::kOperator,
         "a token cannot name paths with a space or one of ~ & ; #; write ? in place of that character");
   }
   std::string fields;
-  if (wish.network) fields.append("ip=").append(wish.network->to_string()).append("~");
-  fields.append("exp=").append(std::to_string(wish.expires_s));
-  if (!wish.paths.empty()) fields.append("~acl=").append(wish.paths);
-  const Result<std::string> hmac = secret.sign(
-      Digest::kSha256, wish.paths.empty() ? fields + "~url=" + std::string(wish.url.target) : fields);
+  if (request.network) fields.append("ip=").append(request.network->to_string()).append("~");
+  fields.append("exp=").append(std::to_string(request.expires_s));
+  if (!request.paths.empty()) fields.append("~acl=").append(request.paths);
+  const Result<std::string> hmac =
+      secret.sign(DigestAlgorithm::kSha256,
+                  request.paths.empty() ? fields + "~url=" + std::string(request.url.target) : fields);
   if (!hmac) return Failure(hmac.error());
   return fields.append(kHmacField).append(hex(*hmac));
 }

@@ -13,11 +13,11 @@ namespace meridian::signing {
 
 // `token`: as it was sent, perhaps percent-encoded as a whole. `target` counts only for a token without
 // `acl`.
-[[nodiscard]] Expected<Grant, SignatureFault> verify_akamai(std::string_view token, std::string_view target,
-                                                            const Keys& keys);
+[[nodiscard]] Expected<AccessGrant, SignatureError> verify_akamai(std::string_view token,
+                                                                  std::string_view target, const Keys& keys);
 // True only if verify_akamai() gives the same for every target.
 bool has_acl(std::string_view token);
 
-[[nodiscard]] Result<std::string> sign_akamai(const Wish& wish, const Key& secret);
+[[nodiscard]] Result<std::string> sign_akamai(const SigningRequest& request, const Key& secret);
 
 }  // namespace meridian::signing

@@ -38,11 +38,11 @@ void append_resource(std::string_view resource, std::vector<UrlPattern>& to) {
   origin.authority = resource.substr(0, path);
   std::transform(origin.authority.begin(), origin.authority.end(), origin.authority.begin(), http::to_lower);
   const std::string_view without_path = resource.ends_with('*') ? "*" : "/";
-  append_patterns(origin, path < resource.size() ? resource.substr(path) : without_path, to);
+  append_url_patterns(origin, path < resource.size() ? resource.substr(path) : without_path, to);
 }
 
 // False: the condition is malformed or unknown. An unknown one must not be taken as fulfilled.
-bool read_condition(std::string_view name, const wire::Json& condition, Grant& to) {
+bool read_condition(std::string_view name, const wire::Json& condition, AccessGrant& to) {
   const wire::Json* const value = condition.find(name == "IpAddress" ? "AWS:SourceIp" : "AWS:EpochTime");
   if (value == nullptr) return false;
   if (name == "IpAddress") {
@@ -51,7 +51,7 @@ bool read_condition(std::string_view name, const wire::Json& condition, Grant& t
     if (network && value->text() != "0.0.0.0/0") to.network = *network;
     return network.has_value();
   }
-  const std::optional<std::int64_t> time_s = from_seconds(value->text());
+  const std::optional<std::int64_t> time_s = parse_unix_seconds(value->text());
   if (!time_s || (name != "DateLessThan" && name != "DateGreaterThan")) return false;
   (name == "DateLessThan" ? to.expires_s : to.begins_s) = *time_s;
   return true;
@@ -78,14 +78,14 @@ bool is_cloudfront_key(const Key& key) {
 
 }  // namespace
 
-std::optional<Grant> read_cloudfront_policy(std::string_view text) {
+std::optional<AccessGrant> read_cloudfront_policy(std::string_view text) {
   const Result<wire::Json> policy = wire::Json::parse(text);
   const wire::Json* const statements = policy ? policy->find("Statement") : nullptr;
   if (statements == nullptr || statements->items().size() != 1) return std::nullopt;
   const wire::Json& statement = statements->items().front();
   const wire::Json* const conditions = statement.find("Condition");
   if (conditions == nullptr || conditions->find("DateLessThan") == nullptr) return std::nullopt;
-  Grant grant;
+  AccessGrant grant;
   for (std::size_t i = 0; i < conditions->names().size(); ++i) {
     if (!read_condition(conditions->names()[i], conditions->items()[i], grant)) return std::nullopt;
   }
@@ -96,9 +96,9 @@ std::optional<Grant> read_cloudfront_policy(std::string_view text) {
   return grant;
 }
 
-Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, const Url& url,
-                                                  const Keys& keys) {
-  const Unexpected<SignatureFault> malformed(SignatureFault::kMalformed);
+Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamValues& parts, const Url& url,
+                                                        const Keys& keys) {
+  const Unexpected<SignatureError> malformed(SignatureError::kMalformed);
   // Some clients encode "~".
   const std::optional<std::string> signature = from_cloudfront_base64(percent_decoded(parts[kSignature]));
   const std::string_view hash = parts[kHashAlgorithm];
@@ -106,14 +106,14 @@ Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, 
       (!hash.empty() && hash != "SHA1" && hash != "SHA256"))
     return malformed;
   const bool is_canned = parts[kPolicy].empty();
-  const std::optional<std::int64_t> expires_s = from_seconds(parts[kExpires]);
+  const std::optional<std::int64_t> expires_s = parse_unix_seconds(parts[kExpires]);
   std::optional<std::string> policy;
   if (!is_canned)
     policy = from_cloudfront_base64(percent_decoded(parts[kPolicy]));
   else if (expires_s)
     policy = policy_text(origin_of(url).append(url.target), *expires_s, {});
   if (!policy) return malformed;
-  const Scheme scheme{hash == "SHA256" ? Digest::kSha256 : Digest::kSha1};
+  const SignatureScheme scheme{hash == "SHA256" ? DigestAlgorithm::kSha256 : DigestAlgorithm::kSha1};
   const auto is_signed = [&](const std::string& text) {
     return std::any_of(keys.begin(), keys.end(), [&](const NamedKey& each) {
       return is_cloudfront_key(each.key) && each.key.verifies(scheme, text, *signature);
@@ -125,26 +125,27 @@ Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, 
            is_signed(policy_text(origin_of(url) + written, expires_s.value_or(0), {}));
   };
   if (!is_signed(*policy) && !(is_canned && is_signed_as_written()))
-    return Unexpected<SignatureFault>(SignatureFault::kWrong);
-  if (is_canned) return Grant{.expires_s = expires_s.value_or(0)};
-  std::optional<Grant> grant = read_cloudfront_policy(*policy);
+    return Unexpected<SignatureError>(SignatureError::kMismatch);
+  if (is_canned) return AccessGrant{.expires_s = expires_s.value_or(0)};
+  std::optional<AccessGrant> grant = read_cloudfront_policy(*policy);
   if (!grant) return malformed;
   return *std::move(grant);
 }
 
-Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(const Wish& wish, const Key& key,
+Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(const SigningRequest& request,
+                                                                         const Key& key,
                                                                          std::string_view key_id) {
-  const bool is_canned = wish.paths.empty() && !wish.network;
-  std::string target(wish.paths.empty() ? wish.url.target : wish.paths);
+  const bool is_canned = request.paths.empty() && !request.network;
+  std::string target(request.paths.empty() ? request.url.target : request.paths);
   if (const std::size_t mark = target.find('?');
-      !is_canned && wish.paths.empty() && mark != std::string::npos)
+      !is_canned && request.paths.empty() && mark != std::string::npos)
     target.insert(mark, "\\");
-  const std::string policy = policy_text(origin_of(wish.url) + target, wish.expires_s, wish.network);
-  const Result<std::string> signature = key.sign(Digest::kSha256, policy);
+  const std::string policy = policy_text(origin_of(request.url) + target, request.expires_s, request.network);
+  const Result<std::string> signature = key.sign(DigestAlgorithm::kSha256, policy);
   if (!signature) return Failure(signature.error());
   std::array<std::string, kCloudFrontNames.size()> values;
   values[is_canned ? kExpires : kPolicy] =
-      is_canned ? std::to_string(wish.expires_s) : cloudfront_base64(policy);
+      is_canned ? std::to_string(request.expires_s) : cloudfront_base64(policy);
   values[kSignature] = cloudfront_base64(*signature);
   values[kKeyPairId] = key_id;
   values[kHashAlgorithm] = "SHA256";

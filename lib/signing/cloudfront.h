@@ -15,23 +15,23 @@
 namespace meridian::signing {
 
 // The query parameters. Cookies have these names behind kCloudFrontCookie.
-enum CloudFrontPart : std::uint8_t { kExpires, kPolicy, kSignature, kKeyPairId, kHashAlgorithm };
+enum CloudFrontParam : std::uint8_t { kExpires, kPolicy, kSignature, kKeyPairId, kHashAlgorithm };
 inline constexpr std::array<std::string_view, 5> kCloudFrontNames = {"Expires", "Policy", "Signature",
                                                                      "Key-Pair-Id", "Hash-Algorithm"};
 inline constexpr std::string_view kCloudFrontCookie = "CloudFront-";
 // Their values as they were sent; empty: absent.
-using CloudFrontParts = std::array<std::string_view, kCloudFrontNames.size()>;
+using CloudFrontParamValues = std::array<std::string_view, kCloudFrontNames.size()>;
 
 // Returns nullopt if the policy is malformed, or has a condition that is not known.
-std::optional<Grant> read_cloudfront_policy(std::string_view text);
+std::optional<AccessGrant> read_cloudfront_policy(std::string_view text);
 
 // Any of the keys may have signed: keys in PEM have no names for Key-Pair-Id to choose by. `url` counts only
 // for a canned policy.
-[[nodiscard]] Expected<Grant, SignatureFault> verify_cloudfront(const CloudFrontParts& parts, const Url& url,
-                                                                const Keys& keys);
+[[nodiscard]] Expected<AccessGrant, SignatureError> verify_cloudfront(const CloudFrontParamValues& parts,
+                                                                      const Url& url, const Keys& keys);
 
 // The values of the parameters; those that are not needed are empty.
 [[nodiscard]] Result<std::array<std::string, kCloudFrontNames.size()>> sign_cloudfront(
-    const Wish& wish, const Key& key, std::string_view key_id);
+    const SigningRequest& request, const Key& key, std::string_view key_id);
 
 }  // namespace meridian::signing

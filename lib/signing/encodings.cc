@@ -46,9 +46,9 @@ std::optional<std::string> from_hex(std::string_view text) {
   return bytes;
 }
 
-std::optional<std::int64_t> from_seconds(std::string_view text) {
-  constexpr std::size_t kMostDigits = 15;
-  if (text.empty() || text.size() > kMostDigits || !std::all_of(text.begin(), text.end(), http::is_digit))
+std::optional<std::int64_t> parse_unix_seconds(std::string_view text) {
+  constexpr std::size_t kMaxDigits = 15;
+  if (text.empty() || text.size() > kMaxDigits || !std::all_of(text.begin(), text.end(), http::is_digit))
     return std::nullopt;
   std::int64_t seconds = 0;
   std::from_chars(text.data(), text.data() + text.size(), seconds);

@@ -18,7 +18,7 @@ std::optional<std::string> from_cloudfront_base64(std::string_view text);
 std::optional<std::string> from_hex(std::string_view text);
 
 // Seconds since 1970, in decimal digits.
-std::optional<std::int64_t> from_seconds(std::string_view text);
+std::optional<std::int64_t> parse_unix_seconds(std::string_view text);
 
 // A "%" that two hex digits do not follow stands for itself.
 std::string percent_decoded(std::string_view text);

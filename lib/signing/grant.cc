@@ -50,7 +50,7 @@ bool UrlPattern::matches(const Url& url) const {
          matches_wildcards(scheme, url.scheme, as_it_is);
 }
 
-void append_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to) {
+void append_url_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to) {
   const auto add = [&](std::string_view path, std::string_view query) {
     to.push_back({origin.scheme, origin.authority, std::string(path), std::string(query)});
   };

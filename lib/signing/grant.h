@@ -29,20 +29,20 @@ struct UrlPattern {
 
 // Appends the patterns that a path stands for, which may have a query behind "\?" or "?". Without one, a path
 // that ends in "*" allows any query, and another path none. `origin` gives scheme and authority.
-void append_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
+void append_url_patterns(const UrlPattern& origin, std::string_view target, std::vector<UrlPattern>& to);
 
 // The access that a signature allows.
-struct Grant {
+struct AccessGrant {
   std::vector<UrlPattern> urls = {};  // empty: the one URL that was signed
   std::int64_t begins_s = 0;
   std::int64_t expires_s = 0;
   std::optional<Cidr> network = {};
 };
 
-enum class SignatureFault : std::uint8_t { kMalformed, kWrong };
+enum class SignatureError : std::uint8_t { kMalformed, kMismatch };
 
 // The arguments of `meridian sign`.
-struct Wish {
+struct SigningRequest {
   Url url;
   std::int64_t expires_s = 0;
   std::string_view paths = {};  // a pattern; empty: only the URL

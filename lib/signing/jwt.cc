@@ -20,24 +20,24 @@ struct Algorithm {
   std::string_view name;
   Key::Kind kind;
   int bits;  // 0: any
-  Scheme scheme;
+  SignatureScheme scheme;
 };
 // The first one that fits a key is its usual one.
 constexpr std::array<Algorithm, 14> kAlgorithms = {{
-    {"RS256", Key::Kind::kRsa, 0, {Digest::kSha256}},
-    {"RS384", Key::Kind::kRsa, 0, {Digest::kSha384}},
-    {"RS512", Key::Kind::kRsa, 0, {Digest::kSha512}},
-    {"PS256", Key::Kind::kRsa, 0, {Digest::kSha256, true}},
-    {"PS384", Key::Kind::kRsa, 0, {Digest::kSha384, true}},
-    {"PS512", Key::Kind::kRsa, 0, {Digest::kSha512, true}},
-    {"ES256", Key::Kind::kEc, 256, {Digest::kSha256, false, true}},
-    {"ES384", Key::Kind::kEc, 384, {Digest::kSha384, false, true}},
-    {"ES512", Key::Kind::kEc, 521, {Digest::kSha512, false, true}},
+    {"RS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256}},
+    {"RS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384}},
+    {"RS512", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha512}},
+    {"PS256", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha256, true}},
+    {"PS384", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha384, true}},
+    {"PS512", Key::Kind::kRsa, 0, {DigestAlgorithm::kSha512, true}},
+    {"ES256", Key::Kind::kEc, 256, {DigestAlgorithm::kSha256, false, true}},
+    {"ES384", Key::Kind::kEc, 384, {DigestAlgorithm::kSha384, false, true}},
+    {"ES512", Key::Kind::kEc, 521, {DigestAlgorithm::kSha512, false, true}},
     {"EdDSA", Key::Kind::kEd25519, 0, {}},
     {"Ed25519", Key::Kind::kEd25519, 0, {}},
-    {"HS256", Key::Kind::kSecret, 0, {Digest::kSha256}},
-    {"HS384", Key::Kind::kSecret, 0, {Digest::kSha384}},
-    {"HS512", Key::Kind::kSecret, 0, {Digest::kSha512}},
+    {"HS256", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha256}},
+    {"HS384", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha384}},
+    {"HS512", Key::Kind::kSecret, 0, {DigestAlgorithm::kSha512}},
 }};
 
 const Algorithm* algorithm_of(const NamedKey& named) {
@@ -67,25 +67,25 @@ std::optional<std::int64_t> read_time(const wire::Json* claim) {
 }
 
 // Nothing: one of the keys has signed.
-std::optional<TokenFault> check_signature(const wire::Json& header, std::string_view message,
-                                          std::string_view signature, const Keys& keys) {
+std::optional<JwtError> check_signature(const wire::Json& header, std::string_view message,
+                                        std::string_view signature, const Keys& keys) {
   const wire::Json* const named = header.find("alg");
   const wire::Json* const id = header.find("kid");
   // No extension is understood, so none may be critical.
-  if (named == nullptr || header.find("crit") != nullptr) return TokenFault::kMalformed;
-  TokenFault fault = TokenFault::kUnknownKey;
+  if (named == nullptr || header.find("crit") != nullptr) return JwtError::kMalformed;
+  JwtError fault = JwtError::kUnknownKey;
   for (const NamedKey& each : keys) {
     if (id != nullptr && !each.id.empty() && each.id != id->text()) continue;
     const Algorithm* const algorithm = algorithm_of(each);
     const bool fits = algorithm != nullptr && algorithm->name == named->text();
     if (fits && each.key.verifies(algorithm->scheme, message, signature)) return std::nullopt;
-    fault = std::max(fault, fits ? TokenFault::kWrong : TokenFault::kAlgorithm);
+    fault = std::max(fault, fits ? JwtError::kBadSignature : JwtError::kAlgorithm);
   }
   return fault;
 }
 
 bool value_matches(const wire::Json& value, std::string_view pattern) {
-  if (value.is(JsonKind::kBool)) return pattern == (value.flag() ? "true" : "false");
+  if (value.is(JsonKind::kBool)) return pattern == (value.as_bool() ? "true" : "false");
   return (value.is(JsonKind::kString) || value.is(JsonKind::kNumber)) &&
          http::matches_pattern(pattern, value.text());
 }
@@ -108,8 +108,8 @@ bool fits_header(const wire::Json& value) {
 
 }  // namespace
 
-Expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& keys) {
-  const Unexpected<TokenFault> malformed(TokenFault::kMalformed);
+Expected<VerifiedJwt, JwtError> verify_jwt(std::string_view token, const Keys& keys) {
+  const Unexpected<JwtError> malformed(JwtError::kMalformed);
   if (std::count(token.begin(), token.end(), '.') != 2) return malformed;
   const std::size_t first = token.find('.');
   const std::size_t last = token.rfind('.');
@@ -117,13 +117,13 @@ Expected<WebToken, TokenFault> verify_jwt(std::string_view token, const Keys& ke
   const std::optional<std::string> signature = from_base64url(token.substr(last + 1));
   if (!header || !signature) return malformed;
   if (const auto fault = check_signature(*header, token.substr(0, last), *signature, keys))
-    return Unexpected<TokenFault>(*fault);
+    return Unexpected<JwtError>(*fault);
   std::optional<wire::Json> claims = read_object(token.substr(first + 1, last - first - 1));
   if (!claims) return malformed;
   const std::optional<std::int64_t> expires_s = read_time(claims->find("exp"));
   const std::optional<std::int64_t> begins_s = read_time(claims->find("nbf"));
   if (!expires_s || (!begins_s && claims->find("nbf") != nullptr)) return malformed;
-  return WebToken{*std::move(claims), begins_s.value_or(0), *expires_s};
+  return VerifiedJwt{*std::move(claims), begins_s.value_or(0), *expires_s};
 }
 
 const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
@@ -140,7 +140,7 @@ const wire::Json* find_claim(const wire::Json& claims, std::string_view name) {
   return nullptr;
 }
 
-bool claim_has(const wire::Json* claim, std::string_view value) {
+bool claim_contains(const wire::Json* claim, std::string_view value) {
   const auto is_it = [value](const wire::Json& each) {
     return each.is(JsonKind::kString) && each.text() == value;
   };
@@ -149,7 +149,7 @@ bool claim_has(const wire::Json* claim, std::string_view value) {
                                      : is_it(*claim);
 }
 
-bool claims_fulfil(const wire::Json& claims, std::string_view condition) {
+bool claims_satisfy(const wire::Json& claims, std::string_view condition) {
   const std::string_view name = condition.substr(0, condition.find('='));
   const wire::Json* const claim = find_claim(claims, name);
   if (claim == nullptr || name.size() == condition.size()) return claim != nullptr;
@@ -162,7 +162,7 @@ bool claims_fulfil(const wire::Json& claims, std::string_view condition) {
                                           : value_matches(*claim, pattern);
 }
 
-std::string header_value_of(const wire::Json& claim) {
+std::string claim_to_header_value(const wire::Json& claim) {
   if (fits_header(claim)) return claim.text();
   const auto fits_list = [](const wire::Json& each) {
     return fits_header(each) && each.text().find(',') == std::string::npos;

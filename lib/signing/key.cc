@@ -35,7 +35,7 @@ Number number_of(std::string_view bytes) {
   return Number(BN_bin2bn(bytes_of(bytes), static_cast<int>(bytes.size()), nullptr));
 }
 
-const EVP_MD* method_of(Digest digest) {
+const EVP_MD* method_of(DigestAlgorithm digest) {
   const std::array methods = {EVP_sha1(), EVP_sha256(), EVP_sha384(), EVP_sha512()};
   return methods[static_cast<std::size_t>(digest)];
 }
@@ -83,7 +83,7 @@ Result<Key> Key::adopt(EVP_PKEY* key, bool can_sign) {
   made.can_sign_ = can_sign;
   switch (EVP_PKEY_get_base_id(key)) {
     case EVP_PKEY_RSA:
-      if (made.bits_ < kLeastRsaBits) return bad_key("an RSA key needs at least 2048 bits");
+      if (made.bits_ < kMinRsaBits) return bad_key("an RSA key needs at least 2048 bits");
       made.kind_ = Kind::kRsa;
       break;
     case EVP_PKEY_EC:
@@ -140,14 +140,15 @@ Result<Key> Key::from_ed25519(std::string_view bytes) {
 }
 
 Result<Key> Key::from_secret(std::string bytes) {
-  if (bytes.size() < kLeastSecretBytes) return bad_key("a secret needs at least 16 bytes (32 hex digits)");
+  if (bytes.size() < kMinSecretBytes) return bad_key("a secret needs at least 16 bytes (32 hex digits)");
   Key made;
   made.can_sign_ = true;
   made.secret_ = std::move(bytes);
   return made;
 }
 
-bool Key::verifies(const Scheme& scheme, std::string_view message, std::string_view signature) const {
+bool Key::verifies(const SignatureScheme& scheme, std::string_view message,
+                   std::string_view signature) const {
   if (kind_ == Kind::kSecret) {
     const Result<std::string> own = sign(scheme.digest, message);
     return own && equals_in_constant_time(*own, signature);
@@ -172,7 +173,7 @@ bool Key::verifies(const Scheme& scheme, std::string_view message, std::string_v
   return holds;
 }
 
-Result<std::string> Key::sign(Digest digest, std::string_view message) const {
+Result<std::string> Key::sign(DigestAlgorithm digest, std::string_view message) const {
   std::size_t size = key_ ? static_cast<std::size_t>(EVP_PKEY_get_size(key_.get())) : EVP_MAX_MD_SIZE;
   std::string signature(size, '\0');
   auto* const to = reinterpret_cast<unsigned char*>(signature.data());

@@ -11,13 +11,13 @@ struct evp_pkey_st;
 
 namespace meridian::signing {
 
-enum class Digest : std::uint8_t { kSha1, kSha256, kSha384, kSha512 };
+enum class DigestAlgorithm : std::uint8_t { kSha1, kSha256, kSha384, kSha512 };
 
 // How a signature is made, beyond the kind of its key.
-struct Scheme {
-  Digest digest = Digest::kSha256;  // Ed25519 has its own
-  bool is_pss = false;              // RSA: PSS in place of PKCS #1 v1.5
-  bool is_raw = false;              // EC: the two numbers side by side (RFC 7518 section 3.4) in place of DER
+struct SignatureScheme {
+  DigestAlgorithm digest = DigestAlgorithm::kSha256;  // Ed25519 has its own
+  bool is_pss = false;                                // RSA: PSS in place of PKCS #1 v1.5
+  bool is_raw = false;  // EC: the two numbers side by side (RFC 7518 section 3.4) in place of DER
 };
 
 // A public key, a private key or a shared secret. Immutable and cheap to copy; any thread. Errors never show
@@ -25,8 +25,8 @@ struct Scheme {
 class Key {
  public:
   enum class Kind : std::uint8_t { kRsa, kEc, kEd25519, kSecret };
-  static constexpr int kLeastRsaBits = 2048;
-  static constexpr std::size_t kLeastSecretBytes = 16;
+  static constexpr int kMinRsaBits = 2048;
+  static constexpr std::size_t kMinSecretBytes = 16;
 
   // One block: a public key, a certificate, or a private key without a password.
   [[nodiscard]] static Result<Key> from_pem(std::string_view block);
@@ -41,9 +41,9 @@ class Key {
   bool can_sign() const { return can_sign_; }
 
   // A secret makes an HMAC.
-  bool verifies(const Scheme& scheme, std::string_view message, std::string_view signature) const;
+  bool verifies(const SignatureScheme& scheme, std::string_view message, std::string_view signature) const;
   // With PKCS #1 v1.5, or in DER.
-  [[nodiscard]] Result<std::string> sign(Digest digest, std::string_view message) const;
+  [[nodiscard]] Result<std::string> sign(DigestAlgorithm digest, std::string_view message) const;
 
  private:
   // Takes the key, which may be nullptr.

@@ -30,7 +30,7 @@ Result<Key> read_web_key(const wire::Json& key) {
 
 Result<Keys> counted(Keys keys) {
   if (keys.empty()) return bad_file("there is no key for signatures");
-  if (keys.size() > kMostKeys) return bad_file("there are more than " + std::to_string(kMostKeys) + " keys");
+  if (keys.size() > kMaxKeys) return bad_file("there are more than " + std::to_string(kMaxKeys) + " keys");
   return keys;
 }
 
@@ -40,7 +40,7 @@ Result<Keys> read_set(std::string_view text, bool is_published) {
   if (list == nullptr || !list->is(wire::Json::Kind::kArray))
     return bad_file("the text is not a JSON Web Key Set: an object with the array \"keys\"");
   Keys keys;
-  for (std::size_t i = 0; i < list->items().size() && keys.size() <= kMostKeys; ++i) {
+  for (std::size_t i = 0; i < list->items().size() && keys.size() <= kMaxKeys; ++i) {
     const wire::Json& each = list->items()[i];
     if (member_of(each, "use") == "enc") continue;
     Result<Key> key = read_web_key(each);
@@ -72,7 +72,7 @@ Result<Keys> read_keys(std::string_view text) {
   std::size_t at = text.find_first_not_of(kSpace);
   if (at != std::string_view::npos && text[at] == '{') return read_set(text, false);
   Keys keys;
-  while (at != std::string_view::npos && keys.size() <= kMostKeys) {
+  while (at != std::string_view::npos && keys.size() <= kMaxKeys) {
     const std::string_view entry = text.substr(at, entry_size(text.substr(at)));
     // `openssl ecparam -genkey` writes the curve in front of the key.
     if (!entry.starts_with('#') && !entry.starts_with("-----BEGIN EC PARAMETERS")) {

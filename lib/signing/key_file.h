@@ -18,7 +18,7 @@ struct NamedKey {
 using Keys = std::vector<NamedKey>;
 
 // A wrong signature is tried with each key, so their number bounds its cost.
-inline constexpr std::size_t kMostKeys = 32;
+inline constexpr std::size_t kMaxKeys = 32;
 
 // A file of keys: a JSON Web Key Set, or blocks of PEM and secrets as lines of hex digits, with comments
 // behind

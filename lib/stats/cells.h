@@ -10,7 +10,7 @@
 // decides. Only that thread writes; any thread reads.
 namespace meridian::stats {
 
-class Cell {
+class CounterCell {
  public:
   void add(std::uint64_t n) {
     value_.store(value_.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
@@ -23,7 +23,7 @@ class Cell {
 
 // Sums of several threads: one number for each bound, each by itself, and one for what is above them all.
 template <class Buckets>
-struct HistogramSums {
+struct HistogramTotals {
   std::array<std::uint64_t, Buckets::kBounds.size() + 1> counts{};
   std::uint64_t sum = 0;
 
@@ -45,14 +45,14 @@ class HistogramCells {
     counts_[bucket].add(1);
     sum_.add(static_cast<std::uint64_t>(value));
   }
-  void add_to(HistogramSums<Buckets>& sums) const {
+  void add_to(HistogramTotals<Buckets>& sums) const {
     for (std::size_t i = 0; i < counts_.size(); ++i) sums.counts[i] += counts_[i].read();
     sums.sum += sum_.read();
   }
 
  private:
-  std::array<Cell, Buckets::kBounds.size() + 1> counts_;
-  Cell sum_;
+  std::array<CounterCell, Buckets::kBounds.size() + 1> counts_;
+  CounterCell sum_;
 };
 
 }  // namespace meridian::stats

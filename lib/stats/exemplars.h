@@ -28,7 +28,7 @@ class Exemplars {
     latest_.insert_or_assign(cell, std::move(exemplar));
   }
   // Where `to` has one already, the later one stays.
-  void add_to(ExemplarsByCell& to) const EXCLUDES(mutex_) {
+  void merge_into(ExemplarsByCell& to) const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     for (const auto& [cell, exemplar] : latest_) {
       Exemplar& known = to[cell];

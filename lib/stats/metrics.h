@@ -60,7 +60,7 @@ struct Counter {
   std::size_t first;
 };
 template <class L>
-struct Level {
+struct Gauge {
   static constexpr std::size_t kCells = L::kCells;
   std::size_t first;
 };
@@ -100,7 +100,7 @@ enum class Row : std::size_t {
 };
 inline constexpr auto kCells = std::to_array<std::size_t>({
 #define COUNTER(id, program, name, labels, help) Counter<labels>::kCells,
-#define LEVEL(id, program, name, labels, help) Level<labels>::kCells,
+#define LEVEL(id, program, name, labels, help) Gauge<labels>::kCells,
 #define HISTOGRAM(id, program, name, bounds, labels, help) Histogram<buckets::bounds, labels>::kCells,
 #include "lib/stats/metrics.def"
 #undef COUNTER
@@ -116,7 +116,7 @@ constexpr std::size_t first_cell(Row row) {
 }  // namespace layout
 
 // Metrics that are asked for at each scrape (Registry::add_source).
-enum class Sourced : std::uint8_t {
+enum class SourcedMetric : std::uint8_t {
 #define COUNTER(id, program, name, labels, help)
 #define LEVEL(id, program, name, labels, help)
 #define HISTOGRAM(id, program, name, bounds, labels, help)
@@ -131,7 +131,7 @@ enum class Sourced : std::uint8_t {
 #define COUNTER(id, program, name, labels, help) \
   inline constexpr Counter<labels> id{layout::first_cell(layout::Row::id)};
 #define LEVEL(id, program, name, labels, help) \
-  inline constexpr Level<labels> id{layout::first_cell(layout::Row::id)};
+  inline constexpr Gauge<labels> id{layout::first_cell(layout::Row::id)};
 #define HISTOGRAM(id, program, name, bounds, labels, help) \
   inline constexpr Histogram<buckets::bounds, labels> id{layout::first_cell(layout::Row::id)};
 #define SOURCED(id, program, kind, name, labels, help)
@@ -147,13 +147,13 @@ enum class Sourced : std::uint8_t {
 
 // The counters of one thread. Only that thread writes them, so a count is a load, an add and a store. Any
 // thread reads them at a scrape. The Registry owns the sheet and outlives its workers.
-class alignas(64) Sheet {
+class alignas(64) ThreadCounters {
  public:
   static constexpr std::size_t kCells = layout::first_cell(layout::Row::kCount);
 
-  Sheet() = default;
-  Sheet(const Sheet&) = delete;
-  Sheet& operator=(const Sheet&) = delete;
+  ThreadCounters() = default;
+  ThreadCounters(const ThreadCounters&) = delete;
+  ThreadCounters& operator=(const ThreadCounters&) = delete;
 
   template <class... L>
   void add(Counter<Labels<L...>> counter, std::type_identity_t<L>... labels) {
@@ -165,8 +165,8 @@ class alignas(64) Sheet {
   }
   // A level may go below zero on one sheet when another thread's sheet went up; the sum is what counts.
   template <class... L>
-  void change(Level<Labels<L...>> level, std::int64_t by, std::type_identity_t<L>... labels) {
-    bump(level.first + Labels<L...>::index(labels...), static_cast<std::uint64_t>(by));
+  void change(Gauge<Labels<L...>> gauge, std::int64_t by, std::type_identity_t<L>... labels) {
+    bump(gauge.first + Labels<L...>::index(labels...), static_cast<std::uint64_t>(by));
   }
   // `value` in the raw unit of the buckets: microseconds for durations, bytes for sizes. Below zero counts as
   // zero.
@@ -179,8 +179,8 @@ class alignas(64) Sheet {
   }
   // Links the sample that observe() has counted with the same value and labels to this trace.
   template <class B, class... L>
-  void exemplify(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::string_view trace_id,
-                 std::int64_t wall_ms, std::type_identity_t<L>... labels) {
+  void add_exemplar(Histogram<B, Labels<L...>> histogram, std::int64_t value, std::string_view trace_id,
+                    std::int64_t wall_ms, std::type_identity_t<L>... labels) {
     const std::size_t first = histogram.first + histogram.kStride * Labels<L...>::index(labels...);
     value = std::max<std::int64_t>(value, 0);
     exemplars_.put(first + histogram.bucket_of(value), {std::string(trace_id), value, wall_ms});

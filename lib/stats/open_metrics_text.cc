@@ -11,7 +11,7 @@
 namespace meridian::stats {
 namespace {
 
-constexpr double kMostExact = 9007199254740992;  // 2^53
+constexpr double kMaxExact = 9007199254740992;  // 2^53
 
 void append_number(double value, std::string& to) {
   if (std::isnan(value)) {
@@ -23,7 +23,7 @@ void append_number(double value, std::string& to) {
     return;
   }
   char text[32];
-  const bool is_whole = std::abs(value) < kMostExact && value == std::trunc(value);
+  const bool is_whole = std::abs(value) < kMaxExact && value == std::trunc(value);
   const auto end = is_whole ? std::to_chars(text, std::end(text), static_cast<std::int64_t>(value))
                             : std::to_chars(text, std::end(text), value);
   to.append(text, end.ptr);
@@ -32,11 +32,11 @@ void append_number(double value, std::string& to) {
 // The bound of a bucket is a label, so its text names the series. The format wants what Go would write, with
 // a point or an exponent.
 std::string bound_text(double bound) {
-  constexpr double kMostPlain = 1e6;
+  constexpr double kMaxPlain = 1e6;
   char text[64];
-  const auto style = bound >= kMostPlain ? std::chars_format::scientific : std::chars_format::fixed;
+  const auto style = bound >= kMaxPlain ? std::chars_format::scientific : std::chars_format::fixed;
   std::string made(text, std::to_chars(text, std::end(text), bound, style).ptr);
-  if (bound == std::trunc(bound) && bound < kMostPlain) made += ".0";
+  if (bound == std::trunc(bound) && bound < kMaxPlain) made += ".0";
   return made;
 }
 
@@ -48,7 +48,7 @@ void append_value(std::string_view value, std::string& to) {
     to += value;
     return;
   }
-  for (const char c : readable(value)) {
+  for (const char c : sanitize_label_value(value)) {
     if (c == '\\' || c == '"') to += '\\';
     if (c == '\n')
       to += "\\n";
@@ -69,9 +69,9 @@ std::string_view type_name(MetricType type) {
   return "histogram";
 }
 
-class Writer final : public SeriesTaker {
+class Writer final : public SeriesVisitor {
  public:
-  void begin(const MetricRow& row) override {
+  void begin_metric(const MetricDefinition& row) override {
     constexpr std::string_view kTotal = "_total";
     std::string_view name = row.name;
     if (row.type == MetricType::kCounter) name.remove_suffix(kTotal.size());
@@ -87,20 +87,20 @@ class Writer final : public SeriesTaker {
       bounds_.push_back(bound_text(static_cast<double>(bound) / row.scale));
   }
 
-  void take(const MetricRow& row, std::span<const Label> labels, double value) override {
+  void on_sample(const MetricDefinition& row, std::span<const Label> labels, double value) override {
     write_labels(labels);
     line(row.name, "", "", value);
   }
 
-  void take_histogram(const MetricRow& row, std::span<const Label> labels,
-                      std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) override {
+  void on_histogram(const MetricDefinition& row, std::span<const Label> labels,
+                    std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) override {
     write_labels(labels);
     std::uint64_t count = 0;
     for (std::size_t i = 0; i <= bounds_.size(); ++i) {
       count += cells[i];
       begin_line(row.name, "_bucket", i < bounds_.size() ? std::string_view(bounds_[i]) : "+Inf",
                  static_cast<double>(count));
-      if (const Exemplar* const exemplar = exemplars.of(i)) append_exemplar(*exemplar, row.scale);
+      if (const Exemplar* const exemplar = exemplars.for_bucket(i)) append_exemplar(*exemplar, row.scale);
       text_ += '\n';
     }
     line(row.name, "_sum", "", static_cast<double>(cells.back()) / row.scale);
@@ -159,9 +159,9 @@ class Writer final : public SeriesTaker {
 
 }  // namespace
 
-std::string open_metrics_text(const Reading& reading) {
+std::string open_metrics_text(const MetricsSnapshot& reading) {
   Writer writer;
-  give_series(reading, writer);
+  visit_series(reading, writer);
   return writer.finish();
 }
 

@@ -67,23 +67,24 @@ double seconds(const timeval& time) {
 
 }  // namespace
 
-void report_process(Scrape& scrape) {
+void report_process_metrics(MetricSink& scrape) {
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) == 0) {
-    scrape.set(Sourced::kProcessCpu, seconds(usage.ru_utime) + seconds(usage.ru_stime));
+    scrape.set(SourcedMetric::kProcessCpu, seconds(usage.ru_utime) + seconds(usage.ru_stime));
   }
   ProcStat stat;
   if (read_stat(stat)) {
-    scrape.set(Sourced::kProcessResident, stat.resident_pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
-    scrape.set(Sourced::kProcessVirtual, stat.virtual_bytes);
-    scrape.set(Sourced::kProcessThreads, stat.threads);
-    scrape.set(Sourced::kProcessStart,
+    scrape.set(SourcedMetric::kProcessResident,
+               stat.resident_pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
+    scrape.set(SourcedMetric::kProcessVirtual, stat.virtual_bytes);
+    scrape.set(SourcedMetric::kProcessThreads, stat.threads);
+    scrape.set(SourcedMetric::kProcessStart,
                boot_time_s() + stat.start_ticks / static_cast<double>(sysconf(_SC_CLK_TCK)));
   }
-  if (const int count = open_descriptors(); count >= 0) scrape.set(Sourced::kProcessFds, count);
+  if (const int count = open_descriptors(); count >= 0) scrape.set(SourcedMetric::kProcessFds, count);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
-    scrape.set(Sourced::kProcessMaxFds, static_cast<double>(limit.rlim_cur));
+    scrape.set(SourcedMetric::kProcessMaxFds, static_cast<double>(limit.rlim_cur));
 }
 
 }  // namespace meridian::stats

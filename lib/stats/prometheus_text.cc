@@ -24,16 +24,16 @@ prometheus::MetricType type_of(MetricType type) {
   return prometheus::MetricType::Histogram;
 }
 
-class Families final : public SeriesTaker {
+class Families final : public SeriesVisitor {
  public:
-  void begin(const MetricRow& row) override {
+  void begin_metric(const MetricDefinition& row) override {
     MetricFamily& family = all.emplace_back();
     family.name = row.name;
     family.help = row.help;
     family.type = type_of(row.type);
   }
 
-  void take(const MetricRow& row, std::span<const Label> labels, double value) override {
+  void on_sample(const MetricDefinition& row, std::span<const Label> labels, double value) override {
     ClientMetric& metric = add(labels);
     if (row.type == MetricType::kCounter)
       metric.counter.value = value;
@@ -41,8 +41,8 @@ class Families final : public SeriesTaker {
       metric.gauge.value = value;
   }
 
-  void take_histogram(const MetricRow& row, std::span<const Label> labels,
-                      std::span<const std::uint64_t> cells, const BucketExemplars& /*exemplars*/) override {
+  void on_histogram(const MetricDefinition& row, std::span<const Label> labels,
+                    std::span<const std::uint64_t> cells, const BucketExemplars& /*exemplars*/) override {
     ClientMetric::Histogram& histogram = add(labels).histogram;
     histogram.bucket.reserve(row.bounds.size() + 1);
     for (std::size_t i = 0; i <= row.bounds.size(); ++i) {
@@ -61,16 +61,16 @@ class Families final : public SeriesTaker {
     ClientMetric& metric = all.back().metric.emplace_back();
     metric.label.reserve(labels.size());
     for (const Label& label : labels)
-      metric.label.push_back({std::string(label.name), readable(label.value)});
+      metric.label.push_back({std::string(label.name), sanitize_label_value(label.value)});
     return metric;
   }
 };
 
 }  // namespace
 
-std::string prometheus_text(const Reading& reading) {
+std::string prometheus_text(const MetricsSnapshot& reading) {
   Families families;
-  give_series(reading, families);
+  visit_series(reading, families);
   return prometheus::TextSerializer().Serialize(families.all);
 }
 

@@ -9,8 +9,8 @@ std::string_view content_type(TextFormat format) {
                                             : "text/plain; version=0.0.4; charset=utf-8";
 }
 
-std::string to_text(const Reading& reading, TextFormat format) {
-  return format == TextFormat::kOpenMetrics ? open_metrics_text(reading) : prometheus_text(reading);
+std::string to_text(const MetricsSnapshot& snapshot, TextFormat format) {
+  return format == TextFormat::kOpenMetrics ? open_metrics_text(snapshot) : prometheus_text(snapshot);
 }
 
 }  // namespace meridian::stats

@@ -16,7 +16,7 @@ namespace meridian::stats {
 using LabelNames = std::array<std::vector<std::string>, static_cast<std::size_t>(LabelSet::kCount)>;
 
 // The numbers of one scrape. Made by a Registry; any thread makes text of them.
-struct Reading {
+struct MetricsSnapshot {
   Program program = Program::kEdge;
   SourcedValues sourced;
   std::vector<std::uint64_t> cells = {};  // of a Sheet, summed over all threads
@@ -32,6 +32,6 @@ std::string_view content_type(TextFormat format);
 
 // Counters and levels are shown from zero on, so that the first event is an increase; labelled histograms
 // show only the combinations that have occurred.
-std::string to_text(const Reading& reading, TextFormat format);
+std::string to_text(const MetricsSnapshot& snapshot, TextFormat format);
 
 }  // namespace meridian::stats

@@ -28,7 +28,7 @@ std::string_view name_of(Program program) {
 std::shared_ptr<LabelNames> fixed_names() {
   auto names = std::make_shared<LabelNames>();
   for (std::size_t i = 0; i < names->size(); ++i) {
-    const LabelRow& row = label_row(static_cast<LabelSet>(i));
+    const LabelSetDefinition& row = label_set_definition(static_cast<LabelSet>(i));
     (*names)[i].assign(row.values.begin(), row.values.end());
   }
   return names;
@@ -39,54 +39,54 @@ class RegistryImpl final : public Registry {
   RegistryImpl(Program program, std::string version)
       : program_(program), version_(std::move(version)), names_(fixed_names()) {}
 
-  Sheet& add_sheet() override {
+  ThreadCounters& add_thread_counters() override {
     MutexLock lock(mutex_);
-    return *sheets_.emplace_back(std::make_unique<Sheet>());
+    return *thread_counters_.emplace_back(std::make_unique<ThreadCounters>());
   }
 
   void register_labels(LabelSet set, std::span<const std::string_view> values) override {
     MutexLock lock(mutex_);
-    const LabelRow& row = label_row(set);
-    CHECK(row.values.empty() && values.size() <= row.most);
+    const LabelSetDefinition& row = label_set_definition(set);
+    CHECK(row.values.empty() && values.size() <= row.max_values);
     auto names = std::make_shared<LabelNames>(*names_);
     (*names)[static_cast<std::size_t>(set)].assign(values.begin(), values.end());
     names_ = std::move(names);
   }
 
-  std::unique_ptr<Source> add_source(std::function<void(Scrape&)> read) override {
+  std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) override {
     MutexLock lock(mutex_);
     sources_.push_back(std::move(read));
     return std::make_unique<SourceImpl>(*this, std::prev(sources_.end()));
   }
 
-  Reading read_sources() override {
-    Reading reading{program_, SourcedValues(program_)};
+  MetricsSnapshot read_sources() override {
+    MetricsSnapshot reading{program_, SourcedValues(program_)};
     MutexLock lock(mutex_);
     for (const auto& source : sources_) source(reading.sourced);
     return reading;
   }
 
-  void read_threads(Reading& to) override {
-    to.cells.assign(Sheet::kCells, 0);
+  void read_thread_counters(MetricsSnapshot& to) override {
+    to.cells.assign(ThreadCounters::kCells, 0);
     {
       MutexLock lock(mutex_);
       to.names = names_;
       // Levels wrap around below zero on one sheet, and so does their sum, back to what it should be.
-      for (const auto& sheet : sheets_) {
-        sheet->exemplars().add_to(to.exemplars);
-        for (std::size_t i = 0; i < Sheet::kCells; ++i) to.cells[i] += sheet->cell(i);
+      for (const auto& counters : thread_counters_) {
+        counters->exemplars().merge_into(to.exemplars);
+        for (std::size_t i = 0; i < ThreadCounters::kCells; ++i) to.cells[i] += counters->cell(i);
       }
     }
-    report_process(to.sourced);
-    to.sourced.set(Sourced::kBuildInfo, 1, {name_of(program_), version_});
-    to.sourced.set(Sourced::kBugs, static_cast<double>(bug_count()), {});
-    to.sourced.settle();
+    report_process_metrics(to.sourced);
+    to.sourced.set(SourcedMetric::kBuildInfo, 1, {name_of(program_), version_});
+    to.sourced.set(SourcedMetric::kBugs, static_cast<double>(bug_count()), {});
+    to.sourced.sort_and_merge();
   }
 
  private:
-  using Sources = std::list<std::function<void(Scrape&)>>;
+  using Sources = std::list<std::function<void(MetricSink&)>>;
 
-  class SourceImpl final : public Source {
+  class SourceImpl final : public SourceHandle {
    public:
     SourceImpl(RegistryImpl& registry, Sources::iterator at) : registry_(registry), at_(at) {}
     ~SourceImpl() override {
@@ -106,7 +106,7 @@ class RegistryImpl final : public Registry {
   // Guards sheets, sources and names. Held while the sources are called, which take their own locks, and
   // while the sheets are summed, whose exemplars have locks that are taken behind this one.
   Mutex mutex_;
-  std::vector<std::unique_ptr<Sheet>> sheets_ GUARDED_BY(mutex_);
+  std::vector<std::unique_ptr<ThreadCounters>> thread_counters_ GUARDED_BY(mutex_);
   Sources sources_ GUARDED_BY(mutex_);
   std::shared_ptr<const LabelNames> names_ GUARDED_BY(mutex_);
 };
@@ -114,8 +114,8 @@ class RegistryImpl final : public Registry {
 }  // namespace
 
 std::string Registry::text(TextFormat format) {
-  Reading reading = read_sources();
-  read_threads(reading);
+  MetricsSnapshot reading = read_sources();
+  read_thread_counters(reading);
   return to_text(reading, format);
 }
 

@@ -21,23 +21,23 @@ class Registry {
   virtual ~Registry() = default;
 
   // A sheet for one thread to count on; lives as long as the registry.
-  virtual Sheet& add_sheet() = 0;
+  virtual ThreadCounters& add_thread_counters() = 0;
   // Names the values of a registered label set, in the order of their enumeration. Before the first scrape.
   virtual void register_labels(LabelSet set, std::span<const std::string_view> values) = 0;
 
   // Called at each scrape, on the thread that calls read_sources(), until the handle is dropped (which waits
   // for a scrape that runs). Sources read the objects of that thread's loop, so they must be quick: the
   // loop's other work waits for them.
-  class Source {
+  class SourceHandle {
    public:
-    virtual ~Source() = default;
+    virtual ~SourceHandle() = default;
   };
-  [[nodiscard]] virtual std::unique_ptr<Source> add_source(std::function<void(Scrape&)> read) = 0;
+  [[nodiscard]] virtual std::unique_ptr<SourceHandle> add_source(std::function<void(MetricSink&)> read) = 0;
 
   // A scrape has three steps: the sources are read on their thread; read_threads() adds, on any thread, the
   // counts of all threads and the process statistics; and to_text() makes the text.
-  virtual Reading read_sources() = 0;
-  virtual void read_threads(Reading& to) = 0;
+  virtual MetricsSnapshot read_sources() = 0;
+  virtual void read_thread_counters(MetricsSnapshot& to) = 0;
   // All three at once.
   std::string text(TextFormat format = TextFormat::kPrometheus);
 };

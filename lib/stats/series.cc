@@ -10,22 +10,23 @@
 namespace meridian::stats {
 namespace {
 
-constexpr std::size_t kMostLabels = 8;
+constexpr std::size_t kMaxLabels = 8;
 
-class SeriesGiver {
+class SeriesWalker {
  public:
-  SeriesGiver(const Reading& reading, SeriesTaker& to) : reading_(reading), names_(*reading.names), to_(to) {}
+  SeriesWalker(const MetricsSnapshot& reading, SeriesVisitor& to)
+      : reading_(reading), names_(*reading.names), to_(to) {}
 
-  void give() {
-    for (const MetricRow& row : metric_table()) {
+  void visit_all() {
+    for (const MetricDefinition& row : metric_table()) {
       const bool is_shown = row.program == reading_.program || row.program == Program::kEvery;
-      if (!row.sourced && is_shown) give_counted(row);
+      if (!row.sourced && is_shown) visit_counted(row);
     }
     const std::vector<SourcedValues::Series>& all = reading_.sourced.series();
     for (std::size_t i = 0; i < all.size(); ++i) {
-      const MetricRow& row = row_of(all[i].metric);
-      if (i == 0 || all[i - 1].metric != all[i].metric) to_.begin(row);
-      give_sourced(row, all[i]);
+      const MetricDefinition& row = metric_definition(all[i].metric);
+      if (i == 0 || all[i - 1].metric != all[i].metric) to_.begin_metric(row);
+      visit_sourced(row, all[i]);
     }
   }
 
@@ -33,72 +34,75 @@ class SeriesGiver {
   // Combination number `index` (row-major, as Labels::index) of a metric's labels. A cell that counts values
   // beyond the registered ones is shown as "other". Returns whether every value has a name: a registered set
   // may use less than it could.
-  bool take_labels(const MetricRow& row, std::size_t index) {
+  bool load_labels(const MetricDefinition& row, std::size_t index) {
     bool is_named = true;
     count_ = row.set_count;
     for (std::size_t i = row.set_count; i-- > 0;) {
       const std::vector<std::string>& names = names_[static_cast<std::size_t>(row.sets[i])];
-      const LabelRow& set = label_row(row.sets[i]);
-      const std::size_t value = index % set.most;
+      const LabelSetDefinition& set = label_set_definition(row.sets[i]);
+      const std::size_t value = index % set.max_values;
       is_named = is_named && value < names.size();
       labels_[i] = {set.name, value < names.size() ? std::string_view(names[value]) : "other"};
-      index /= set.most;
+      index /= set.max_values;
     }
     return is_named;
   }
 
-  void give_counted(const MetricRow& row) {
+  void visit_counted(const MetricDefinition& row) {
     const bool is_histogram = row.type == MetricType::kHistogram;
     const std::size_t stride = is_histogram ? row.bounds.size() + 2 : 1;
     std::size_t combinations = 1;
-    for (std::size_t i = 0; i < row.set_count; ++i) combinations *= label_row(row.sets[i]).most;
+    for (std::size_t i = 0; i < row.set_count; ++i)
+      combinations *= label_set_definition(row.sets[i]).max_values;
     bool has_begun = false;
     for (std::size_t index = 0; index < combinations; ++index) {
       const auto cells = std::span(reading_.cells).subspan(row.first + index * stride, stride);
       const bool is_counted =
           std::any_of(cells.begin(), cells.end(), [](std::uint64_t cell) { return cell != 0; });
       if (!is_counted && is_histogram && row.set_count != 0) continue;
-      const bool is_named = take_labels(row, index);
+      const bool is_named = load_labels(row, index);
       if (!is_counted && !is_named) continue;
-      if (!std::exchange(has_begun, true)) to_.begin(row);
+      if (!std::exchange(has_begun, true)) to_.begin_metric(row);
       if (is_histogram) {
-        to_.take_histogram(row, labels(), cells,
-                           BucketExemplars(reading_.exemplars, row.first + index * stride));
+        to_.on_histogram(row, labels(), cells,
+                         BucketExemplars(reading_.exemplars, row.first + index * stride));
       } else if (row.type == MetricType::kGauge) {
-        to_.take(row, labels(), static_cast<double>(static_cast<std::int64_t>(cells[0])));
+        to_.on_sample(row, labels(), static_cast<double>(static_cast<std::int64_t>(cells[0])));
       } else {
-        to_.take(row, labels(), static_cast<double>(cells[0]));
+        to_.on_sample(row, labels(), static_cast<double>(cells[0]));
       }
     }
   }
 
-  void give_sourced(const MetricRow& row, const SourcedValues::Series& series) {
+  void visit_sourced(const MetricDefinition& row, const SourcedValues::Series& series) {
     std::string_view names = row.label_names;
     std::string_view values = reading_.sourced.labels(series);
-    for (count_ = 0; !values.empty() && count_ < kMostLabels; ++count_) {
+    for (count_ = 0; !values.empty() && count_ < kMaxLabels; ++count_) {
       const std::string_view name = names.substr(0, names.find(','));
       labels_[count_] = {name, SourcedValues::next_label(values)};
       names.remove_prefix(std::min(name.size() + 1, names.size()));
     }
     if (row.type == MetricType::kHistogram)
-      return to_.take_histogram(row, labels(), reading_.sourced.counts(series), BucketExemplars());
-    to_.take(row, labels(), series.value);
+      return to_.on_histogram(row, labels(), reading_.sourced.counts(series), BucketExemplars());
+    to_.on_sample(row, labels(), series.value);
   }
 
-  std::span<const SeriesTaker::Label> labels() const { return std::span(labels_).first(count_); }
+  std::span<const SeriesVisitor::Label> labels() const { return std::span(labels_).first(count_); }
 
-  const Reading& reading_;
+  const MetricsSnapshot& reading_;
   const LabelNames& names_;
-  SeriesTaker& to_;
-  std::array<SeriesTaker::Label, kMostLabels> labels_;  // of the current series
+  SeriesVisitor& to_;
+  std::array<SeriesVisitor::Label, kMaxLabels> labels_;  // of the current series
   std::size_t count_ = 0;
 };
 
 }  // namespace
 
-void give_series(const Reading& reading, SeriesTaker& to) { SeriesGiver(reading, to).give(); }
+void visit_series(const MetricsSnapshot& reading, SeriesVisitor& to) {
+  SeriesWalker(reading, to).visit_all();
+}
 
-std::string readable(std::string_view value) {
+std::string sanitize_label_value(std::string_view value) {
   std::string text(value);
   if (wire::is_utf8(value)) return text;
   std::replace_if(

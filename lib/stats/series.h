@@ -17,7 +17,7 @@ class BucketExemplars {
   // `first`: the cell of the first bucket. `all` outlives this.
   BucketExemplars(const ExemplarsByCell& all, std::size_t first) : all_(&all), first_(first) {}
   // Returns nullptr if the bucket has no exemplar.
-  const Exemplar* of(std::size_t bucket) const {
+  const Exemplar* for_bucket(std::size_t bucket) const {
     if (all_ == nullptr) return nullptr;
     const auto found = all_->find(first_ + bucket);
     return found == all_->end() ? nullptr : &found->second;
@@ -29,33 +29,33 @@ class BucketExemplars {
 };
 
 // Gets the series of a reading, each metric's together.
-class SeriesTaker {
+class SeriesVisitor {
  public:
   struct Label {
     std::string_view name;
     std::string_view value;
   };
   // The next values belong to this metric.
-  virtual void begin(const MetricRow& row) = 0;
-  virtual void take(const MetricRow& row, std::span<const Label> labels, double value) = 0;
+  virtual void begin_metric(const MetricDefinition& row) = 0;
+  virtual void on_sample(const MetricDefinition& row, std::span<const Label> labels, double value) = 0;
   // `cells`: for each bucket, and then the sum, as on a Sheet.
-  virtual void take_histogram(const MetricRow& row, std::span<const Label> labels,
-                              std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) = 0;
+  virtual void on_histogram(const MetricDefinition& row, std::span<const Label> labels,
+                            std::span<const std::uint64_t> cells, const BucketExemplars& exemplars) = 0;
 
  protected:
-  ~SeriesTaker() = default;
+  ~SeriesVisitor() = default;
 };
 
 // Passes on the series to show: counters and levels from zero on, so that the first event is an increase; of
 // labelled histograms only the combinations that have occurred.
-void give_series(const Reading& reading, SeriesTaker& to);
+void visit_series(const MetricsSnapshot& reading, SeriesVisitor& to);
 
 // The two writers of to_text().
-std::string prometheus_text(const Reading& reading);
-std::string open_metrics_text(const Reading& reading);
+std::string prometheus_text(const MetricsSnapshot& reading);
+std::string open_metrics_text(const MetricsSnapshot& reading);
 
 // `value` as it is, if it is UTF-8; else with other bytes than ASCII replaced. One value that is not UTF-8,
 // as the name of a file may be, would make Prometheus refuse the whole text.
-std::string readable(std::string_view value);
+std::string sanitize_label_value(std::string_view value);
 
 }  // namespace meridian::stats

@@ -10,22 +10,23 @@ namespace meridian::stats {
 // Ends each value, so that labels sort as their values do. No name or address has it.
 constexpr char kEnd = '\0';
 
-void SourcedValues::set(Sourced metric, double value, std::initializer_list<std::string_view> labels) {
-  if (begin(metric, labels, false)) series_.back().value = value;
+void SourcedValues::set(SourcedMetric metric, double value, std::initializer_list<std::string_view> labels) {
+  if (begin_series(metric, labels, false)) series_.back().value = value;
 }
 
-void SourcedValues::set_histogram(Sourced metric, std::span<const std::uint64_t> counts, std::uint64_t sum,
-                                  std::initializer_list<std::string_view> labels) {
-  if (counts.size() != row_of(metric).bounds.size() + 1) return BUG_COUNT();
-  if (!begin(metric, labels, true)) return;
+void SourcedValues::set_histogram(SourcedMetric metric, std::span<const std::uint64_t> counts,
+                                  std::uint64_t sum, std::initializer_list<std::string_view> labels) {
+  if (counts.size() != metric_definition(metric).bounds.size() + 1) return BUG_COUNT();
+  if (!begin_series(metric, labels, true)) return;
   series_.back().counts_at = static_cast<std::uint32_t>(counts_.size());
   counts_.insert(counts_.end(), counts.begin(), counts.end());
   counts_.push_back(sum);
 }
 
 // A source that names more or fewer labels than the table is a bug of ours, not worth a crash at a scrape.
-bool SourcedValues::begin(Sourced metric, std::initializer_list<std::string_view> labels, bool is_histogram) {
-  const MetricRow& row = row_of(metric);
+bool SourcedValues::begin_series(SourcedMetric metric, std::initializer_list<std::string_view> labels,
+                                 bool is_histogram) {
+  const MetricDefinition& row = metric_definition(metric);
   if (row.program != program_ && row.program != Program::kEvery) return false;
   if (labels.size() != row.label_count || (row.type == MetricType::kHistogram) != is_histogram) {
     BUG_COUNT();
@@ -45,10 +46,10 @@ std::string_view SourcedValues::next_label(std::string_view& labels) {
 }
 
 std::span<const std::uint64_t> SourcedValues::counts(const Series& of) const {
-  return std::span(counts_).subspan(of.counts_at, row_of(of.metric).bounds.size() + 2);
+  return std::span(counts_).subspan(of.counts_at, metric_definition(of.metric).bounds.size() + 2);
 }
 
-void SourcedValues::settle() {
+void SourcedValues::sort_and_merge() {
   std::sort(series_.begin(), series_.end(), [this](const Series& a, const Series& b) {
     return a.metric != b.metric ? a.metric < b.metric : labels(a) < labels(b);
   });
@@ -61,7 +62,7 @@ void SourcedValues::settle() {
       continue;
     }
     last.value += next.value;
-    if (row_of(next.metric).type != MetricType::kHistogram) continue;
+    if (metric_definition(next.metric).type != MetricType::kHistogram) continue;
     for (std::size_t cell = 0; cell < counts(next).size(); ++cell)
       counts_[last.counts_at + cell] += counts_[next.counts_at + cell];
   }

@@ -7,30 +7,30 @@ namespace meridian::stats {
 namespace {
 
 template <class... L>
-void put_sets(Labels<L...>, MetricRow& row) {
+void put_sets(Labels<L...>, MetricDefinition& row) {
   ((row.sets[row.set_count++] = LabelTraits<L>::kSet), ...);
 }
 
 template <class L>
-MetricRow counted(MetricType type, std::string_view name, Program program, std::string_view help,
-                  std::size_t first) {
-  MetricRow row{.name = name, .help = help, .program = program, .type = type};
+MetricDefinition counted(MetricType type, std::string_view name, Program program, std::string_view help,
+                         std::size_t first) {
+  MetricDefinition row{.name = name, .help = help, .program = program, .type = type};
   put_sets(L{}, row);
   row.first = first;
   return row;
 }
 
 template <class B, class L>
-MetricRow histogram(std::string_view name, Program program, std::string_view help, std::size_t first) {
-  MetricRow row = counted<L>(MetricType::kHistogram, name, program, help, first);
+MetricDefinition histogram(std::string_view name, Program program, std::string_view help, std::size_t first) {
+  MetricDefinition row = counted<L>(MetricType::kHistogram, name, program, help, first);
   row.bounds = B::kBounds;
   row.scale = B::kScale;
   return row;
 }
 
-MetricRow sourced(MetricType type, std::string_view name, Program program, std::string_view labels,
-                  std::string_view help) {
-  MetricRow row{.name = name, .help = help, .program = program, .type = type};
+MetricDefinition sourced(MetricType type, std::string_view name, Program program, std::string_view labels,
+                         std::string_view help) {
+  MetricDefinition row{.name = name, .help = help, .program = program, .type = type};
   row.sourced = true;
   row.label_names = labels;
   if (!labels.empty())
@@ -39,15 +39,15 @@ MetricRow sourced(MetricType type, std::string_view name, Program program, std::
 }
 
 template <class B>
-MetricRow sourced_histogram(std::string_view name, Program program, std::string_view labels,
-                            std::string_view help) {
-  MetricRow row = sourced(MetricType::kHistogram, name, program, labels, help);
+MetricDefinition sourced_histogram(std::string_view name, Program program, std::string_view labels,
+                                   std::string_view help) {
+  MetricDefinition row = sourced(MetricType::kHistogram, name, program, labels, help);
   row.bounds = B::kBounds;
   row.scale = B::kScale;
   return row;
 }
 
-std::vector<MetricRow> make_table() {
+std::vector<MetricDefinition> make_table() {
   using enum MetricType;
   return {
 #define NONE Labels<>
@@ -72,9 +72,9 @@ std::vector<MetricRow> make_table() {
   };
 }
 
-std::vector<const MetricRow*> make_sourced_index() {
-  std::vector<const MetricRow*> index;
-  for (const MetricRow& row : metric_table()) {
+std::vector<const MetricDefinition*> make_sourced_index() {
+  std::vector<const MetricDefinition*> index;
+  for (const MetricDefinition& row : metric_table()) {
     if (row.sourced) index.push_back(&row);
   }
   return index;
@@ -88,7 +88,7 @@ std::vector<const MetricRow*> make_sourced_index() {
 #undef LABELS
 #undef REGISTERED_LABELS
 
-constexpr LabelRow kLabelRows[] = {
+constexpr LabelSetDefinition kLabelRows[] = {
 #define LABELS(type, label, values) {label, k##type##Values, LabelTraits<type>::kCount},
 #define REGISTERED_LABELS(type, label, most) {label, {}, most},
 #include "lib/stats/labels.def"
@@ -98,16 +98,18 @@ constexpr LabelRow kLabelRows[] = {
 
 }  // namespace
 
-std::span<const MetricRow> metric_table() {
-  static const std::vector<MetricRow> table = make_table();
+std::span<const MetricDefinition> metric_table() {
+  static const std::vector<MetricDefinition> table = make_table();
   return table;
 }
 
-const MetricRow& row_of(Sourced metric) {
-  static const std::vector<const MetricRow*> index = make_sourced_index();
+const MetricDefinition& metric_definition(SourcedMetric metric) {
+  static const std::vector<const MetricDefinition*> index = make_sourced_index();
   return *index[static_cast<std::size_t>(metric)];
 }
 
-const LabelRow& label_row(LabelSet set) { return kLabelRows[static_cast<std::size_t>(set)]; }
+const LabelSetDefinition& label_set_definition(LabelSet set) {
+  return kLabelRows[static_cast<std::size_t>(set)];
+}
 
 }  // namespace meridian::stats

@@ -12,7 +12,7 @@ namespace meridian::stats {
 
 enum class MetricType : std::uint8_t { kCounter, kGauge, kHistogram };
 
-struct MetricRow {
+struct MetricDefinition {
   std::string_view name = {};
   std::string_view help = {};
   Program program = Program::kEvery;
@@ -31,14 +31,14 @@ struct MetricRow {
 };
 
 // In the order of metrics.def.
-std::span<const MetricRow> metric_table();
-const MetricRow& row_of(Sourced metric);
+std::span<const MetricDefinition> metric_table();
+const MetricDefinition& metric_definition(SourcedMetric metric);
 
-struct LabelRow {
+struct LabelSetDefinition {
   std::string_view name = {};                // "status"
   std::span<const std::string_view> values;  // empty for a registered set
-  std::size_t most = 0;                      // how many values it can have
+  std::size_t max_values = 0;                // how many values it can have
 };
-const LabelRow& label_row(LabelSet set);
+const LabelSetDefinition& label_set_definition(LabelSet set);
 
 }  // namespace meridian::stats

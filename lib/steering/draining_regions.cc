@@ -4,7 +4,7 @@
 
 namespace meridian::steering {
 
-void DrainingRegions::take(const wire::FollowedEdge& edge) {
+void DrainingRegions::apply_edge_update(const wire::EdgeRecordView& edge) {
   // Snapshots lack edges that have not joined, so these must not count in later events either.
   if (edge.has_joined)
     edges_.insert_or_assign(edge.name, Edge{edge.region, edge.is_draining});
@@ -12,7 +12,7 @@ void DrainingRegions::take(const wire::FollowedEdge& edge) {
     edges_.erase(edge.name);
 }
 
-void DrainingRegions::take_drain(const wire::Json& record) {
+void DrainingRegions::apply_drain_record(const wire::Json& record) {
   const Result<wire::RegionDrain> drain = wire::parse_region_drain(record);
   if (!drain) return;
   if (drain->draining)

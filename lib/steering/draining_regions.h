@@ -13,13 +13,13 @@ namespace meridian::steering {
 // Follows the log to tell which regions drain: those that an operator drains, and those whose edges all do.
 class DrainingRegions {
  public:
-  void take(const wire::FollowedEdge& edge);
+  void apply_edge_update(const wire::EdgeRecordView& edge);
   // `record` is the payload of an entry of the kind "region-drain", or an item of a snapshot's "drains".
   // Ignores a record that cannot be parsed, because a later version wrote it.
-  void take_drain(const wire::Json& record);
+  void apply_drain_record(const wire::Json& record);
   // In their order.
   std::vector<std::string> names() const;
-  const std::set<std::string>& by_operators() const { return drained_; }
+  const std::set<std::string>& drained_by_operators() const { return drained_; }
 
  private:
   struct Edge {

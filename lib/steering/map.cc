@@ -8,18 +8,18 @@
 
 namespace meridian::steering {
 
-Map::Map(std::vector<Region> regions, std::vector<Fence> classes,
-         const std::vector<std::vector<Share>>& cells, std::int64_t stepped_ms)
-    : regions_(std::move(regions)), classes_(std::move(classes)), stepped_ms_(stepped_ms) {
+SteeringMap::SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
+                         const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms)
+    : regions_(std::move(regions)), classes_(std::move(classes)), last_rebalance_ms_(stepped_ms) {
   CHECK(cells.size() == classes_.size() * geo::areas().size());
-  for (const std::vector<Share>& cell : cells) {
+  for (const std::vector<SteeringShare>& cell : cells) {
     begins_.push_back(static_cast<std::uint32_t>(shares_.size()));
     shares_.insert(shares_.end(), cell.begin(), cell.end());
   }
   begins_.push_back(static_cast<std::uint32_t>(shares_.size()));
 }
 
-std::optional<std::uint16_t> Map::region_named(std::string_view name) const {
+std::optional<std::uint16_t> SteeringMap::find_region_index(std::string_view name) const {
   const auto found =
       std::lower_bound(regions_.begin(), regions_.end(), name,
                        [](const Region& region, std::string_view n) { return region.name < n; });
@@ -27,41 +27,41 @@ std::optional<std::uint16_t> Map::region_named(std::string_view name) const {
   return static_cast<std::uint16_t>(found - regions_.begin());
 }
 
-std::optional<Map::ClassId> Map::class_of(Fence fence) const {
-  fence.sort();
-  const auto found = std::lower_bound(classes_.begin(), classes_.end(), fence);
-  if (found == classes_.end() || *found != fence) return std::nullopt;
+std::optional<SteeringMap::ClassId> SteeringMap::find_site_class(RegionConstraint constraint) const {
+  constraint.normalize();
+  const auto found = std::lower_bound(classes_.begin(), classes_.end(), constraint);
+  if (found == classes_.end() || *found != constraint) return std::nullopt;
   return static_cast<ClassId>(found - classes_.begin());
 }
 
-std::span<const Share> Map::shares(ClassId of, geo::AreaId area) const {
+std::span<const SteeringShare> SteeringMap::shares(ClassId of, geo::AreaId area) const {
   const std::size_t cell = of * geo::areas().size() + area;
   return std::span(shares_).subspan(begins_[cell], begins_[cell + 1] - begins_[cell]);
 }
 
-std::uint16_t Map::region_for(ClassId of, geo::AreaId area, std::uint64_t network) const {
-  const std::span<const Share> all = shares(of, area);
+std::uint16_t SteeringMap::region_for(ClassId of, geo::AreaId area, std::uint64_t network) const {
+  const std::span<const SteeringShare> all = shares(of, area);
   std::uint64_t place = (network >> 32U) * kParts >> 32U;
-  for (const Share& share : all) {
+  for (const SteeringShare& share : all) {
     if (place < share.parts) return share.region;
     place -= share.parts;
   }
   return all.back().region;
 }
 
-bool Map::answers_like(const Map& other) const {
+bool SteeringMap::has_same_routing(const SteeringMap& other) const {
   const auto has_same_name = [](const Region& a, const Region& b) { return a.name == b.name; };
   return std::equal(regions_.begin(), regions_.end(), other.regions_.begin(), other.regions_.end(),
                     has_same_name) &&
          classes_ == other.classes_ && begins_ == other.begins_ && shares_ == other.shares_;
 }
 
-bool Fence::allows(std::string_view region, geo::Country country) const {
+bool RegionConstraint::allows(std::string_view region, geo::Country country) const {
   return (regions.empty() || std::find(regions.begin(), regions.end(), region) != regions.end()) &&
          (countries.empty() || std::find(countries.begin(), countries.end(), country) != countries.end());
 }
 
-void Fence::sort() {
+void RegionConstraint::normalize() {
   std::sort(regions.begin(), regions.end());
   regions.erase(std::unique(regions.begin(), regions.end()), regions.end());
   std::sort(countries.begin(), countries.end());

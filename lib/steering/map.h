@@ -14,32 +14,32 @@
 
 namespace meridian::steering {
 
-inline constexpr std::size_t kMostRegions = 1000;
-inline constexpr std::size_t kMostClasses = 64;
+inline constexpr std::size_t kMaxRegions = 1000;
+inline constexpr std::size_t kMaxClasses = 64;
 
 // The regions that may serve a site: those that both lists allow. An empty list allows all.
-struct Fence {
+struct RegionConstraint {
   std::vector<std::string> regions;
   std::vector<geo::Country> countries;
 
   bool allows(std::string_view region, geo::Country country) const;
   // Makes equal fences equal values.
-  void sort();
-  bool operator==(const Fence&) const = default;
-  auto operator<=>(const Fence&) const = default;
+  void normalize();
+  bool operator==(const RegionConstraint&) const = default;
+  auto operator<=>(const RegionConstraint&) const = default;
 };
 
 // A part of the clients of one area.
-struct Share {
+struct SteeringShare {
   std::uint16_t region = 0;  // an index of Map::regions()
   std::uint16_t parts = 0;   // of Map::kParts
-  bool operator==(const Share&) const = default;
+  bool operator==(const SteeringShare&) const = default;
 };
 
 // Says for each class of sites and each area which regions serve it. A client's network has a fixed place
 // among the parts of its area, so that a change of the map moves just the clients that it has to move.
 // Immutable; any thread. Made by control::steering::next().
-class Map {
+class SteeringMap {
  public:
   static constexpr unsigned kParts = 100;
   using ClassId = std::uint16_t;
@@ -54,37 +54,37 @@ class Map {
   };
 
   // A map without any region, and so without any class.
-  Map() = default;
+  SteeringMap() = default;
   // `cells`: by class, and within it by area. The parts of each sum up to kParts.
-  Map(std::vector<Region> regions, std::vector<Fence> classes, const std::vector<std::vector<Share>>& cells,
-      std::int64_t stepped_ms);
+  SteeringMap(std::vector<Region> regions, std::vector<RegionConstraint> classes,
+              const std::vector<std::vector<SteeringShare>>& cells, std::int64_t stepped_ms);
 
   // The regions, sorted by name as in the snapshot that the map was made from. Includes regions that serve no
   // clients.
   const std::vector<Region>& regions() const { return regions_; }
-  std::optional<std::uint16_t> region_named(std::string_view name) const;
+  std::optional<std::uint16_t> find_region_index(std::string_view name) const;
   // The first one allows all regions, and is always there.
-  const std::vector<Fence>& classes() const { return classes_; }
+  const std::vector<RegionConstraint>& classes() const { return classes_; }
   // Returns nullopt if no site had this fence when the map was made.
-  std::optional<ClassId> class_of(Fence fence) const;
+  std::optional<ClassId> find_site_class(RegionConstraint constraint) const;
 
   // Never empty. A region may come more than once, as the order decides who gets which.
-  std::span<const Share> shares(ClassId of, geo::AreaId area) const;
+  std::span<const SteeringShare> shares(ClassId of, geo::AreaId area) const;
   // `network`: by network_hash().
   std::uint16_t region_for(ClassId of, geo::AreaId area, std::uint64_t network) const;
 
   // The last time that the map moved clients whose move could have waited.
-  std::int64_t stepped_ms() const { return stepped_ms_; }
+  std::int64_t last_rebalance_ms() const { return last_rebalance_ms_; }
   // Whether this map sends every client to the same region as the other one.
-  bool answers_like(const Map& other) const;
-  bool operator==(const Map&) const = default;
+  bool has_same_routing(const SteeringMap& other) const;
+  bool operator==(const SteeringMap&) const = default;
 
  private:
   std::vector<Region> regions_;
-  std::vector<Fence> classes_;
+  std::vector<RegionConstraint> classes_;
   std::vector<std::uint32_t> begins_;  // in shares_, of each cell; and the end
-  std::vector<Share> shares_;
-  std::int64_t stepped_ms_ = 0;
+  std::vector<SteeringShare> shares_;
+  std::int64_t last_rebalance_ms_ = 0;
 };
 
 inline constexpr std::uint8_t kV4NetworkBits = 20;
@@ -96,7 +96,7 @@ std::uint64_t network_hash(std::string_view address);
 
 // As JSON. Areas and regions are written by name, so that releases with other areas understand each other: an
 // area that the text lacks is served as the nearest one that it has.
-std::string to_text(const Map& map);
-[[nodiscard]] Result<Map> parse_map(std::string_view text);
+std::string to_text(const SteeringMap& map);
+[[nodiscard]] Result<SteeringMap> parse_map(std::string_view text);
 
 }  // namespace meridian::steering

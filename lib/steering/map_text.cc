@@ -11,13 +11,13 @@ namespace meridian::steering {
 namespace {
 
 constexpr wire::JsonLimits kLimits{.bytes = 4 * 1024 * 1024, .depth = 6, .values = 200'000};
-constexpr std::size_t kMostNameBytes = 255;
-constexpr std::size_t kMostCountries = 300;
+constexpr std::size_t kMaxNameBytes = 255;
+constexpr std::size_t kMaxCountries = 300;
 
 // "eu-west 60, us-east 40".
-std::string shares_text(const Map& map, std::span<const Share> shares) {
+std::string shares_text(const SteeringMap& map, std::span<const SteeringShare> shares) {
   std::string text;
-  for (const Share& share : shares)
+  for (const SteeringShare& share : shares)
     text.append(text.empty() ? "" : ", ")
         .append(map.regions()[share.region].name)
         .append(" ")
@@ -32,11 +32,11 @@ Failure wrong_map(const std::string& what) {
 // Reads what to_text() writes.
 class MapReader {
  public:
-  Result<Map> read(const wire::Json& json) {
-    wire::JsonFields fields(json, "");
+  Result<SteeringMap> read(const wire::Json& json) {
+    wire::JsonObjectReader fields(json, "");
     const std::int64_t stepped_ms = fields.time_ms("stepped_ms");
-    const wire::Json* const regions = fields.array("regions", kMostRegions);
-    const wire::Json* const classes = fields.array("classes", kMostClasses + 1);
+    const wire::Json* const regions = fields.array("regions", kMaxRegions);
+    const wire::Json* const classes = fields.array("classes", kMaxClasses + 1);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return Failure(read.error());
     for (const wire::Json& region : regions->items()) {
@@ -44,22 +44,22 @@ class MapReader {
     }
     if (regions_.empty()) {
       if (!classes->items().empty()) return wrong_map("there are classes, but no region");
-      return Map();
+      return SteeringMap();
     }
     for (const wire::Json& each : classes->items()) {
       if (auto read = read_class(each); !read) return Failure(read.error());
     }
-    if (classes_.empty() || classes_.front() != Fence())
+    if (classes_.empty() || classes_.front() != RegionConstraint())
       return wrong_map("the class that allows all regions is missing");
-    return Map(std::move(regions_), std::move(classes_), cells_, stepped_ms);
+    return SteeringMap(std::move(regions_), std::move(classes_), cells_, stepped_ms);
   }
 
  private:
   Result<void> read_region(const wire::Json& json) {
-    wire::JsonFields fields(json, "regions[" + std::to_string(regions_.size()) + "]");
-    Map::Region region;
-    region.name = fields.text("name", 1, kMostNameBytes);
-    region.is_out = fields.flag_or("out", false);
+    wire::JsonObjectReader fields(json, "regions[" + std::to_string(regions_.size()) + "]");
+    SteeringMap::Region region;
+    region.name = fields.text("name", 1, kMaxNameBytes);
+    region.is_out = fields.boolean_or("out", false);
     if (fields.has("back_ms")) region.back_ms = fields.time_ms("back_ms");
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
@@ -71,26 +71,26 @@ class MapReader {
 
   Result<void> read_class(const wire::Json& json) {
     const std::string path = "classes[" + std::to_string(classes_.size()) + "]";
-    wire::JsonFields fields(json, path);
-    std::string regions = fields.text_or("regions", "", kMostRegions * (kMostNameBytes + 1));
-    std::string countries = fields.text_or("countries", "", kMostCountries * 3);
+    wire::JsonObjectReader fields(json, path);
+    std::string regions = fields.text_or("regions", "", kMaxRegions * (kMaxNameBytes + 1));
+    std::string countries = fields.text_or("countries", "", kMaxCountries * 3);
     const wire::Json* const served = fields.array("served", geo::areas().size() * 2);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
-    Fence fence;
+    RegionConstraint constraint;
     for (std::string_view rest = regions; !rest.empty();) {
-      fence.regions.emplace_back(wire::take_until(" ", rest));
-      if (fence.regions.back().empty()) return wrong_map(path + " has a region without a name");
+      constraint.regions.emplace_back(wire::consume_until(" ", rest));
+      if (constraint.regions.back().empty()) return wrong_map(path + " has a region without a name");
     }
     for (std::string_view rest = countries; !rest.empty();) {
-      fence.countries.push_back(geo::Country::parse(wire::take_until(" ", rest)));
-      if (fence.countries.back().unknown()) return wrong_map(path + " has an unknown country");
+      constraint.countries.push_back(geo::Country::parse(wire::consume_until(" ", rest)));
+      if (constraint.countries.back().is_unknown()) return wrong_map(path + " has an unknown country");
     }
-    fence.sort();
-    if (!classes_.empty() && !(classes_.back() < fence)) return wrong_map(path + " is out of order");
-    classes_.push_back(std::move(fence));
+    constraint.normalize();
+    if (!classes_.empty() && !(classes_.back() < constraint)) return wrong_map(path + " is out of order");
+    classes_.push_back(std::move(constraint));
 
-    std::vector<std::vector<Share>> cells(geo::areas().size());
+    std::vector<std::vector<SteeringShare>> cells(geo::areas().size());
     for (const wire::Json& group : served->items()) {
       if (auto read = read_group(group, path, cells); !read) return read;
     }
@@ -100,16 +100,16 @@ class MapReader {
   }
 
   Result<void> read_group(const wire::Json& json, const std::string& path,
-                          std::vector<std::vector<Share>>& cells) {
-    wire::JsonFields fields(json, path + ".served");
+                          std::vector<std::vector<SteeringShare>>& cells) {
+    wire::JsonObjectReader fields(json, path + ".served");
     const std::string areas = fields.text("areas", 1, kLimits.bytes);
     const std::string by = fields.text("by", 1, kLimits.bytes);
     fields.allow_unknown();
     if (auto read = fields.finish(); !read) return read;
-    const std::vector<Share> shares = shares_of(by);
-    if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMostNameBytes) + "\"");
+    const std::vector<SteeringShare> shares = shares_of(by);
+    if (shares.empty()) return wrong_map(path + " has the shares \"" + by.substr(0, kMaxNameBytes) + "\"");
     for (std::string_view rest = areas; !rest.empty();) {
-      const auto area = geo::area_named(wire::take_until(" ", rest));
+      const auto area = geo::find_area(wire::consume_until(" ", rest));
       if (!area) continue;  // of another release
       if (!cells[*area].empty()) return wrong_map(path + " names an area twice");
       cells[*area] = shares;
@@ -118,26 +118,26 @@ class MapReader {
   }
 
   // Empty if the text is malformed.
-  std::vector<Share> shares_of(std::string_view text) const {
-    std::vector<Share> shares;
+  std::vector<SteeringShare> shares_of(std::string_view text) const {
+    std::vector<SteeringShare> shares;
     std::uint64_t sum = 0;
     while (!text.empty()) {
-      std::string_view each = wire::take_until(", ", text);
-      const std::string_view name = wire::take_until(" ", each);
-      const auto parts = wire::parse_number(each, Map::kParts);
+      std::string_view each = wire::consume_until(", ", text);
+      const std::string_view name = wire::consume_until(" ", each);
+      const auto parts = wire::parse_number(each, SteeringMap::kParts);
       const auto region =
           std::lower_bound(regions_.begin(), regions_.end(), name,
-                           [](const Map::Region& r, std::string_view n) { return r.name < n; });
+                           [](const SteeringMap::Region& r, std::string_view n) { return r.name < n; });
       if (!parts || *parts == 0 || region == regions_.end() || region->name != name) return {};
       shares.push_back(
           {static_cast<std::uint16_t>(region - regions_.begin()), static_cast<std::uint16_t>(*parts)});
       sum += *parts;
     }
-    return sum == Map::kParts ? shares : std::vector<Share>();
+    return sum == SteeringMap::kParts ? shares : std::vector<SteeringShare>();
   }
 
   // Gives areas that the text lacks the shares of the nearest one. False: there is none.
-  static bool fill(std::vector<std::vector<Share>>& cells) {
+  static bool fill(std::vector<std::vector<SteeringShare>>& cells) {
     std::vector<std::size_t> known;
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i].empty()) known.push_back(i);
@@ -145,25 +145,26 @@ class MapReader {
     if (known.empty()) return false;
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (!cells[i].empty()) continue;
-      const auto way = [&](std::size_t to) {
-        return geo::kilometres(geo::areas()[i].centre, geo::areas()[to].centre);
+      const auto distance_km = [&](std::size_t to) {
+        return geo::distance_km(geo::areas()[i].centre, geo::areas()[to].centre);
       };
-      cells[i] = cells[*std::min_element(known.begin(), known.end(),
-                                         [&](std::size_t a, std::size_t b) { return way(a) < way(b); })];
+      cells[i] = cells[*std::min_element(known.begin(), known.end(), [&](std::size_t a, std::size_t b) {
+        return distance_km(a) < distance_km(b);
+      })];
     }
     return true;
   }
 
-  std::vector<Map::Region> regions_;
-  std::vector<Fence> classes_;
-  std::vector<std::vector<Share>> cells_;
+  std::vector<SteeringMap::Region> regions_;
+  std::vector<RegionConstraint> classes_;
+  std::vector<std::vector<SteeringShare>> cells_;
 };
 
-void write_class(const Map& map, Map::ClassId of, wire::JsonWriter& to) {
-  const Fence& fence = map.classes()[of];
+void write_class(const SteeringMap& map, SteeringMap::ClassId of, wire::JsonWriter& to) {
+  const RegionConstraint& constraint = map.classes()[of];
   std::string regions, countries;
-  for (const std::string& name : fence.regions) regions.append(regions.empty() ? "" : " ").append(name);
-  for (const geo::Country country : fence.countries)
+  for (const std::string& name : constraint.regions) regions.append(regions.empty() ? "" : " ").append(name);
+  for (const geo::Country country : constraint.countries)
     countries.append(countries.empty() ? "" : " ").append(country.text());
   to.begin_object();
   if (!regions.empty()) to.key("regions").string(regions);
@@ -181,23 +182,24 @@ void write_class(const Map& map, Map::ClassId of, wire::JsonWriter& to) {
 
 }  // namespace
 
-std::string to_text(const Map& map) {
+std::string to_text(const SteeringMap& map) {
   std::string text;
   wire::JsonWriter to(text);
-  to.begin_object().key("stepped_ms").integer(map.stepped_ms()).key("regions").begin_array();
-  for (const Map::Region& region : map.regions()) {
+  to.begin_object().key("stepped_ms").integer(map.last_rebalance_ms()).key("regions").begin_array();
+  for (const SteeringMap::Region& region : map.regions()) {
     to.begin_object().key("name").string(region.name);
-    if (region.is_out) to.key("out").flag(true);
+    if (region.is_out) to.key("out").boolean(true);
     if (region.back_ms != 0) to.key("back_ms").integer(region.back_ms);
     to.end_object();
   }
   to.end_array().key("classes").begin_array();
-  for (std::size_t i = 0; i < map.classes().size(); ++i) write_class(map, static_cast<Map::ClassId>(i), to);
+  for (std::size_t i = 0; i < map.classes().size(); ++i)
+    write_class(map, static_cast<SteeringMap::ClassId>(i), to);
   to.end_array().end_object();
   return text;
 }
 
-Result<Map> parse_map(std::string_view text) {
+Result<SteeringMap> parse_map(std::string_view text) {
   const Result<wire::Json> json = wire::Json::parse(text, kLimits);
   if (!json) return Failure(json.error());
   return MapReader().read(*json);

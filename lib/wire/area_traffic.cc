@@ -7,9 +7,9 @@
 
 namespace meridian::wire {
 
-std::string areas_text(std::span<const AreaTraffic> areas) {
+std::string serialize_area_traffic(std::span<const AreaTraffic> areas) {
   std::string text;
-  for (const AreaTraffic& each : areas.first(std::min(areas.size(), kMostAreas))) {
+  for (const AreaTraffic& each : areas.first(std::min(areas.size(), kMaxAreas))) {
     text.append(text.empty() ? "" : ", ").append(each.area);
     for (const std::uint64_t number : {each.requests, each.round_trips, each.round_trips_us})
       text.append(" ").append(std::to_string(number));
@@ -17,18 +17,18 @@ std::string areas_text(std::span<const AreaTraffic> areas) {
   return text;
 }
 
-std::optional<std::vector<AreaTraffic>> parse_areas(std::string_view text) {
+std::optional<std::vector<AreaTraffic>> parse_area_traffic(std::string_view text) {
   std::vector<AreaTraffic> areas;
   while (!text.empty()) {
-    std::string_view each = take_until(", ", text);
+    std::string_view each = consume_until(", ", text);
     AreaTraffic& area = areas.emplace_back();
-    area.area = take_until(" ", each);
+    area.area = consume_until(" ", each);
     for (std::uint64_t* const number : {&area.requests, &area.round_trips, &area.round_trips_us}) {
-      const auto read = parse_number(take_until(" ", each), UINT64_MAX);
+      const auto read = parse_number(consume_until(" ", each), UINT64_MAX);
       if (!read) return std::nullopt;
       *number = *read;
     }
-    if (area.area.empty() || !each.empty() || areas.size() > kMostAreas) return std::nullopt;
+    if (area.area.empty() || !each.empty() || areas.size() > kMaxAreas) return std::nullopt;
   }
   return areas;
 }

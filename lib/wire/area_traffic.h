@@ -20,12 +20,12 @@ struct AreaTraffic {
   bool operator==(const AreaTraffic&) const = default;
 };
 
-inline constexpr std::size_t kMostAreas = 2000;
-inline constexpr std::size_t kMostAreasBytes = 128 * 1024;
+inline constexpr std::size_t kMaxAreas = 2000;
+inline constexpr std::size_t kMaxAreasBytes = 128 * 1024;
 
 // "DE 6400 23 460000, FR 640 0 0": a report has it each time, so it is short.
-std::string areas_text(std::span<const AreaTraffic> areas);
+std::string serialize_area_traffic(std::span<const AreaTraffic> areas);
 // Returns nullopt if the text is malformed.
-std::optional<std::vector<AreaTraffic>> parse_areas(std::string_view text);
+std::optional<std::vector<AreaTraffic>> parse_area_traffic(std::string_view text);
 
 }  // namespace meridian::wire

@@ -50,7 +50,7 @@ std::string_view describe(RecordError error) {
   CHECK(false);
 }
 
-RecordError RecordDecoder::add(const Slice& input, std::deque<Slice>& verified) {
+RecordError RecordDecoder::add(const SharedBytes& input, std::deque<SharedBytes>& verified) {
   for (std::size_t at = 0; at < input.size && error_ == RecordError::kNone;) {
     if (has_ended_) return error_ = RecordError::kDataAfterEnd;
     if (header_bytes_ < kRecordHeaderBytes) {
@@ -62,7 +62,7 @@ RecordError RecordDecoder::add(const Slice& input, std::deque<Slice>& verified) 
       error_ = begin_record();
     } else {
       const std::size_t size = std::min(missing_bytes_, input.size - at);
-      held_.push_back(input.sub(at, size));
+      held_.push_back(input.subrange(at, size));
       hash_.add(held_.back().view());
       missing_bytes_ -= size;
       at += size;
@@ -80,7 +80,7 @@ RecordError RecordDecoder::begin_record() {
   return RecordError::kNone;
 }
 
-RecordError RecordDecoder::end_record(std::deque<Slice>& verified) {
+RecordError RecordDecoder::end_record(std::deque<SharedBytes>& verified) {
   if (get_record_number(std::span(header_).subspan(kRecordSizeBytes)) != hash_.value())
     return RecordError::kDigestMismatch;
   header_bytes_ = 0;
@@ -88,18 +88,18 @@ RecordError RecordDecoder::end_record(std::deque<Slice>& verified) {
   has_ended_ = payload_bytes_ == 0;
   if (length_ == verified_bytes_) return RecordError::kNone;
   if (has_ended_ && length_) return RecordError::kLengthMismatch;
-  release(verified);
+  release_payloads(verified);
   return RecordError::kNone;
 }
 
-RecordError RecordDecoder::finish(std::deque<Slice>& verified) {
+RecordError RecordDecoder::finish(std::deque<SharedBytes>& verified) {
   if (error_ == RecordError::kNone && !has_ended_) error_ = RecordError::kFinalRecordMissing;
-  if (error_ == RecordError::kNone) release(verified);
+  if (error_ == RecordError::kNone) release_payloads(verified);
   return error_;
 }
 
-void RecordDecoder::release(std::deque<Slice>& verified) {
-  for (Slice& piece : held_) verified.push_back(std::move(piece));
+void RecordDecoder::release_payloads(std::deque<SharedBytes>& verified) {
+  for (SharedBytes& piece : held_) verified.push_back(std::move(piece));
   held_.clear();
 }
 

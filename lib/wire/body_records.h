@@ -27,7 +27,7 @@ class RecordEncoder {
   RecordHeader header_for(std::string_view payload);
 
  private:
-  RunningHash hash_;
+  IncrementalHash hash_;
 };
 
 enum class RecordError : std::uint8_t {
@@ -49,24 +49,24 @@ class RecordDecoder {
   explicit RecordDecoder(std::optional<std::uint64_t> length) : length_(length) {}
 
   // Consumes input that may be split anywhere, and appends released payloads to `verified`.
-  [[nodiscard]] RecordError add(const Slice& input, std::deque<Slice>& verified);
+  [[nodiscard]] RecordError add(const SharedBytes& input, std::deque<SharedBytes>& verified);
   // Call this at the end of the input.
-  [[nodiscard]] RecordError finish(std::deque<Slice>& verified);
+  [[nodiscard]] RecordError finish(std::deque<SharedBytes>& verified);
   // The number of body bytes whose digest has matched.
   std::uint64_t verified_bytes() const { return verified_bytes_; }
 
  private:
   RecordError begin_record();
-  RecordError end_record(std::deque<Slice>& verified);
-  void release(std::deque<Slice>& verified);
+  RecordError end_record(std::deque<SharedBytes>& verified);
+  void release_payloads(std::deque<SharedBytes>& verified);
 
   const std::optional<std::uint64_t> length_;
-  RunningHash hash_;
+  IncrementalHash hash_;
   RecordHeader header_{};
   std::size_t header_bytes_ = 0;   // received of the current record's header
   std::size_t payload_bytes_ = 0;  // announced by that header
   std::size_t missing_bytes_ = 0;  // of that payload
-  std::vector<Slice> held_;
+  std::vector<SharedBytes> held_;
   std::uint64_t verified_bytes_ = 0;
   bool has_ended_ = false;
   RecordError error_ = RecordError::kNone;

@@ -48,7 +48,7 @@ std::size_t member_end(std::string_view text) {
 }  // namespace
 
 std::optional<CdnInfo> CdnLoopReader::next() {
-  while (!rest_.empty() && !is_broken_) {
+  while (!rest_.empty() && !is_malformed_) {
     const std::size_t end = member_end(rest_);
     const std::string_view member = trimmed(rest_.substr(0, end));
     rest_.remove_prefix(std::min(end + 1, rest_.size()));
@@ -61,8 +61,8 @@ std::optional<CdnInfo> CdnLoopReader::next() {
     std::size_t count = 0;
     while (parameters.next()) ++count;
     const bool ends_in_semicolon = semicolon != member.size() && count == 0;
-    is_broken_ = parameters.is_broken() || ends_in_semicolon || !is_cdn_id(info.id);
-    if (!is_broken_) return info;
+    is_malformed_ = parameters.is_malformed() || ends_in_semicolon || !is_cdn_id(info.id);
+    if (!is_malformed_) return info;
   }
   return std::nullopt;
 }
@@ -75,10 +75,10 @@ std::optional<std::size_t> count_in_cdn_loop(std::string_view field, std::string
                                     [](char a, char b) { return lower(a) == lower(b); });
     count += is_ours ? 1U : 0U;
   }
-  return reader.is_broken() ? std::nullopt : std::optional(count);
+  return reader.is_malformed() ? std::nullopt : std::optional(count);
 }
 
-std::string with_cdn_info(std::string_view field, std::string_view id) {
+std::string append_to_cdn_loop(std::string_view field, std::string_view id) {
   std::string longer(trimmed(field));
   if (!longer.empty()) longer += ", ";
   return longer.append(id);

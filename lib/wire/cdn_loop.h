@@ -19,17 +19,17 @@ class CdnLoopReader {
   explicit CdnLoopReader(std::string_view field) : rest_(field) {}
   // Returns nothing at the end, or when the field is malformed.
   std::optional<CdnInfo> next();
-  bool is_broken() const { return is_broken_; }
+  bool is_malformed() const { return is_malformed_; }
 
  private:
   std::string_view rest_;
-  bool is_broken_ = false;
+  bool is_malformed_ = false;
 };
 
 // How often `id` has already handled the request, ignoring case. Returns nothing if the field is malformed;
 // refuse such a request.
 std::optional<std::size_t> count_in_cdn_loop(std::string_view field, std::string_view id);
 // Returns the field with one more member at its end.
-std::string with_cdn_info(std::string_view field, std::string_view id);
+std::string append_to_cdn_loop(std::string_view field, std::string_view id);
 
 }  // namespace meridian::wire

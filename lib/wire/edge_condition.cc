@@ -27,7 +27,7 @@ EdgeCondition parse_edge_condition(std::string_view text) {
     std::uint64_t token = 0;
     const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), token, 16);
     const bool is_token = error == std::errc() && end == word.data() + word.size();
-    if (is_token && condition.failing_sites.size() < EdgeCondition::kMostSites)
+    if (is_token && condition.failing_sites.size() < EdgeCondition::kMaxSites)
       condition.failing_sites.push_back(token);
   }
   return condition;

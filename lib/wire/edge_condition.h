@@ -14,7 +14,7 @@ namespace meridian::wire {
 //   Meridian-Condition: draining 9f3a6c0d1e2b4a57
 struct EdgeCondition {
   static constexpr std::string_view kField = "Meridian-Condition";
-  static constexpr std::size_t kMostSites = 8;
+  static constexpr std::size_t kMaxSites = 8;
 
   bool is_draining = false;
   std::vector<std::uint64_t> failing_sites;  // tokens (config::site_token) of sites with many 5xx responses

@@ -14,13 +14,13 @@ constexpr std::array<std::string_view, 3> kTypes = {"snapshot", "delta", "heartb
 
 JsonLimits event_limits() {
   JsonLimits limits;
-  limits.bytes = kMostEventBytes;
+  limits.bytes = kMaxEventBytes;
   limits.values = 4'000'000;
   return limits;
 }
 
 // The object under `name`, as text.
-std::string object_text(JsonFields& fields, std::string_view name) {
+std::string object_text(JsonObjectReader& fields, std::string_view name) {
   const Json* const object = fields.object(name);
   return object == nullptr ? std::string() : object->to_text();
 }
@@ -36,10 +36,10 @@ std::string serialize(const Event& event) {
   writer.begin_object().key("event").string(name_of(event.type));
   writer.key("epoch").number(event.epoch).key("seq").number(event.seq);
   if (event.type == Event::Type::kDelta) writer.key("prev").number(event.prev);
-  writer.key("chain").string(chain_text(event.chain)).key("time_ms").integer(event.time_ms);
+  writer.key("chain").string(format_chain_checksum(event.chain)).key("time_ms").integer(event.time_ms);
   if (event.type == Event::Type::kDelta) writer.key("kind").string(event.kind).key("payload").raw(event.body);
   if (event.type == Event::Type::kSnapshot) writer.key("state").raw(event.body);
-  if (event.type == Event::Type::kHeartbeat && !event.is_current) writer.key("current").flag(false);
+  if (event.type == Event::Type::kHeartbeat && !event.is_current) writer.key("current").boolean(false);
   writer.end_object();
   return line;
 }
@@ -47,63 +47,63 @@ std::string serialize(const Event& event) {
 Result<Event> parse_event(std::string_view line) {
   const Result<Json> json = Json::parse(line, event_limits());
   if (!json) return Failure(json.error());
-  JsonFields fields(*json, "");
+  JsonObjectReader fields(*json, "");
   // Members that a later version adds are ignored.
   fields.allow_unknown();
   Event event;
   const std::string type = fields.text("event", 1, 16);
   const auto* const found = std::find(kTypes.begin(), kTypes.end(), type);
   if (found == kTypes.end()) {
-    fields.wrong("event", "must be snapshot, delta or heartbeat");
+    fields.report_invalid("event", "must be snapshot, delta or heartbeat");
   } else {
     event.type = static_cast<Event::Type>(found - kTypes.begin());
   }
   event.epoch = fields.number("epoch");
   event.seq = fields.number("seq");
   event.time_ms = fields.time_ms("time_ms");
-  const Result<std::uint64_t> chain = parse_chain(fields.text("chain", 16, 16));
+  const Result<std::uint64_t> chain = parse_chain_checksum(fields.text("chain", 16, 16));
   if (chain) {
     event.chain = *chain;
   } else {
-    fields.wrong("chain", "must be 16 hex digits in lower case");
+    fields.report_invalid("chain", "must be 16 hex digits in lower case");
   }
   if (event.type == Event::Type::kDelta) {
     event.prev = fields.number("prev");
-    event.kind = fields.text("kind", 1, kMostKindBytes);
+    event.kind = fields.text("kind", 1, kMaxKindBytes);
     event.body = object_text(fields, "payload");
-    if (event.prev >= event.seq) fields.wrong("prev", "must be smaller than seq");
+    if (event.prev >= event.seq) fields.report_invalid("prev", "must be smaller than seq");
   } else if (event.type == Event::Type::kSnapshot) {
     event.body = object_text(fields, "state");
   } else {
-    event.is_current = fields.flag_or("current", true);
+    event.is_current = fields.boolean_or("current", true);
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return event;
 }
 
-std::uint64_t next_chain(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms, std::string_view kind,
-                         std::string_view payload) {
-  std::string link = chain_text(chain);
-  link.append(chain_text(seq))
-      .append(chain_text(static_cast<std::uint64_t>(time_ms)))
+std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
+                                  std::string_view kind, std::string_view payload) {
+  std::string link = format_chain_checksum(chain);
+  link.append(format_chain_checksum(seq))
+      .append(format_chain_checksum(static_cast<std::uint64_t>(time_ms)))
       .append(kind)
       .append(1, ' ')
       .append(payload);
   return hash_bytes(link);
 }
 
-std::string chain_text(std::uint64_t chain) {
+std::string format_chain_checksum(std::uint64_t chain) {
   constexpr std::string_view kHex = "0123456789abcdef";
   std::string text(16, '0');
   for (std::size_t i = 16; i-- > 0; chain >>= 4U) text[i] = kHex[chain & 15U];
   return text;
 }
 
-Result<std::uint64_t> parse_chain(std::string_view text) {
+Result<std::uint64_t> parse_chain_checksum(std::string_view text) {
   std::uint64_t chain = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), chain, 16);
   const bool is_whole = error == std::errc() && end == text.data() + text.size() && text.size() == 16;
-  if (!is_whole || chain_text(chain) != text)
+  if (!is_whole || format_chain_checksum(chain) != text)
     return fail(ErrorCode::kInvalid, ErrorSource::kClient, "a chain is 16 hex digits in lower case");
   return chain;
 }

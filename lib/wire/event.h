@@ -41,8 +41,8 @@ struct Event {
 std::string_view name_of(Event::Type type);
 
 // Longest line that is accepted. Snapshots are the longest.
-inline constexpr std::size_t kMostEventBytes = 64 * 1024 * 1024;
-inline constexpr std::size_t kMostKindBytes = 32;
+inline constexpr std::size_t kMaxEventBytes = 64 * 1024 * 1024;
+inline constexpr std::size_t kMaxKindBytes = 32;
 
 // Returns the line without its end. `body` must have no line ends; JsonWriter and Json write none.
 std::string serialize(const Event& event);
@@ -50,11 +50,11 @@ std::string serialize(const Event& event);
 
 // The chain after one more delta. `payload` is the text in the line. The time distinguishes a purge from an
 // identical one that took its place after the log had lost the first.
-std::uint64_t next_chain(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms, std::string_view kind,
-                         std::string_view payload);
+std::uint64_t next_chain_checksum(std::uint64_t chain, std::uint64_t seq, std::int64_t time_ms,
+                                  std::string_view kind, std::string_view payload);
 
 // "00000000000000ff" and back; JSON's numbers are not safe with 64 bits everywhere.
-std::string chain_text(std::uint64_t chain);
-[[nodiscard]] Result<std::uint64_t> parse_chain(std::string_view text);
+std::string format_chain_checksum(std::uint64_t chain);
+[[nodiscard]] Result<std::uint64_t> parse_chain_checksum(std::string_view text);
 
 }  // namespace meridian::wire

@@ -24,14 +24,14 @@ std::array<std::pair<std::string_view, std::size_t>, 4> count_by_kind(
 }
 
 std::string describe(const std::vector<AddressFault>& faults) {
-  constexpr std::size_t kMostNamed = 8;
+  constexpr std::size_t kMaxNamed = 8;
   std::string text;
-  for (std::size_t i = 0; i < std::min(faults.size(), kMostNamed); ++i) {
+  for (std::size_t i = 0; i < std::min(faults.size(), kMaxNamed); ++i) {
     text.append(i == 0 ? "" : ", ").append(faults[i].address).append(" is ").append(name_of(faults[i].state));
     if (!faults[i].site.empty()) text.append(" for site ").append(faults[i].site);
   }
-  if (faults.size() > kMostNamed)
-    text.append(", and ").append(std::to_string(faults.size() - kMostNamed)) += " more";
+  if (faults.size() > kMaxNamed)
+    text.append(", and ").append(std::to_string(faults.size() - kMaxNamed)) += " more";
   return text;
 }
 

@@ -8,32 +8,33 @@
 namespace meridian::wire {
 namespace {
 
-void write_document(const FleetDocument& document, JsonWriter& to) {
+void write_document(const FleetConfigVersion& document, JsonWriter& to) {
   to.key("version").number(document.version).key("digest").string(document.digest);
   to.key("text").string(*document.text);
 }
 
-FleetDocument parse_document(JsonFields& fields) {
-  FleetDocument document;
+FleetConfigVersion parse_document(JsonObjectReader& fields) {
+  FleetConfigVersion document;
   document.version = fields.number("version");
   document.digest = fields.text("digest", kDigestBytes, kDigestBytes);
-  document.text = std::make_shared<const std::string>(fields.text("text", 0, kMostDocumentBytes));
+  document.text = std::make_shared<const std::string>(fields.text("text", 0, kMaxDocumentBytes));
   // Refuses a document that was damaged in transit or on disk.
   if (fields.ok() && sha256_hex(*document.text) != document.digest)
-    fields.wrong("text", "does not match its digest");
+    fields.report_invalid("text", "does not match its digest");
   return document;
 }
 
 }  // namespace
 
-bool FleetConfig::is_kind(std::string_view kind) {
+bool FleetConfig::handles_entry_kind(std::string_view kind) {
   return kind == "config" || kind == "config-part" || kind == "rollout";
 }
 
-const FleetDocument* FleetConfig::wanted(std::string_view region, std::span<const Label> labels) const {
+const FleetConfigVersion* FleetConfig::version_for_edge(std::string_view region,
+                                                        std::span<const Label> labels) const {
   if (rollout_) {
     for (std::size_t i = 0; i <= rollout_->stage; ++i) {
-      if (rollout_->plan.stages[i].selects(region, labels)) return &rollout_->document;
+      if (rollout_->plan.stages[i].includes_edge(region, labels)) return &rollout_->document;
     }
   }
   return stable();
@@ -58,17 +59,17 @@ bool FleetConfig::apply(const ConfigPart& part) {
                                   [&](const auto& pending) { return pending->digest == part.digest; });
   const bool is_first = part.part == 0;
   if (!is_first && (found == pending_.end() || (*found)->pieces != part.part)) return false;
-  Pending next = is_first ? Pending{part.digest, 0, ""} : **found;
+  PartialConfig next = is_first ? PartialConfig{part.digest, 0, ""} : **found;
   next.text += part.text;
   ++next.pieces;
-  if (next.text.size() > kMostDocumentBytes) return false;
+  if (next.text.size() > kMaxDocumentBytes) return false;
   if (found != pending_.end()) pending_.erase(found);
-  pending_.push_back(std::make_shared<const Pending>(std::move(next)));
-  if (pending_.size() > kMostPending) pending_.erase(pending_.begin());
+  pending_.push_back(std::make_shared<const PartialConfig>(std::move(next)));
+  if (pending_.size() > kMaxPending) pending_.erase(pending_.begin());
   return true;
 }
 
-std::optional<FleetDocument> FleetConfig::assemble(const ConfigEntry& entry) const {
+std::optional<FleetConfigVersion> FleetConfig::assemble_chunks(const ConfigEntry& entry) const {
   std::string text;
   if (entry.parts > 0) {
     const auto found = std::find_if(pending_.begin(), pending_.end(),
@@ -77,24 +78,26 @@ std::optional<FleetDocument> FleetConfig::assemble(const ConfigEntry& entry) con
     text = (*found)->text;
   }
   text += entry.text;
-  if (text.size() > kMostDocumentBytes || sha256_hex(text) != entry.digest) return std::nullopt;
-  return FleetDocument{entry.version, entry.digest, std::make_shared<const std::string>(std::move(text))};
+  if (text.size() > kMaxDocumentBytes || sha256_hex(text) != entry.digest) return std::nullopt;
+  return FleetConfigVersion{entry.version, entry.digest,
+                            std::make_shared<const std::string>(std::move(text))};
 }
 
 bool FleetConfig::apply(const ConfigEntry& entry) {
   if (entry.version != version_ + 1 || entry.plan.stages.empty()) return false;
-  const bool is_way_back = entry.restores != 0;
+  const bool is_rollback = entry.restores != 0;
   // Only one version may be rolled out at a time. But if a rollback is impossible, a new version is the only
   // way out.
   const bool is_dead_end = rollout_ && rollout_->is_halted && !stable_;
-  if (is_way_back && (entry.restores >= entry.version || !entry.plan.stages.front().is_all())) return false;
-  if (!is_way_back && rollout_ && !is_dead_end) return false;
-  std::optional<FleetDocument> document = assemble(entry);
+  if (is_rollback && (entry.restores >= entry.version || !entry.plan.stages.front().includes_all_edges()))
+    return false;
+  if (!is_rollback && rollout_ && !is_dead_end) return false;
+  std::optional<FleetConfigVersion> document = assemble_chunks(entry);
   if (!document) return false;
   version_ = entry.version;
   // Whatever else was on its way would be refused now.
   pending_.clear();
-  if (is_way_back) {
+  if (is_rollback) {
     stable_ = std::move(document);
     rollout_.reset();
     return true;
@@ -159,46 +162,47 @@ void FleetConfig::write(JsonWriter& to) const {
 }
 
 Result<FleetConfig> FleetConfig::parse(const Json& json) {
-  JsonFields fields(json, "config");
+  JsonObjectReader fields(json, "config");
   FleetConfig config;
   config.version_ = fields.number("version");
   const auto take = [&fields](Result<void> finished) {
-    if (!finished) fields.wrong("", finished.error().context);
+    if (!finished) fields.report_invalid("", finished.error().context);
   };
   if (fields.has("stable")) {
     if (const Json* const stable = fields.object("stable")) {
-      JsonFields inner(*stable, "config.stable");
+      JsonObjectReader inner(*stable, "config.stable");
       config.stable_ = parse_document(inner);
       take(inner.finish());
     }
   }
   if (fields.has("rollout")) {
     if (const Json* const rollout = fields.object("rollout")) {
-      JsonFields inner(*rollout, "config.rollout");
+      JsonObjectReader inner(*rollout, "config.rollout");
       Rollout& to = config.rollout_.emplace();
       to.document = parse_document(inner);
-      to.stage = inner.number("stage", kMostStages);
+      to.stage = inner.number("stage", kMaxStages);
       to.is_halted = inner.has("halted");
-      if (to.is_halted) to.why = inner.text("halted", 0, kMostMessageBytes);
+      if (to.is_halted) to.why = inner.text("halted", 0, kMaxMessageBytes);
       if (inner.has("baseline_ppm")) to.baseline_ppm = inner.number("baseline_ppm");
       if (const Json* const plan = inner.object("plan")) {
         Result<RolloutPlan> parsed = parse_rollout_plan(*plan, "config.rollout.plan");
         if (!parsed) return Failure(parsed.error());
         to.plan = *std::move(parsed);
       }
-      if (inner.ok() && to.stage >= to.plan.stages.size()) inner.wrong("stage", "is not a stage of the plan");
+      if (inner.ok() && to.stage >= to.plan.stages.size())
+        inner.report_invalid("stage", "is not a stage of the plan");
       take(inner.finish());
     }
   }
-  const Json* const pending = fields.has("pending") ? fields.array("pending", kMostPending) : nullptr;
+  const Json* const pending = fields.has("pending") ? fields.array("pending", kMaxPending) : nullptr;
   for (std::size_t i = 0; pending != nullptr && i < pending->items().size(); ++i) {
-    JsonFields inner(pending->items()[i], "config.pending[" + std::to_string(i) + "]");
-    Pending read;
+    JsonObjectReader inner(pending->items()[i], "config.pending[" + std::to_string(i) + "]");
+    PartialConfig read;
     read.digest = inner.text("digest", kDigestBytes, kDigestBytes);
     read.pieces = inner.number("pieces");
-    read.text = inner.text("text", 0, kMostDocumentBytes);
+    read.text = inner.text("text", 0, kMaxDocumentBytes);
     take(inner.finish());
-    config.pending_.push_back(std::make_shared<const Pending>(std::move(read)));
+    config.pending_.push_back(std::make_shared<const PartialConfig>(std::move(read)));
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return config;

@@ -22,9 +22,9 @@
 // The control plane and every edge apply these entries with the same code (FleetConfig).
 namespace meridian::wire {
 
-inline constexpr std::size_t kMostDocumentBytes = 3 * 1024 * 1024;
-inline constexpr std::size_t kMostPieceBytes = 96 * 1024;  // as JSON: it has to fit into an entry
-inline constexpr std::size_t kMostMessageBytes = 1024;
+inline constexpr std::size_t kMaxDocumentBytes = 3 * 1024 * 1024;
+inline constexpr std::size_t kMaxPieceBytes = 96 * 1024;  // as JSON: it has to fit into an entry
+inline constexpr std::size_t kMaxMessageBytes = 1024;
 inline constexpr std::size_t kDigestBytes = 64;  // of a document: SHA-256, in hex
 
 struct ConfigPart {
@@ -70,9 +70,9 @@ std::string serialize(const RolloutEntry& entry);
 [[nodiscard]] Result<RolloutEntry> parse_rollout_entry(const Json& json);
 
 // The pieces of a text, each of which fits into an entry; at least one. Cut between characters.
-std::vector<std::string> pieces_of(std::string_view text);
+std::vector<std::string> split_into_entry_chunks(std::string_view text);
 
-struct FleetDocument {
+struct FleetConfigVersion {
   std::uint64_t version = 0;
   std::string digest;
   std::shared_ptr<const std::string> text;
@@ -80,7 +80,7 @@ struct FleetDocument {
 
 // A version that is being rolled out.
 struct Rollout {
-  FleetDocument document;
+  FleetConfigVersion document;
   RolloutPlan plan;
   std::uint64_t stage = 0;  // the last stage that has begun
   bool is_halted = false;
@@ -93,19 +93,19 @@ struct Rollout {
 class FleetConfig {
  public:
   // Incomplete documents that are kept. When there are more, the oldest is dropped.
-  static constexpr std::size_t kMostPending = 2;
+  static constexpr std::size_t kMaxPending = 2;
 
   // Whether any entry has been applied.
-  bool has_any() const { return version_ > 0 || !pending_.empty(); }
+  bool has_entries() const { return version_ > 0 || !pending_.empty(); }
   // The number of the last version, whether or not it was rolled out; 0: none.
   std::uint64_t version() const { return version_; }
   // Nullptr if there is none yet.
-  const FleetDocument* stable() const { return stable_ ? &*stable_ : nullptr; }
+  const FleetConfigVersion* stable() const { return stable_ ? &*stable_ : nullptr; }
   const Rollout* rollout() const { return rollout_ ? &*rollout_ : nullptr; }
   // The document that an edge has to run; nullptr if there is none yet.
-  const FleetDocument* wanted(std::string_view region, std::span<const Label> labels) const;
+  const FleetConfigVersion* version_for_edge(std::string_view region, std::span<const Label> labels) const;
 
-  static bool is_kind(std::string_view kind);
+  static bool handles_entry_kind(std::string_view kind);
   // Applies one more entry. Returns false, and changes nothing, if the entry does not fit: a version that is
   // not the next one, missing pieces, or a stage out of order.
   [[nodiscard]] bool apply(std::string_view kind, const Json& payload);
@@ -118,17 +118,17 @@ class FleetConfig {
   [[nodiscard]] static Result<FleetConfig> parse(const Json& json);
 
  private:
-  struct Pending {
+  struct PartialConfig {
     std::string digest;
     std::uint64_t pieces = 0;
     std::string text;
   };
-  std::optional<FleetDocument> assemble(const ConfigEntry& entry) const;
+  std::optional<FleetConfigVersion> assemble_chunks(const ConfigEntry& entry) const;
 
   std::uint64_t version_ = 0;
-  std::optional<FleetDocument> stable_;
+  std::optional<FleetConfigVersion> stable_;
   std::optional<Rollout> rollout_;
-  std::vector<std::shared_ptr<const Pending>> pending_;  // oldest first
+  std::vector<std::shared_ptr<const PartialConfig>> pending_;  // oldest first
 };
 
 }  // namespace meridian::wire

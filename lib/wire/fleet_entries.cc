@@ -9,18 +9,18 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::uint64_t kMostParts = 512;
+constexpr std::uint64_t kMaxParts = 512;
 constexpr std::uint64_t kMillion = 1'000'000;
 constexpr std::array<std::string_view, 4> kSteps = {"stage", "halt", "resume", "finish"};
 
 // The size of a byte in JSON; see append_json_string().
-std::size_t cost_of(char c) {
+std::size_t json_encoded_size(char c) {
   const auto byte = static_cast<unsigned char>(c);
   if (c == '"' || c == '\\' || c == '\n' || c == '\t' || c == '\r' || c == '\b' || c == '\f') return 2;
   return byte < 0x20 || byte == 0x7F ? 6 : 1;
 }
 
-std::optional<std::uint64_t> baseline_of(JsonFields& fields) {
+std::optional<std::uint64_t> baseline_of(JsonObjectReader& fields) {
   if (!fields.has("baseline_ppm")) return std::nullopt;
   return fields.number("baseline_ppm", kMillion);
 }
@@ -29,16 +29,16 @@ std::optional<std::uint64_t> baseline_of(JsonFields& fields) {
 
 std::string_view name_of(RolloutStep step) { return kSteps[static_cast<std::size_t>(step)]; }
 
-std::vector<std::string> pieces_of(std::string_view text) {
+std::vector<std::string> split_into_entry_chunks(std::string_view text) {
   std::vector<std::string> pieces;
   std::size_t begin = 0, cost = 0;
   for (std::size_t i = 0; i < text.size(); ++i) {
     // A character has at most four bytes; a piece that is as much too long does no harm.
-    if (cost >= kMostPieceBytes && !is_inside_character(text[i])) {
+    if (cost >= kMaxPieceBytes && !is_utf8_continuation(text[i])) {
       pieces.emplace_back(text.substr(begin, i - begin));
       begin = i, cost = 0;
     }
-    cost += cost_of(text[i]);
+    cost += json_encoded_size(text[i]);
   }
   pieces.emplace_back(text.substr(begin));
   return pieces;
@@ -53,11 +53,11 @@ std::string serialize(const ConfigPart& part) {
 }
 
 Result<ConfigPart> parse_config_part(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   ConfigPart part;
   part.digest = fields.text("digest", kDigestBytes, kDigestBytes);
-  part.part = fields.number("part", kMostParts);
-  part.text = fields.text("text", 1, 2 * kMostPieceBytes);
+  part.part = fields.number("part", kMaxParts);
+  part.text = fields.text("text", 1, 2 * kMaxPieceBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return part;
 }
@@ -67,7 +67,7 @@ std::string serialize(const ConfigEntry& entry) {
   JsonWriter writer(text);
   writer.begin_object().key("version").number(entry.version).key("digest").string(entry.digest);
   if (entry.restores != 0) writer.key("restores").number(entry.restores);
-  writer.key("message").string(fitting(entry.message, kMostMessageBytes)).key("plan");
+  writer.key("message").string(truncate_utf8(entry.message, kMaxMessageBytes)).key("plan");
   write(entry.plan, writer);
   if (entry.baseline_ppm) writer.key("baseline_ppm").number(*entry.baseline_ppm);
   writer.key("parts").number(entry.parts).key("text").string(entry.text).end_object();
@@ -75,14 +75,14 @@ std::string serialize(const ConfigEntry& entry) {
 }
 
 Result<ConfigEntry> parse_config_entry(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   ConfigEntry entry;
   entry.version = fields.number("version");
   entry.digest = fields.text("digest", kDigestBytes, kDigestBytes);
   entry.restores = fields.number_or("restores", 0);
-  entry.message = fields.text("message", 0, kMostMessageBytes);
-  entry.parts = fields.number("parts", kMostParts);
-  entry.text = fields.text("text", 0, 2 * kMostPieceBytes);
+  entry.message = fields.text("message", 0, kMaxMessageBytes);
+  entry.parts = fields.number("parts", kMaxParts);
+  entry.text = fields.text("text", 0, 2 * kMaxPieceBytes);
   entry.baseline_ppm = baseline_of(fields);
   if (const Json* const plan = fields.object("plan")) {
     Result<RolloutPlan> parsed = parse_rollout_plan(*plan, "plan");
@@ -98,28 +98,28 @@ std::string serialize(const RolloutEntry& entry) {
   JsonWriter writer(text);
   writer.begin_object().key("version").number(entry.version).key("step").string(name_of(entry.step));
   if (entry.step == RolloutStep::kStage) writer.key("stage").number(entry.stage);
-  if (entry.step == RolloutStep::kHalt) writer.key("why").string(fitting(entry.why, kMostMessageBytes));
+  if (entry.step == RolloutStep::kHalt) writer.key("why").string(truncate_utf8(entry.why, kMaxMessageBytes));
   if (entry.baseline_ppm) writer.key("baseline_ppm").number(*entry.baseline_ppm);
   writer.end_object();
   return text;
 }
 
 Result<RolloutEntry> parse_rollout_entry(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   RolloutEntry entry;
   entry.version = fields.number("version");
   const std::string step = fields.text("step", 1, 16);
   const auto* const found = std::find(kSteps.begin(), kSteps.end(), step);
   if (found == kSteps.end()) {
-    fields.wrong("step", "must be stage, halt, resume or finish");
+    fields.report_invalid("step", "must be stage, halt, resume or finish");
   } else {
     entry.step = static_cast<RolloutStep>(found - kSteps.begin());
   }
   if (entry.step == RolloutStep::kStage) {
-    entry.stage = fields.number("stage", kMostStages);
+    entry.stage = fields.number("stage", kMaxStages);
     entry.baseline_ppm = baseline_of(fields);
   }
-  if (entry.step == RolloutStep::kHalt) entry.why = fields.text("why", 0, kMostMessageBytes);
+  if (entry.step == RolloutStep::kHalt) entry.why = fields.text("why", 0, kMaxMessageBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return entry;
 }

@@ -5,7 +5,7 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::uint64_t kMostWeight = 1000;
+constexpr std::uint64_t kMaxWeight = 1000;
 
 std::string text_of(const Json& record, std::string_view name) {
   const Json* const value = record.find(name);
@@ -14,13 +14,13 @@ std::string text_of(const Json& record, std::string_view name) {
 
 bool flag_of(const Json& record, std::string_view name) {
   const Json* const value = record.find(name);
-  return value != nullptr && value->flag();
+  return value != nullptr && value->as_bool();
 }
 
 }  // namespace
 
-FollowedEdge read_followed_edge(const Json& record) {
-  FollowedEdge edge;
+EdgeRecordView parse_edge_record_view(const Json& record) {
+  EdgeRecordView edge;
   edge.name = text_of(record, "name");
   edge.region = text_of(record, "region");
   edge.peer = text_of(record, "peer");
@@ -28,7 +28,7 @@ FollowedEdge read_followed_edge(const Json& record) {
   edge.is_removed = flag_of(record, "removed");
   edge.has_just_joined = flag_of(record, "join");
   if (const Json* const weight = record.find("weight"))
-    edge.weight = static_cast<unsigned>(weight->number(kMostWeight).value_or(1));
+    edge.weight = static_cast<unsigned>(weight->number(kMaxWeight).value_or(1));
   if (const Json* const since = record.find("since_ms"))
     edge.since_ms = static_cast<std::int64_t>(since->number(INT64_MAX).value_or(0));
   const Json* const serials = record.find("serials");

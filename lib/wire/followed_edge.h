@@ -10,7 +10,7 @@
 namespace meridian::wire {
 
 // An edge as programs that follow the log need it: edges and name servers.
-struct FollowedEdge {
+struct EdgeRecordView {
   std::string name;
   std::string region;
   std::vector<std::string> addresses;  // where clients reach it, as urls
@@ -25,12 +25,12 @@ struct FollowedEdge {
   // In a snapshot: when the edge began to take keys of its region, or gave them up, in milliseconds since the
   // Unix epoch. 0: not known, and probably long ago.
   std::int64_t since_ms = 0;
-  bool takes_keys() const { return has_joined && !is_draining; }
-  bool operator==(const FollowedEdge&) const = default;
+  bool can_own_keys() const { return has_joined && !is_draining; }
+  bool operator==(const EdgeRecordView&) const = default;
 };
 
 // Reads an edge in a snapshot, or the body of an event of kind "edge". Skips fields that a later version may
 // have added. A field that is missing or of another type counts as not set.
-FollowedEdge read_followed_edge(const Json& record);
+EdgeRecordView parse_edge_record_view(const Json& record);
 
 }  // namespace meridian::wire

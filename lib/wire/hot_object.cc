@@ -7,9 +7,9 @@
 
 namespace meridian::wire {
 
-bool append_line(const HotObject& object, std::string& to) {
+bool append_hot_object_line(const HotObject& object, std::string& to) {
   const auto is_sayable = [](const auto& field) { return is_utf8(field.first) && is_utf8(field.second); };
-  if (object.url.size() > HotObject::kMostUrlBytes || object.fields.size() > HotObject::kMostFields ||
+  if (object.url.size() > HotObject::kMaxUrlBytes || object.fields.size() > HotObject::kMaxFields ||
       !is_utf8(object.url) || !std::all_of(object.fields.begin(), object.fields.end(), is_sayable))
     return false;
   JsonWriter writer(to);
@@ -27,15 +27,15 @@ bool append_line(const HotObject& object, std::string& to) {
 Result<HotObject> parse_hot_object(std::string_view line) {
   const Result<Json> json = Json::parse(line);
   if (!json) return Failure(json.error());
-  JsonFields members(*json, "");
+  JsonObjectReader members(*json, "");
   members.allow_unknown();
   HotObject object;
-  object.url = members.text("url", 1, HotObject::kMostUrlBytes);
+  object.url = members.text("url", 1, HotObject::kMaxUrlBytes);
   object.bytes = members.number("bytes");
   const Json* const fields = members.has("fields") ? members.object("fields") : nullptr;
   for (std::size_t i = 0; fields != nullptr && i < fields->names().size(); ++i) {
-    if (i == HotObject::kMostFields || !fields->items()[i].is(Json::Kind::kString)) {
-      members.wrong("fields", "must be a small object of strings");
+    if (i == HotObject::kMaxFields || !fields->items()[i].is(Json::Kind::kString)) {
+      members.report_invalid("fields", "must be a small object of strings");
       break;
     }
     object.fields.emplace_back(fields->names()[i], fields->items()[i].text());

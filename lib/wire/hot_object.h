@@ -17,10 +17,10 @@ namespace meridian::wire {
 struct HotObject {
   // The path of the question. Edges that do not know it answer 404.
   static constexpr std::string_view kPath = "/.meridian/hot-objects";
-  static constexpr std::size_t kMostUrlBytes = 16 * 1024;
-  static constexpr std::size_t kMostFields = 32;
+  static constexpr std::size_t kMaxUrlBytes = 16 * 1024;
+  static constexpr std::size_t kMaxFields = 32;
   // The size limit of a whole answer.
-  static constexpr std::size_t kMostAnswerBytes = std::size_t{2} << 20U;
+  static constexpr std::size_t kMaxAnswerBytes = std::size_t{2} << 20U;
 
   std::string url = {};  // as the origin is asked for it
   // The header fields by which a request gets this variant. Names are in lower case.
@@ -31,7 +31,7 @@ struct HotObject {
 
 // Appends the line. False, and nothing is appended: JSON cannot carry the bytes of these texts, or they are
 // too long.
-bool append_line(const HotObject& object, std::string& to);
+bool append_hot_object_line(const HotObject& object, std::string& to);
 // Unknown members are ignored.
 [[nodiscard]] Result<HotObject> parse_hot_object(std::string_view line);
 

@@ -12,9 +12,9 @@ namespace {
 constexpr std::string_view kBegin = "mjt1:";
 constexpr std::size_t kSecretDigits = 48;
 constexpr std::size_t kFingerprintDigits = 64;
-constexpr std::size_t kMostTokenBytes = 256;
-constexpr std::size_t kMostRequestBytes = 8 * 1024;
-constexpr std::size_t kMostCertificatesBytes = 64 * 1024;
+constexpr std::size_t kMaxTokenBytes = 256;
+constexpr std::size_t kMaxRequestBytes = 8 * 1024;
+constexpr std::size_t kMaxCertificatesBytes = 64 * 1024;
 
 bool is_hex_of(std::size_t digits, std::string_view text) { return text.size() == digits && is_hex(text); }
 
@@ -37,7 +37,7 @@ Result<JoinTokenText> parse_join_token(std::string_view text) {
     return fail(ErrorCode::kInvalid, ErrorSource::kClient,
                 "this is not a join token; expected mjt1:EDGE:SECRET:FINGERPRINT");
   };
-  if (text.size() > kMostTokenBytes || !text.starts_with(kBegin) ||
+  if (text.size() > kMaxTokenBytes || !text.starts_with(kBegin) ||
       std::count(text.begin(), text.end(), ':') != 3)
     return wrong();
   std::string_view rest = text.substr(kBegin.size());
@@ -62,19 +62,19 @@ std::string serialize(const JoinRequest& request) {
 
 Result<JoinRequest> parse_join_request(std::string_view body, bool has_token) {
   JsonLimits limits;
-  limits.bytes = 2 * kMostRequestBytes;
+  limits.bytes = 2 * kMaxRequestBytes;
   limits.values = 16;
   const Result<Json> json = Json::parse(body, limits);
   if (!json) return Failure(json.error());
-  JsonFields fields(*json, "");
+  JsonObjectReader fields(*json, "");
   JoinRequest request;
-  if (has_token) request.token = fields.text("token", 1, kMostTokenBytes);
-  request.request = fields.text("request", 1, kMostRequestBytes);
+  if (has_token) request.token = fields.text("token", 1, kMaxTokenBytes);
+  request.request = fields.text("request", 1, kMaxRequestBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return request;
 }
 
-std::string serialize(const JoinAnswer& answer) {
+std::string serialize(const JoinResponse& answer) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("edge").string(answer.edge).key("region").string(answer.region);
@@ -83,22 +83,25 @@ std::string serialize(const JoinAnswer& answer) {
   return text;
 }
 
-Result<JoinAnswer> parse_join_answer(std::string_view body) {
+Result<JoinResponse> parse_join_response(std::string_view body) {
   const Result<Json> json = Json::parse(body);
   if (!json) return Failure(json.error());
-  JsonFields fields(*json, "");
+  JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  JoinAnswer answer;
-  answer.edge = fields.text("edge", 1, kMostEdgeNameBytes);
-  answer.region = fields.text("region", 0, kMostRegionBytes);
-  answer.certificate = fields.text("certificate", 1, kMostCertificatesBytes);
-  answer.authority = fields.text("authority", 1, kMostCertificatesBytes);
+  JoinResponse answer;
+  answer.edge = fields.text("edge", 1, kMaxEdgeNameBytes);
+  answer.region = fields.text("region", 0, kMaxRegionBytes);
+  answer.certificate = fields.text("certificate", 1, kMaxCertificatesBytes);
+  answer.authority = fields.text("authority", 1, kMaxCertificatesBytes);
   answer.until_ms = fields.time_ms("until_ms");
-  if (fields.ok() && !is_edge_name(answer.edge)) fields.wrong("edge", "is not a valid name of an edge");
+  if (fields.ok() && !is_edge_name(answer.edge))
+    fields.report_invalid("edge", "is not a valid name of an edge");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return answer;
 }
 
-std::string certificate_name(std::string_view edge) { return std::string(edge).append(".").append(kAnyEdge); }
+std::string edge_certificate_name(std::string_view edge) {
+  return std::string(edge).append(".").append(kAnyEdge);
+}
 
 }  // namespace meridian::wire

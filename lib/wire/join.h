@@ -33,21 +33,21 @@ std::string serialize(const JoinRequest& request);
 
 // {"edge": NAME, "region": R, "certificate": PEM, "authority": PEM, "until_ms": T}; unknown members are
 // ignored.
-struct JoinAnswer {
+struct JoinResponse {
   std::string edge;
   std::string region;
   std::string certificate;  // the edge's certificate, followed by its chain
   std::string authority;    // all authorities to trust
   std::int64_t until_ms = 0;
-  bool operator==(const JoinAnswer&) const = default;
+  bool operator==(const JoinResponse&) const = default;
 };
-std::string serialize(const JoinAnswer& answer);
-[[nodiscard]] Result<JoinAnswer> parse_join_answer(std::string_view body);
+std::string serialize(const JoinResponse& answer);
+[[nodiscard]] Result<JoinResponse> parse_join_response(std::string_view body);
 
 // The name in the certificate of an edge that has joined: "NAME.edge.meridian.invalid". Other edges check
 // this name. An edge may have the same name as a host, and a client that connects to a control node by that
 // host name must not accept the edge's certificate. No host exists below .invalid (RFC 6761 section 6.4).
-std::string certificate_name(std::string_view edge);
+std::string edge_certificate_name(std::string_view edge);
 // A name that the certificates of all edges share: "edge.meridian.invalid". For clients that ask many edges
 // and can check only one name, as Prometheus does. No edge has it for itself.
 inline constexpr std::string_view kAnyEdge = "edge.meridian.invalid";

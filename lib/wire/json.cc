@@ -25,8 +25,8 @@ std::string_view name_of(Json::Kind kind) {
   return "an object";
 }
 
-std::optional<std::uint64_t> Json::number(std::uint64_t most) const {
-  return kind_ == Kind::kNumber ? parse_number(text_, most) : std::nullopt;
+std::optional<std::uint64_t> Json::number(std::uint64_t max_value) const {
+  return kind_ == Kind::kNumber ? parse_number(text_, max_value) : std::nullopt;
 }
 
 const Json* Json::find(std::string_view name) const {
@@ -47,7 +47,7 @@ void Json::write(std::string& to) const {
       writer.null();
       break;
     case Kind::kBool:
-      writer.flag(flag_);
+      writer.boolean(flag_);
       break;
     case Kind::kNumber:
       writer.raw(text_);
@@ -77,8 +77,8 @@ std::size_t utf8_length(std::string_view text, std::size_t at) {
   const auto byte = [&](std::size_t i) {
     return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0U;
   };
-  const auto follows = [&](std::size_t i, unsigned least = 0x80, unsigned most = 0xBF) {
-    return byte(i) >= least && byte(i) <= most;
+  const auto follows = [&](std::size_t i, unsigned least = 0x80, unsigned max_value = 0xBF) {
+    return byte(i) >= least && byte(i) <= max_value;
   };
   const unsigned first = byte(0);
   if (first < 0x80) return 1;

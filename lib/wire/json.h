@@ -24,7 +24,7 @@ class Json {
  public:
   enum class Kind : std::uint8_t { kNull, kBool, kNumber, kString, kArray, kObject };
   // Members of one object, so that finding a repeated name stays cheap.
-  static constexpr std::size_t kMostMembers = 256;
+  static constexpr std::size_t kMaxMembers = 256;
 
   // Errors give the position in bytes, counted from 0.
   [[nodiscard]] static Result<Json> parse(std::string_view text, const JsonLimits& limits);
@@ -32,11 +32,11 @@ class Json {
 
   Kind kind() const { return kind_; }
   bool is(Kind kind) const { return kind_ == kind; }
-  bool flag() const { return flag_; }
+  bool as_bool() const { return flag_; }
   // The content of a string, or the digits of a number as written.
   const std::string& text() const { return text_; }
   // A whole number without sign, fraction and exponent, at most `most`.
-  std::optional<std::uint64_t> number(std::uint64_t most = UINT64_MAX) const;
+  std::optional<std::uint64_t> number(std::uint64_t max_value = UINT64_MAX) const;
   // Members of an array, or the values of an object.
   const std::vector<Json>& items() const { return items_; }
   // The member names of an object, in the same order.
@@ -79,7 +79,7 @@ class JsonWriter {
   JsonWriter& string(std::string_view text);
   JsonWriter& number(std::uint64_t number);
   JsonWriter& integer(std::int64_t number);
-  JsonWriter& flag(bool value) { return raw(value ? "true" : "false"); }
+  JsonWriter& boolean(bool value) { return raw(value ? "true" : "false"); }
   JsonWriter& null() { return raw("null"); }
   // JSON that is already text.
   JsonWriter& raw(std::string_view json);
@@ -95,7 +95,7 @@ class JsonWriter {
 
 // An object with the members that `write_members(value, writer)` writes.
 template <class Value>
-std::string object_of(const Value& value) {
+std::string to_json_object(const Value& value) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object();

@@ -4,90 +4,93 @@
 
 namespace meridian::wire {
 
-JsonFields::JsonFields(const Json& object, std::string path) : object_(object), path_(std::move(path)) {
-  if (!object_.is(Json::Kind::kObject)) wrong("", "must be an object");
+JsonObjectReader::JsonObjectReader(const Json& object, std::string path)
+    : object_(object), path_(std::move(path)) {
+  if (!object_.is(Json::Kind::kObject)) report_invalid("", "must be an object");
 }
 
-std::string JsonFields::below(std::string_view name) const {
+std::string JsonObjectReader::member_path(std::string_view name) const {
   if (path_.empty()) return name.empty() ? "the text" : std::string(name);
   return name.empty() ? path_ : path_ + "." + std::string(name);
 }
 
-void JsonFields::wrong(std::string_view name, std::string_view sentence) {
-  if (!problem_) problem_ = below(name) + " " + std::string(sentence);
+void JsonObjectReader::report_invalid(std::string_view name, std::string_view sentence) {
+  if (!problem_) problem_ = member_path(name) + " " + std::string(sentence);
 }
 
-const Json* JsonFields::of_kind(std::string_view name, Json::Kind kind) {
+const Json* JsonObjectReader::require_member(std::string_view name, Json::Kind kind) {
   known_.push_back(name);
   if (problem_) return nullptr;
   const Json* const value = object_.find(name);
   if (value == nullptr) {
-    wrong(name, "is missing");
+    report_invalid(name, "is missing");
   } else if (!value->is(kind)) {
-    wrong(name, "must be " + std::string(name_of(kind)));
+    report_invalid(name, "must be " + std::string(name_of(kind)));
   }
   return problem_ ? nullptr : value;
 }
 
-std::string JsonFields::text(std::string_view name, std::size_t least_bytes, std::size_t most_bytes) {
-  const Json* const value = of_kind(name, Json::Kind::kString);
+std::string JsonObjectReader::text(std::string_view name, std::size_t min_bytes, std::size_t max_bytes) {
+  const Json* const value = require_member(name, Json::Kind::kString);
   if (value == nullptr) return {};
-  if (value->text().size() < least_bytes || value->text().size() > most_bytes) {
-    wrong(name, "must have " + std::to_string(least_bytes) + " to " + std::to_string(most_bytes) + " bytes");
+  if (value->text().size() < min_bytes || value->text().size() > max_bytes) {
+    report_invalid(name,
+                   "must have " + std::to_string(min_bytes) + " to " + std::to_string(max_bytes) + " bytes");
     return {};
   }
   return value->text();
 }
 
-std::uint64_t JsonFields::number(std::string_view name, std::uint64_t most) {
-  const Json* const value = of_kind(name, Json::Kind::kNumber);
+std::uint64_t JsonObjectReader::number(std::string_view name, std::uint64_t limit) {
+  const Json* const value = require_member(name, Json::Kind::kNumber);
   if (value == nullptr) return 0;
-  const auto number = value->number(most);
-  if (!number) wrong(name, "must be a whole number from 0 to " + std::to_string(most));
+  const auto number = value->number(limit);
+  if (!number) report_invalid(name, "must be a whole number from 0 to " + std::to_string(limit));
   return number.value_or(0);
 }
 
-std::int64_t JsonFields::time_ms(std::string_view name) {
+std::int64_t JsonObjectReader::time_ms(std::string_view name) {
   return static_cast<std::int64_t>(number(name, INT64_MAX));
 }
 
-bool JsonFields::flag(std::string_view name) {
-  const Json* const value = of_kind(name, Json::Kind::kBool);
-  return value != nullptr && value->flag();
+bool JsonObjectReader::boolean(std::string_view name) {
+  const Json* const value = require_member(name, Json::Kind::kBool);
+  return value != nullptr && value->as_bool();
 }
 
-const Json* JsonFields::array(std::string_view name, std::size_t most) {
-  const Json* const value = of_kind(name, Json::Kind::kArray);
-  if (value != nullptr && value->items().size() > most) {
-    wrong(name, "must have at most " + std::to_string(most) + " members");
+const Json* JsonObjectReader::array(std::string_view name, std::size_t limit) {
+  const Json* const value = require_member(name, Json::Kind::kArray);
+  if (value != nullptr && value->items().size() > limit) {
+    report_invalid(name, "must have at most " + std::to_string(limit) + " members");
     return nullptr;
   }
   return value;
 }
 
-std::string JsonFields::text_or(std::string_view name, std::string otherwise, std::size_t most_bytes) {
-  if (has(name)) return text(name, 0, most_bytes);
+std::string JsonObjectReader::text_or(std::string_view name, std::string fallback, std::size_t max_bytes) {
+  if (has(name)) return text(name, 0, max_bytes);
   known_.push_back(name);
-  return otherwise;
+  return fallback;
 }
 
-std::uint64_t JsonFields::number_or(std::string_view name, std::uint64_t otherwise, std::uint64_t most) {
-  if (has(name)) return number(name, most);
+std::uint64_t JsonObjectReader::number_or(std::string_view name, std::uint64_t fallback,
+                                          std::uint64_t limit) {
+  if (has(name)) return number(name, limit);
   known_.push_back(name);
-  return otherwise;
+  return fallback;
 }
 
-bool JsonFields::flag_or(std::string_view name, bool otherwise) {
-  if (has(name)) return flag(name);
+bool JsonObjectReader::boolean_or(std::string_view name, bool fallback) {
+  if (has(name)) return boolean(name);
   known_.push_back(name);
-  return otherwise;
+  return fallback;
 }
 
-Result<void> JsonFields::finish() {
+Result<void> JsonObjectReader::finish() {
   for (const std::string& name : object_.names()) {
     const bool is_known = std::find(known_.begin(), known_.end(), name) != known_.end();
     if (!is_known && !allows_unknown_)
-      wrong(name.size() > 64 ? name.substr(0, 64) : name, "is unknown or not allowed here");
+      report_invalid(name.size() > 64 ? name.substr(0, 64) : name, "is unknown or not allowed here");
   }
   if (problem_) return fail(ErrorCode::kInvalid, ErrorSource::kClient, *problem_);
   return {};

@@ -19,27 +19,27 @@ class JsonReader {
   }
 
  private:
-  bool wrong(std::string_view problem) {
+  bool set_error(std::string_view problem) {
     problem_ = problem;
     return false;
   }
   bool too_large(std::string_view problem) {
     code_ = ErrorCode::kTooLarge;
-    return wrong(problem);
+    return set_error(problem);
   }
   char peek() const { return at_ < text_.size() ? text_[at_] : '\0'; }
   void skip_space() {
     while (at_ < text_.size() && std::string_view(" \t\r\n").find(text_[at_]) != std::string_view::npos)
       ++at_;
   }
-  bool take(char c) {
+  bool consume_char(char c) {
     if (at_ >= text_.size() || text_[at_] != c) return false;
     ++at_;
     return true;
   }
   bool at_end() {
     skip_space();
-    return at_ == text_.size() || wrong("unexpected text after the value");
+    return at_ == text_.size() || set_error("unexpected text after the value");
   }
 
   bool read_value(Json& to, std::size_t depth) {
@@ -68,7 +68,7 @@ class JsonReader {
   }
 
   bool read_word(std::string_view word) {
-    if (text_.substr(at_, word.size()) != word) return wrong("expected a value");
+    if (text_.substr(at_, word.size()) != word) return set_error("expected a value");
     at_ += word.size();
     return true;
   }
@@ -81,15 +81,15 @@ class JsonReader {
   // RFC 8259 section 6.
   bool read_number(Json& to) {
     const std::size_t begin = at_;
-    take('-');
+    consume_char('-');
     const bool is_zero = peek() == '0';
     const std::size_t whole = digits();
-    if (whole == 0) return wrong("expected a value");
-    if (is_zero && whole > 1) return wrong("a number must not begin with 0");
-    if (take('.') && digits() == 0) return wrong("digits are missing after the decimal point");
-    if (take('e') || take('E')) {
-      if (!take('+')) take('-');
-      if (digits() == 0) return wrong("digits are missing in the exponent");
+    if (whole == 0) return set_error("expected a value");
+    if (is_zero && whole > 1) return set_error("a number must not begin with 0");
+    if (consume_char('.') && digits() == 0) return set_error("digits are missing after the decimal point");
+    if (consume_char('e') || consume_char('E')) {
+      if (!consume_char('+')) consume_char('-');
+      if (digits() == 0) return set_error("digits are missing in the exponent");
     }
     to.kind_ = Json::Kind::kNumber;
     to.text_ = text_.substr(begin, at_ - begin);
@@ -101,12 +101,12 @@ class JsonReader {
     ++at_;
     to.kind_ = Json::Kind::kArray;
     skip_space();
-    if (take(']')) return true;
+    if (consume_char(']')) return true;
     do {
       if (!read_value(to.items_.emplace_back(), depth)) return false;
       skip_space();
-    } while (take(','));
-    return take(']') || wrong("expected a comma or the end of the array");
+    } while (consume_char(','));
+    return consume_char(']') || set_error("expected a comma or the end of the array");
   }
 
   bool read_object(Json& to, std::size_t depth) {
@@ -114,22 +114,22 @@ class JsonReader {
     ++at_;
     to.kind_ = Json::Kind::kObject;
     skip_space();
-    if (take('}')) return true;
+    if (consume_char('}')) return true;
     do {
       if (!read_member(to, depth)) return false;
       skip_space();
-    } while (take(','));
-    return take('}') || wrong("expected a comma or the end of the object");
+    } while (consume_char(','));
+    return consume_char('}') || set_error("expected a comma or the end of the object");
   }
   bool read_member(Json& to, std::size_t depth) {
-    if (to.names_.size() == Json::kMostMembers) return too_large("an object with more members than allowed");
+    if (to.names_.size() == Json::kMaxMembers) return too_large("an object with more members than allowed");
     skip_space();
     std::string name;
-    if (peek() != '"') return wrong("expected the name of a member");
+    if (peek() != '"') return set_error("expected the name of a member");
     if (!read_string(name)) return false;
-    if (to.find(name) != nullptr) return wrong("the object has two members of this name");
+    if (to.find(name) != nullptr) return set_error("the object has two members of this name");
     skip_space();
-    if (!take(':')) return wrong("expected a colon after the name");
+    if (!consume_char(':')) return set_error("expected a colon after the name");
     to.names_.push_back(std::move(name));
     return read_value(to.items_.emplace_back(), depth);
   }
@@ -143,20 +143,20 @@ class JsonReader {
       const auto end = static_cast<std::size_t>(stop - text_.begin());
       to.append(text_.substr(at_, end - at_));
       at_ = end;
-      if (at_ == text_.size()) return wrong("a string has no end");
-      if (take('"')) break;
-      if (!take('\\')) return wrong("a string contains a control character");
+      if (at_ == text_.size()) return set_error("a string has no end");
+      if (consume_char('"')) break;
+      if (!consume_char('\\')) return set_error("a string contains a control character");
       if (!read_escape(to)) return false;
     }
-    return is_utf8(text_.substr(begin, at_ - begin)) || wrong("a string is not valid UTF-8");
+    return is_utf8(text_.substr(begin, at_ - begin)) || set_error("a string is not valid UTF-8");
   }
 
   bool read_escape(std::string& to) {
     constexpr std::string_view kLetters = "\"\\/bfnrt";
     constexpr std::string_view kMeant = "\"\\/\b\f\n\r\t";
-    if (take('u')) return read_code(to);
+    if (consume_char('u')) return read_code(to);
     const std::size_t letter = at_ < text_.size() ? kLetters.find(text_[at_]) : std::string_view::npos;
-    if (letter == std::string_view::npos) return wrong("unknown escape sequence");
+    if (letter == std::string_view::npos) return set_error("unknown escape sequence");
     to += kMeant[letter];
     ++at_;
     return true;
@@ -165,12 +165,12 @@ class JsonReader {
   bool read_code(std::string& to) {
     unsigned code = 0;
     if (!read_hex(code)) return false;
-    if (code >= 0xDC00 && code <= 0xDFFF) return wrong("incomplete surrogate pair");
+    if (code >= 0xDC00 && code <= 0xDFFF) return set_error("incomplete surrogate pair");
     if (code >= 0xD800 && code <= 0xDBFF) {
       unsigned low = 0;
-      if (!take('\\') || !take('u')) return wrong("incomplete surrogate pair");
+      if (!consume_char('\\') || !consume_char('u')) return set_error("incomplete surrogate pair");
       if (!read_hex(low)) return false;
-      if (low < 0xDC00 || low > 0xDFFF) return wrong("incomplete surrogate pair");
+      if (low < 0xDC00 || low > 0xDFFF) return set_error("incomplete surrogate pair");
       code = 0x10000 + ((code - 0xD800) << 10U) + (low - 0xDC00);
     }
     append_utf8(code, to);
@@ -185,7 +185,7 @@ class JsonReader {
       } else if ((c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F')) {
         code += static_cast<unsigned>((c | 0x20) - 'a') + 10;
       } else {
-        return wrong("\\u must be followed by four hex digits");
+        return set_error("\\u must be followed by four hex digits");
       }
     }
     return true;

@@ -14,22 +14,22 @@ bool take_decimal(std::string_view& line, Number& to) {
   return error == std::errc() && end == word.data() + word.size();
 }
 
-bool take_count(std::string_view line, LimitCount& to) {
-  constexpr auto kMostPassed = static_cast<std::int32_t>(Quota::kMostRequests);
-  Quota& quota = to.quota;
+bool take_count(std::string_view line, RateLimitUsage& to) {
+  constexpr auto kMaxPassed = static_cast<std::int32_t>(RateLimitQuota::kMaxRequests);
+  RateLimitQuota& quota = to.quota;
   return take_decimal(line, to.key) && take_decimal(line, quota.requests) &&
          take_decimal(line, quota.period_s) && take_decimal(line, quota.burst) &&
          take_decimal(line, to.passed) && take_decimal(line, to.age_ms) && quota.requests >= 1 &&
-         quota.requests <= Quota::kMostRequests && quota.period_s >= 1 &&
-         quota.period_s <= Quota::kMostPeriodS && quota.burst <= Quota::kMostRequests &&
-         to.passed >= -kMostPassed && to.passed <= kMostPassed;
+         quota.requests <= RateLimitQuota::kMaxRequests && quota.period_s >= 1 &&
+         quota.period_s <= RateLimitQuota::kMaxPeriodS && quota.burst <= RateLimitQuota::kMaxRequests &&
+         to.passed >= -kMaxPassed && to.passed <= kMaxPassed;
 }
 
 }  // namespace
 
-std::string serialize(const LimitCounts& message) {
+std::string serialize(const RateLimitUsageMessage& message) {
   std::string text = std::to_string(message.id) + "\n";
-  for (const LimitCount& count : message.counts) {
+  for (const RateLimitUsage& count : message.counts) {
     text.append(std::to_string(count.key));
     for (const std::int64_t number : std::initializer_list<std::int64_t>{
              count.quota.requests, count.quota.period_s, count.quota.burst, count.passed, count.age_ms})
@@ -39,17 +39,17 @@ std::string serialize(const LimitCounts& message) {
   return text;
 }
 
-std::optional<LimitCounts> parse_limit_counts(std::string_view text) {
-  if (!text.ends_with('\n') || text.size() > LimitCounts::kMostBytes) return std::nullopt;
+std::optional<RateLimitUsageMessage> parse_rate_limit_usage(std::string_view text) {
+  if (!text.ends_with('\n') || text.size() > RateLimitUsageMessage::kMaxBytes) return std::nullopt;
   const auto next_line = [&text] {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(line.size() + 1);
     return line;
   };
-  LimitCounts message;
+  RateLimitUsageMessage message;
   if (std::string_view first = next_line(); !take_decimal(first, message.id)) return std::nullopt;
   while (!text.empty()) {
-    if (message.counts.size() == LimitCounts::kMostCounts ||
+    if (message.counts.size() == RateLimitUsageMessage::kMaxCounts ||
         !take_count(next_line(), message.counts.emplace_back()))
       return std::nullopt;
   }

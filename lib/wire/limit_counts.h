@@ -15,36 +15,36 @@
 namespace meridian::wire {
 
 // How many requests a limit allows; see config/params/limit.def.
-struct Quota {
-  static constexpr std::uint32_t kMostRequests = 10'000'000;
-  static constexpr std::uint32_t kMostPeriodS = 86'400;
+struct RateLimitQuota {
+  static constexpr std::uint32_t kMaxRequests = 10'000'000;
+  static constexpr std::uint32_t kMaxPeriodS = 86'400;
   std::uint32_t requests = 1;
   std::uint32_t period_s = 1;
   std::uint32_t burst = 0;
-  bool operator==(const Quota&) const = default;
+  bool operator==(const RateLimitQuota&) const = default;
 };
 
-struct LimitCount {
+struct RateLimitUsage {
   std::uint64_t key = 0;  // a hash of the limit and of whom it counts
-  Quota quota;
+  RateLimitQuota quota;
   std::int32_t passed = 0;   // below 0: requests that were counted, and did not reach the origin after all
   std::uint32_t age_ms = 0;  // a duration, because the clocks of two edges may differ
-  bool operator==(const LimitCount&) const = default;
+  bool operator==(const RateLimitUsage&) const = default;
 };
 
-struct LimitCounts {
+struct RateLimitUsageMessage {
   // The POST's path. Edges that do not know it, or have no limit across the region, answer 404.
   static constexpr std::string_view kPath = "/.meridian/limit-counts";
-  static constexpr std::size_t kMostCounts = 2048;
-  static constexpr std::size_t kMostBytes = 256 * 1024;
+  static constexpr std::size_t kMaxCounts = 2048;
+  static constexpr std::size_t kMaxBytes = 256 * 1024;
 
   std::uint64_t id = 0;  // a message that is sent again keeps it
-  std::vector<LimitCount> counts;
-  bool operator==(const LimitCounts&) const = default;
+  std::vector<RateLimitUsage> counts;
+  bool operator==(const RateLimitUsageMessage&) const = default;
 };
 
-std::string serialize(const LimitCounts& message);
+std::string serialize(const RateLimitUsageMessage& message);
 // Returns nothing if the text is malformed, incomplete or beyond a limit.
-std::optional<LimitCounts> parse_limit_counts(std::string_view text);
+std::optional<RateLimitUsageMessage> parse_rate_limit_usage(std::string_view text);
 
 }  // namespace meridian::wire

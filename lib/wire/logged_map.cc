@@ -9,13 +9,13 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMostPieceText = 2 * kMostPieceBytes;
-constexpr std::size_t kMostTextBytes = LoggedMap::kMostParts * kMostPieceText;
+constexpr std::size_t kMaxPieceText = 2 * kMaxPieceBytes;
+constexpr std::size_t kMaxTextBytes = SteeringMapAssembler::kMaxParts * kMaxPieceText;
 
 }  // namespace
 
-std::vector<std::string> LoggedMap::entries(std::string_view text) {
-  const std::vector<std::string> pieces = pieces_of(text);
+std::vector<std::string> SteeringMapAssembler::make_entry_payloads(std::string_view text) {
+  const std::vector<std::string> pieces = split_into_entry_chunks(text);
   std::vector<std::string> payloads;
   for (std::size_t i = 0; i < pieces.size(); ++i) {
     JsonWriter writer(payloads.emplace_back());
@@ -25,12 +25,12 @@ std::vector<std::string> LoggedMap::entries(std::string_view text) {
   return payloads;
 }
 
-bool LoggedMap::apply(const Json& payload) {
-  JsonFields fields(payload, "");
+bool SteeringMapAssembler::apply(const Json& payload) {
+  JsonObjectReader fields(payload, "");
   fields.allow_unknown();
   const std::uint64_t part = fields.number("part");
-  const std::uint64_t parts = fields.number("parts", kMostParts);
-  std::string text = fields.text("text", 1, kMostPieceText);
+  const std::uint64_t parts = fields.number("parts", kMaxParts);
+  std::string text = fields.text("text", 1, kMaxPieceText);
   if (!fields.finish() || part >= parts) return false;
   std::vector<std::string> pieces;
   if (part > 0) {
@@ -49,7 +49,7 @@ bool LoggedMap::apply(const Json& payload) {
   return true;
 }
 
-void LoggedMap::write_members(JsonWriter& to) const {
+void SteeringMapAssembler::write_members(JsonWriter& to) const {
   if (text_ != nullptr) to.key("text").string(*text_);
   if (pieces_ != nullptr) {
     to.key("parts").number(parts_).key("pieces").begin_array();
@@ -58,17 +58,18 @@ void LoggedMap::write_members(JsonWriter& to) const {
   }
 }
 
-Result<LoggedMap> LoggedMap::parse(const Json& json) {
-  JsonFields fields(json, "map");
+Result<SteeringMapAssembler> SteeringMapAssembler::parse(const Json& json) {
+  JsonObjectReader fields(json, "map");
   fields.allow_unknown();
-  LoggedMap map;
+  SteeringMapAssembler map;
   if (fields.has("text"))
-    map.text_ = std::make_shared<const std::string>(fields.text("text", 1, kMostTextBytes));
-  if (const Json* const list = fields.has("pieces") ? fields.array("pieces", kMostParts) : nullptr) {
+    map.text_ = std::make_shared<const std::string>(fields.text("text", 1, kMaxTextBytes));
+  if (const Json* const list = fields.has("pieces") ? fields.array("pieces", kMaxParts) : nullptr) {
     std::vector<std::string> pieces;
     for (const Json& piece : list->items()) pieces.push_back(piece.text());
-    map.parts_ = fields.number("parts", kMostParts);
-    if (pieces.empty() || pieces.size() >= map.parts_) fields.wrong("pieces", "must be fewer than parts");
+    map.parts_ = fields.number("parts", kMaxParts);
+    if (pieces.empty() || pieces.size() >= map.parts_)
+      fields.report_invalid("pieces", "must be fewer than parts");
     map.pieces_ = std::make_shared<const std::vector<std::string>>(std::move(pieces));
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

@@ -18,13 +18,13 @@ namespace meridian::wire {
 //
 // The last piece puts the map into force. Every follower of the log applies these entries with this class. A
 // value; copies share the texts.
-class LoggedMap {
+class SteeringMapAssembler {
  public:
   static constexpr std::string_view kKind = "map";
-  static constexpr std::size_t kMostParts = 64;
+  static constexpr std::size_t kMaxParts = 64;
 
   // The payloads of the entries that put a map into force.
-  static std::vector<std::string> entries(std::string_view text);
+  static std::vector<std::string> make_entry_payloads(std::string_view text);
 
   bool empty() const { return text_ == nullptr && pieces_ == nullptr; }
   // The map in force; nullptr: there is none yet.
@@ -38,7 +38,7 @@ class LoggedMap {
   // Writes the members "text", "pieces" and "parts" to an open object; what is missing is left out.
   void write_members(JsonWriter& to) const;
   // Reads an object with these members, and perhaps others.
-  [[nodiscard]] static Result<LoggedMap> parse(const Json& json);
+  [[nodiscard]] static Result<SteeringMapAssembler> parse(const Json& json);
 
  private:
   std::shared_ptr<const std::string> text_;

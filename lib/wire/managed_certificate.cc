@@ -8,8 +8,8 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMostCertifiedBytes = 245;  // leaves room for the ending of a file's name
-constexpr std::size_t kMostPausedAuthorities = 8;
+constexpr std::size_t kMaxCertifiedBytes = 245;  // leaves room for the ending of a file's name
+constexpr std::size_t kMaxPausedAuthorities = 8;
 
 bool is_certified_label(std::string_view label) {
   return !label.empty() && label.size() <= 63 && label.front() != '-' && label.back() != '-' &&
@@ -18,20 +18,20 @@ bool is_certified_label(std::string_view label) {
 
 // Reads a member that is an object, and makes its mistake one of `fields`.
 template <class Read>
-void read_certificate_part(JsonFields& fields, std::string_view name, bool allows_unknown, Read read) {
+void read_certificate_part(JsonObjectReader& fields, std::string_view name, bool allows_unknown, Read read) {
   const Json* const object = fields.has(name) ? fields.object(name) : nullptr;
   if (object == nullptr) return;
-  JsonFields part(*object, "");
+  JsonObjectReader part(*object, "");
   if (allows_unknown) part.allow_unknown();
   read(part, *object);
-  if (const auto finished = part.finish(); !finished) fields.wrong(name, finished.error().context);
+  if (const auto finished = part.finish(); !finished) fields.report_invalid(name, finished.error().context);
 }
 
 }  // namespace
 
-bool can_be_certified(std::string_view name) {
+bool is_publicly_certifiable(std::string_view name) {
   constexpr std::array<std::string_view, 5> kPrivate = {"localhost", "local", "internal", "arpa", "invalid"};
-  if (name.size() > kMostCertifiedBytes) return false;
+  if (name.size() > kMaxCertifiedBytes) return false;
   if (name.starts_with("*.")) name.remove_prefix(2);
   std::size_t dot = name.find('.');
   if (dot == std::string_view::npos) return false;
@@ -44,8 +44,8 @@ bool can_be_certified(std::string_view name) {
 }
 
 void write_members(const ManagedCertificate& certificate, JsonWriter& to) {
-  to.key("name").string(certificate.name).key("on_demand").flag(certificate.is_on_demand);
-  to.key("prefers_tls").flag(certificate.prefers_tls).key("since_ms").integer(certificate.since_ms);
+  to.key("name").string(certificate.name).key("on_demand").boolean(certificate.is_on_demand);
+  to.key("prefers_tls").boolean(certificate.prefers_tls).key("since_ms").integer(certificate.since_ms);
   to.key("authority").string(certificate.authority);
   to.key("not_before_ms").integer(certificate.not_before_ms);
   to.key("not_after_ms").integer(certificate.not_after_ms);
@@ -62,52 +62,60 @@ void write_members(const ManagedCertificate& certificate, JsonWriter& to) {
 }
 
 Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allows_unknown) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   if (allows_unknown) fields.allow_unknown();
   ManagedCertificate read;
-  read.name = fields.text("name", 1, kMostCertifiedBytes);
-  if (fields.ok() && !can_be_certified(read.name)) fields.wrong("name", "cannot have a certificate");
-  read.is_on_demand = fields.flag("on_demand");
-  read.prefers_tls = fields.flag("prefers_tls");
+  read.name = fields.text("name", 1, kMaxCertifiedBytes);
+  if (fields.ok() && !is_publicly_certifiable(read.name))
+    fields.report_invalid("name", "cannot have a certificate");
+  read.is_on_demand = fields.boolean("on_demand");
+  read.prefers_tls = fields.boolean("prefers_tls");
   read.since_ms = fields.time_ms("since_ms");
-  read.authority = fields.text("authority", 0, kMostAcmeTextBytes);
+  read.authority = fields.text("authority", 0, kMaxAcmeTextBytes);
   read.not_before_ms = fields.time_ms("not_before_ms");
   read.not_after_ms = fields.time_ms("not_after_ms");
   read.obtained_ms = fields.time_ms("obtained_ms");
   read.renew_ms = fields.time_ms("renew_ms");
   read.failures = fields.number("failures");
   read.retry_ms = fields.time_ms("retry_ms");
-  read.error = fields.text("error", 0, kMostAcmeTextBytes);
-  read.chain = fields.text("chain", 0, kMostChainBytes);
-  read_certificate_part(fields, "paused", false, [&read](JsonFields& part, const Json& object) {
+  read.error = fields.text("error", 0, kMaxAcmeTextBytes);
+  read.chain = fields.text("chain", 0, kMaxChainBytes);
+  read_certificate_part(fields, "paused", false, [&read](JsonObjectReader& part, const Json& object) {
     for (const std::string& authority : object.names()) read.paused[authority] = part.time_ms(authority);
   });
-  if (read.paused.size() > kMostPausedAuthorities) fields.wrong("paused", "has too many members");
-  read_certificate_part(fields, "order", allows_unknown, [&read](JsonFields& part, const Json&) {
-    read.order.url = part.text("url", 0, kMostAcmeTextBytes);
-    read.order.authority = part.text("authority", 0, kMostAcmeTextBytes);
-    read.order.challenge = part.text("challenge", 0, kMostAcmeTextBytes);
+  if (read.paused.size() > kMaxPausedAuthorities) fields.report_invalid("paused", "has too many members");
+  read_certificate_part(fields, "order", allows_unknown, [&read](JsonObjectReader& part, const Json&) {
+    read.order.url = part.text("url", 0, kMaxAcmeTextBytes);
+    read.order.authority = part.text("authority", 0, kMaxAcmeTextBytes);
+    read.order.challenge = part.text("challenge", 0, kMaxAcmeTextBytes);
     read.order.interruptions = part.number("interruptions");
   });
-  read_certificate_part(fields, "keys", allows_unknown, [&read](JsonFields& part, const Json&) {
-    read.key = part.text("certificate", 0, kMostAcmeTextBytes);
-    read.order.key = part.text("order", 0, kMostAcmeTextBytes);
+  read_certificate_part(fields, "keys", allows_unknown, [&read](JsonObjectReader& part, const Json&) {
+    read.key = part.text("certificate", 0, kMaxAcmeTextBytes);
+    read.order.key = part.text("order", 0, kMaxAcmeTextBytes);
   });
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return read;
 }
 
-std::string_view state_of(const ManagedCertificate& certificate, std::int64_t now_ms) {
+std::string_view certificate_state_name(const ManagedCertificate& certificate, std::int64_t now_ms) {
   if (certificate.chain.empty()) return "missing";
   const std::int64_t life_ms = certificate.not_after_ms - certificate.not_before_ms;
   if (certificate.not_after_ms - now_ms < life_ms / 6) return "ending";
   return certificate.error.empty() ? "valid" : "failing";
 }
 
-void write_status(const ManagedCertificate& certificate, std::int64_t next_ms, std::int64_t now_ms,
-                  JsonWriter& to) {
-  to.begin_object().key("host").string(certificate.name).key("state").string(state_of(certificate, now_ms));
-  to.key("on_demand").flag(certificate.is_on_demand).key("ordering").flag(!certificate.order.url.empty());
+void write_certificate_status(const ManagedCertificate& certificate, std::int64_t next_ms,
+                              std::int64_t now_ms, JsonWriter& to) {
+  to.begin_object()
+      .key("host")
+      .string(certificate.name)
+      .key("state")
+      .string(certificate_state_name(certificate, now_ms));
+  to.key("on_demand")
+      .boolean(certificate.is_on_demand)
+      .key("ordering")
+      .boolean(!certificate.order.url.empty());
   if (!certificate.chain.empty())
     to.key("authority").string(certificate.authority).key("until_ms").integer(certificate.not_after_ms);
   to.key("renew_ms").integer(std::max(next_ms, now_ms));

@@ -45,13 +45,13 @@ struct ManagedCertificate {
   bool operator==(const ManagedCertificate&) const = default;
 };
 
-inline constexpr std::size_t kMostManagedCertificates = 20'000;
-inline constexpr std::size_t kMostChainBytes = 32 * 1024;
-inline constexpr std::size_t kMostAcmeTextBytes = 2048;  // of a url, an error, a key
+inline constexpr std::size_t kMaxManagedCertificates = 20'000;
+inline constexpr std::size_t kMaxChainBytes = 32 * 1024;
+inline constexpr std::size_t kMaxAcmeTextBytes = 2048;  // of a url, an error, a key
 
 // Whether a public authority can certify the name: in lower case, with several labels, not an address, and
 // not of a private network. Such a name is safe as the name of a file.
-bool can_be_certified(std::string_view name);
+bool is_publicly_certifiable(std::string_view name);
 
 // The keys stand in the member "keys".
 void write_members(const ManagedCertificate& certificate, JsonWriter& to);
@@ -59,9 +59,9 @@ void write_members(const ManagedCertificate& certificate, JsonWriter& to);
 [[nodiscard]] Result<ManagedCertificate> parse_managed_certificate(const Json& json, bool allows_unknown);
 
 // "missing", "ending" (less than a sixth of its life is left), "failing" (valid, but not renewed) or "valid".
-std::string_view state_of(const ManagedCertificate& certificate, std::int64_t now_ms);
+std::string_view certificate_state_name(const ManagedCertificate& certificate, std::int64_t now_ms);
 // The object that `meridian certificates` shows. Has no key. `next_ms`: when the next order is due.
-void write_status(const ManagedCertificate& certificate, std::int64_t next_ms, std::int64_t now_ms,
-                  JsonWriter& to);
+void write_certificate_status(const ManagedCertificate& certificate, std::int64_t next_ms,
+                              std::int64_t now_ms, JsonWriter& to);
 
 }  // namespace meridian::wire

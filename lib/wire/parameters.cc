@@ -31,7 +31,7 @@ bool is_quotable(char c) {
 bool is_token(std::string_view text) { return !text.empty() && token_size(text) == text.size(); }
 
 bool ParameterReader::next() {
-  if (is_broken_) return false;
+  if (is_malformed_) return false;
   skip_space(rest_);
   if (rest_.empty()) return false;
   if (!is_first_) {
@@ -44,13 +44,13 @@ bool ParameterReader::next() {
   rest_.remove_prefix(name_.size());
   if (name_.empty() || rest_.empty() || rest_.front() != '=') return fail();
   rest_.remove_prefix(1);
-  if (!rest_.empty() && rest_.front() == '"') return take_quoted();
+  if (!rest_.empty() && rest_.front() == '"') return parse_quoted_value();
   value_ = rest_.substr(0, token_size(rest_));
   rest_.remove_prefix(value_.size());
   return !value_.empty() || fail();
 }
 
-bool ParameterReader::take_quoted() {
+bool ParameterReader::parse_quoted_value() {
   unescaped_.clear();
   std::size_t at = 1;
   for (; at < rest_.size() && rest_[at] != '"'; ++at) {
@@ -81,11 +81,11 @@ bool append_parameter(std::string_view name, std::string_view value, std::string
   return true;
 }
 
-std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t most) {
+std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max_value) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   const bool is_whole = error == std::errc() && end == text.data() + text.size();
-  if (!is_whole || (text.size() > 1 && text.front() == '0') || number > most) return std::nullopt;
+  if (!is_whole || (text.size() > 1 && text.front() == '0') || number > max_value) return std::nullopt;
   return number;
 }
 

@@ -19,24 +19,24 @@ class ParameterReader {
   explicit ParameterReader(std::string_view text) : rest_(text) {}
   // Returns false at the end, or when the text is malformed.
   bool next();
-  bool is_broken() const { return is_broken_; }
+  bool is_malformed() const { return is_malformed_; }
   std::string_view name() const { return name_; }
   // Valid until the next call of next().
   std::string_view value() const { return value_; }
 
  private:
   bool fail() {
-    is_broken_ = true;
+    is_malformed_ = true;
     return false;
   }
-  bool take_quoted();
+  bool parse_quoted_value();
 
   std::string_view rest_;
   std::string_view name_;
   std::string_view value_;
   std::string unescaped_;
   bool is_first_ = true;
-  bool is_broken_ = false;
+  bool is_malformed_ = false;
 };
 
 // Appends one pair, the value quoted where it has to be. Returns false, and appends nothing, if the value
@@ -44,6 +44,6 @@ class ParameterReader {
 bool append_parameter(std::string_view name, std::string_view value, std::string& to);
 
 // Digits only, without a leading zero, at most `most`.
-std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t most = UINT64_MAX);
+std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max_value = UINT64_MAX);
 
 }  // namespace meridian::wire

@@ -33,22 +33,22 @@ std::string_view url_problem(std::string_view url) {
   return {};
 }
 
-PurgeScope scope_of(const Json& json, JsonFields& fields) {
+PurgeScope scope_of(const Json& json, JsonObjectReader& fields) {
   for (const PurgeScope scope : {PurgeScope::kUrl, PurgeScope::kPrefix, PurgeScope::kTag, PurgeScope::kAll}) {
     if (fields.has(name_of(scope))) return scope;
   }
   // An unknown member is reported first, so that a typing error such as "tg" does not lead to a misleading
   // message.
   if (json.names().empty()) {
-    fields.wrong("", "must have one of url, prefix, tag, site and all");
+    fields.report_invalid("", "must have one of url, prefix, tag, site and all");
   } else if (!fields.has(name_of(PurgeScope::kSite))) {
-    fields.wrong(json.names()[0].substr(0, 64),
-                 "is not a known member; a target has url, prefix, tag, site or all");
+    fields.report_invalid(json.names()[0].substr(0, 64),
+                          "is not a known member; a target has url, prefix, tag, site or all");
   }
   return PurgeScope::kSite;
 }
 
-bool site_fits(const PurgeTarget& target, const PurgeSubject& subject) {
+bool site_fits(const PurgeTarget& target, const PurgeableObject& subject) {
   return target.site.empty() || target.site == subject.site;
 }
 
@@ -58,43 +58,43 @@ std::string_view name_of(PurgeScope scope) { return kScopes[static_cast<std::siz
 std::string_view name_of(PurgeMode mode) { return kModes[static_cast<std::size_t>(mode)]; }
 
 bool is_purge_tag(std::string_view tag) {
-  return !tag.empty() && tag.size() <= kMostPurgeTagBytes &&
+  return !tag.empty() && tag.size() <= kMaxPurgeTagBytes &&
          std::all_of(tag.begin(), tag.end(), [](char c) { return is_visible(c) && c != ','; });
 }
 
-std::string read_challenge(JsonFields& fields) {
+std::string read_purge_challenge(JsonObjectReader& fields) {
   if (!fields.has("challenge")) return {};
   std::string challenge = fields.text("challenge", 1, 64);
   if (fields.ok() && (challenge.size() != 64 || !is_hex(challenge)))
-    fields.wrong("challenge", "must be 64 hex digits in lower case");
+    fields.report_invalid("challenge", "must be 64 hex digits in lower case");
   return challenge;
 }
 
 Result<PurgeTarget> parse_purge_target(const Json& json, const std::string& path) {
-  JsonFields fields(json, path);
+  JsonObjectReader fields(json, path);
   PurgeTarget target;
   target.scope = scope_of(json, fields);
   const std::string_view name = name_of(target.scope);
   switch (target.scope) {
     case PurgeScope::kUrl:
     case PurgeScope::kPrefix:
-      target.value = fields.text(name, 1, kMostPurgeUrlBytes);
+      target.value = fields.text(name, 1, kMaxPurgeUrlBytes);
       if (const auto problem = url_problem(target.value); fields.ok() && !problem.empty())
-        fields.wrong(name, problem);
+        fields.report_invalid(name, problem);
       break;
     case PurgeScope::kTag:
-      target.value = fields.text(name, 1, kMostPurgeTagBytes);
+      target.value = fields.text(name, 1, kMaxPurgeTagBytes);
       if (fields.ok() && !is_purge_tag(target.value))
-        fields.wrong(name, "must consist of visible ASCII characters other than commas");
+        fields.report_invalid(name, "must consist of visible ASCII characters other than commas");
       break;
     case PurgeScope::kSite:
-      target.value = fields.text(name, 1, kMostSiteBytes);
+      target.value = fields.text(name, 1, kMaxSiteBytes);
       break;
     case PurgeScope::kAll:
-      if (!fields.flag(name)) fields.wrong(name, "must be true if it is present");
+      if (!fields.boolean(name)) fields.report_invalid(name, "must be true if it is present");
   }
   const bool may_have_site = target.scope != PurgeScope::kSite && target.scope != PurgeScope::kAll;
-  if (may_have_site && fields.has("site")) target.site = fields.text("site", 1, kMostSiteBytes);
+  if (may_have_site && fields.has("site")) target.site = fields.text("site", 1, kMaxSiteBytes);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return target;
 }
@@ -102,7 +102,7 @@ Result<PurgeTarget> parse_purge_target(const Json& json, const std::string& path
 void write(const PurgeTarget& target, JsonWriter& to) {
   to.begin_object().key(name_of(target.scope));
   if (target.scope == PurgeScope::kAll) {
-    to.flag(true);
+    to.boolean(true);
   } else {
     to.string(target.value);
   }
@@ -122,14 +122,15 @@ std::string serialize(const Purge& purge) {
 }
 
 Result<Purge> parse_purge(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   Purge purge;
   const std::string mode = fields.text("mode", 0, 16);
   const auto* const found = std::find(kModes.begin(), kModes.end(), mode);
-  if (fields.ok() && found == kModes.end()) fields.wrong("mode", "must be hard or soft");
-  const Json* const targets = fields.array("targets", kMostPurgeTargets);
-  if (fields.ok() && targets->items().empty()) fields.wrong("targets", "must have at least one member");
-  purge.challenge = read_challenge(fields);
+  if (fields.ok() && found == kModes.end()) fields.report_invalid("mode", "must be hard or soft");
+  const Json* const targets = fields.array("targets", kMaxPurgeTargets);
+  if (fields.ok() && targets->items().empty())
+    fields.report_invalid("targets", "must have at least one member");
+  purge.challenge = read_purge_challenge(fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   purge.mode = static_cast<PurgeMode>(found - kModes.begin());
   for (const Json& item : targets->items()) {
@@ -143,12 +144,12 @@ Result<Purge> parse_purge(const Json& json) {
 
 Result<Purge> parse_purge(std::string_view text) {
   JsonLimits limits;
-  limits.bytes = kMostPurgeBytes;
+  limits.bytes = kMaxPurgeBytes;
   const Result<Json> json = Json::parse(text, limits);
   return json ? parse_purge(*json) : Failure(json.error());
 }
 
-bool matches(const PurgeTarget& target, const PurgeSubject& subject) {
+bool matches(const PurgeTarget& target, const PurgeableObject& subject) {
   switch (target.scope) {
     case PurgeScope::kUrl:
       return subject.key == target.value && site_fits(target, subject);
@@ -165,7 +166,7 @@ bool matches(const PurgeTarget& target, const PurgeSubject& subject) {
   return true;
 }
 
-bool matches(const Purge& purge, const PurgeSubject& subject) {
+bool matches(const Purge& purge, const PurgeableObject& subject) {
   return std::any_of(purge.targets.begin(), purge.targets.end(),
                      [&](const PurgeTarget& target) { return matches(target, subject); });
 }
@@ -180,7 +181,7 @@ std::vector<Purge> split_purge(Purge purge) {
     text.clear();
     JsonWriter writer(text);
     write(target, writer);
-    if (purges.empty() || bytes + text.size() + 1 > kMostPurgeBytes) {
+    if (purges.empty() || bytes + text.size() + 1 > kMaxPurgeBytes) {
       purges.push_back(frame);
       bytes = frame_bytes;
     }

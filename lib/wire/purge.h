@@ -14,7 +14,7 @@
 // same time.
 namespace meridian::wire {
 
-class JsonFields;
+class JsonObjectReader;
 
 enum class PurgeScope : std::uint8_t { kUrl, kPrefix, kTag, kSite, kAll };
 enum class PurgeMode : std::uint8_t {
@@ -50,13 +50,13 @@ struct Purge {
   bool operator==(const Purge&) const = default;
 };
 
-inline constexpr std::size_t kMostPurgeUrlBytes = 8192;
-inline constexpr std::size_t kMostPurgeTagBytes = 1024;
-inline constexpr std::size_t kMostSiteBytes = 255;
+inline constexpr std::size_t kMaxPurgeUrlBytes = 8192;
+inline constexpr std::size_t kMaxPurgeTagBytes = 1024;
+inline constexpr std::size_t kMaxSiteBytes = 255;
 // Largest size of one purge as JSON. An edge writes the whole purge to its journal before it acknowledges it.
-inline constexpr std::size_t kMostPurgeBytes = 48 * 1024;
+inline constexpr std::size_t kMaxPurgeBytes = 48 * 1024;
 // Largest number of targets in one request. The request becomes as many purges as its size requires.
-inline constexpr std::size_t kMostPurgeTargets = 10'000;
+inline constexpr std::size_t kMaxPurgeTargets = 10'000;
 
 // {"mode": "hard", "targets": [...]}, perhaps with "challenge"
 std::string serialize(const Purge& purge);
@@ -69,24 +69,24 @@ std::string serialize(const Purge& purge);
 void write(const PurgeTarget& target, JsonWriter& to);
 
 // Reads the challenge next to the targets; "" if there is none.
-std::string read_challenge(JsonFields& fields);
+std::string read_purge_challenge(JsonObjectReader& fields);
 
 // Whether a text is a valid tag: visible ASCII without a comma. No object has an invalid tag.
 bool is_purge_tag(std::string_view tag);
 
 // The properties of an object that purges refer to.
-struct PurgeSubject {
+struct PurgeableObject {
   std::string_view key;  // "scheme://host[:port]/path[?query]"
   std::string_view site;
   std::span<const std::string_view> tags;
 };
 // Whether a target matches an object. The index that an edge uses for lookups must give the same results.
-bool matches(const PurgeTarget& target, const PurgeSubject& subject);
-bool matches(const Purge& purge, const PurgeSubject& subject);
+bool matches(const PurgeTarget& target, const PurgeableObject& subject);
+bool matches(const Purge& purge, const PurgeableObject& subject);
 
 // The header in which an edge that forwards a purge names the client, for the audit log.
 inline constexpr std::string_view kPurgeClientField = "Meridian-Client";
-inline constexpr std::size_t kMostPurgeClientBytes = 64;
+inline constexpr std::size_t kMaxPurgeClientBytes = 64;
 
 // Splits a purge into several, with the targets in the same order, so that each serialises to at most
 // kMostPurgeBytes.

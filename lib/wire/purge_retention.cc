@@ -18,7 +18,7 @@ PurgeRetention::Item purge_summary(std::uint64_t seq, std::vector<std::string> s
 
 }  // namespace
 
-std::vector<std::string> sites_of(const Purge& purge) {
+std::vector<std::string> purge_target_sites(const Purge& purge) {
   std::set<std::string> sites;
   for (const PurgeTarget& target : purge.targets) {
     const std::string& site = target.scope == PurgeScope::kSite ? target.value : target.site;

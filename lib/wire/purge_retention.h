@@ -22,7 +22,7 @@ struct RetainedPurge {
 };
 
 // Returns the sites that a purge is restricted to, sorted. Empty if a target can match objects of any site.
-std::vector<std::string> sites_of(const Purge& purge);
+std::vector<std::string> purge_target_sites(const Purge& purge);
 
 // Whether a retained purge is a summary, which stands for discarded purges of the sites that it names, up to
 // its seq. Older objects of these sites must be revalidated. A summary is a hard purge of the sites with a
@@ -49,10 +49,10 @@ class PurgeRetention {
   }
 
   // The newest purge that was discarded without a summary; 0 if there is none.
-  std::uint64_t floor() const { return floor_; }
-  void restore_floor(std::uint64_t floor) { floor_ = floor; }
+  std::uint64_t discarded_through_seq() const { return discarded_through_seq_; }
+  void set_discarded_through_seq(std::uint64_t floor) { discarded_through_seq_ = floor; }
   // The list holds every purge after this seq unchanged.
-  std::uint64_t exact_after() const { return std::max(floor_, newest_summary_); }
+  std::uint64_t complete_after_seq() const { return std::max(discarded_through_seq_, newest_summary_); }
 
  private:
   bool is_over_limit(std::size_t count) const { return count > max_purges_ || bytes_ > max_bytes_; }
@@ -73,7 +73,7 @@ class PurgeRetention {
   template <class List>
   void discard_oldest(List& list) {
     const RetainedPurge& oldest = *list.front();
-    floor_ = oldest.seq;
+    discarded_through_seq_ = oldest.seq;
     bytes_ -= oldest.payload.size();
     if (!oldest.sites.empty()) site_weight_ -= weight_of(oldest);
     list.pop_front();
@@ -95,7 +95,7 @@ class PurgeRetention {
   std::size_t max_bytes_;
   std::size_t bytes_ = 0;
   std::size_t site_weight_ = 0;  // of the site-restricted purges
-  std::uint64_t floor_ = 0;
+  std::uint64_t discarded_through_seq_ = 0;
   std::uint64_t newest_summary_ = 0;
 };
 

@@ -6,18 +6,18 @@
 namespace meridian::wire {
 
 void write_members(const RegionDrain& drain, JsonWriter& to) {
-  to.key("region").string(drain.region).key("draining").flag(drain.draining);
+  to.key("region").string(drain.region).key("draining").boolean(drain.draining);
   if (drain.until_ms) to.key("until_ms").integer(*drain.until_ms);
 }
 
-std::string serialize(const RegionDrain& drain) { return object_of(drain); }
+std::string serialize(const RegionDrain& drain) { return to_json_object(drain); }
 
 Result<RegionDrain> parse_region_drain(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   fields.allow_unknown();
   RegionDrain drain;
-  drain.region = read_name(fields, "region");
-  drain.draining = fields.flag("draining");
+  drain.region = read_edge_or_region_name(fields, "region");
+  drain.draining = fields.boolean("draining");
   if (fields.has("until_ms")) drain.until_ms = fields.time_ms("until_ms");
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return drain;

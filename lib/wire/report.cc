@@ -9,24 +9,27 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::size_t kMostVersionBytes = 64;
-constexpr std::size_t kMostHashBytes = 128;
+constexpr std::size_t kMaxVersionBytes = 64;
+constexpr std::size_t kMaxHashBytes = 128;
 
-void write_config(const Report& report, JsonWriter& writer) {
+void write_config(const EdgeStatusReport& report, JsonWriter& writer) {
   writer.key("config").begin_object().key("version").number(report.config_version);
-  writer.key("hash").string(fitting(report.config_hash, kMostHashBytes));
+  writer.key("hash").string(truncate_utf8(report.config_hash, kMaxHashBytes));
   if (report.refused) {
     writer.key("refused").begin_object().key("version").number(report.refused->version);
-    writer.key("why").string(fitting(report.refused->why, kMostReasonBytes)).end_object();
+    writer.key("why").string(truncate_utf8(report.refused->why, kMaxReasonBytes)).end_object();
   }
   writer.end_object();
 }
 
 void write_sites(const std::vector<SiteTraffic>& sites, JsonWriter& writer) {
   writer.key("sites").begin_array();
-  for (std::size_t i = 0; i < std::min(sites.size(), kMostReportedSites); ++i) {
-    writer.begin_object().key("site").string(fitting(sites[i].site, kMostSiteNameBytes));
-    writer.key("span_ms").number(sites[i].span_ms).key("counts").string(counts_text(sites[i].counts));
+  for (std::size_t i = 0; i < std::min(sites.size(), kMaxReportedSites); ++i) {
+    writer.begin_object().key("site").string(truncate_utf8(sites[i].site, kMaxSiteNameBytes));
+    writer.key("span_ms")
+        .number(sites[i].span_ms)
+        .key("counts")
+        .string(serialize_site_counts(sites[i].counts));
     writer.end_object();
   }
   writer.end_array();
@@ -38,64 +41,69 @@ std::size_t first_kept(const std::vector<Item>& items, std::size_t most) {
   return items.size() - std::min(items.size(), most);
 }
 
-void read_config(const Json& json, Report& to, JsonFields& outer) {
-  JsonFields fields(json, "config");
+void read_config(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer) {
+  JsonObjectReader fields(json, "config");
   fields.allow_unknown();
   to.config_version = fields.number("version");
-  to.config_hash = fields.text("hash", 0, kMostHashBytes);
+  to.config_hash = fields.text("hash", 0, kMaxHashBytes);
   if (fields.has("refused")) {
     if (const Json* const object = fields.object("refused")) {
-      JsonFields refused(*object, "config.refused");
+      JsonObjectReader refused(*object, "config.refused");
       refused.allow_unknown();
-      to.refused = RefusedConfig{refused.number("version"), refused.text("why", 0, kMostReasonBytes)};
-      if (const auto finished = refused.finish(); !finished) outer.wrong("config", finished.error().context);
+      to.refused = RefusedConfig{refused.number("version"), refused.text("why", 0, kMaxReasonBytes)};
+      if (const auto finished = refused.finish(); !finished)
+        outer.report_invalid("config", finished.error().context);
     }
   }
-  if (const auto finished = fields.finish(); !finished) outer.wrong("config", finished.error().context);
+  if (const auto finished = fields.finish(); !finished)
+    outer.report_invalid("config", finished.error().context);
 }
 
 // The objects of an array, each read by `read`.
 template <class Item, class Read>
-std::vector<Item> read_list(JsonFields& outer, std::string_view name, std::size_t most, const Read& read) {
+std::vector<Item> read_list(JsonObjectReader& outer, std::string_view name, std::size_t most,
+                            const Read& read) {
   std::vector<Item> items;
   const Json* const list = outer.has(name) ? outer.array(name, most) : nullptr;
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    JsonFields fields(list->items()[i], std::string(name) + "[" + std::to_string(i) + "]");
+    JsonObjectReader fields(list->items()[i], std::string(name) + "[" + std::to_string(i) + "]");
     fields.allow_unknown();
     items.push_back(read(fields));
-    if (const auto finished = fields.finish(); !finished) outer.wrong(name, finished.error().context);
+    if (const auto finished = fields.finish(); !finished)
+      outer.report_invalid(name, finished.error().context);
   }
   return items;
 }
 
-SiteTraffic read_site(JsonFields& fields) {
-  constexpr std::size_t kMostCountsBytes = 1024;
-  SiteTraffic site{fields.text("site", 1, kMostSiteNameBytes), fields.number("span_ms"), {}};
-  const auto counts = parse_counts(fields.text("counts", 1, kMostCountsBytes));
-  if (!counts) fields.wrong("counts", "must be at least 17 numbers");
+SiteTraffic read_site(JsonObjectReader& fields) {
+  constexpr std::size_t kMaxCountsBytes = 1024;
+  SiteTraffic site{fields.text("site", 1, kMaxSiteNameBytes), fields.number("span_ms"), {}};
+  const auto counts = parse_site_counts(fields.text("counts", 1, kMaxCountsBytes));
+  if (!counts) fields.report_invalid("counts", "must be at least 17 numbers");
   site.counts = counts.value_or(SiteCounts());
   return site;
 }
 
-void read_older_node(const Json& json, Report& to, JsonFields& outer) {
-  JsonFields fields(json, "older_node");
+void read_older_node(const Json& json, EdgeStatusReport& to, JsonObjectReader& outer) {
+  JsonObjectReader fields(json, "older_node");
   fields.allow_unknown();
-  to.older_node = OlderNode{fields.text("url", 0, kMostNodeUrlBytes), fields.number("log_format")};
-  if (const auto finished = fields.finish(); !finished) outer.wrong("older_node", finished.error().context);
+  to.older_node = OutdatedControlNode{fields.text("url", 0, kMaxNodeUrlBytes), fields.number("log_format")};
+  if (const auto finished = fields.finish(); !finished)
+    outer.report_invalid("older_node", finished.error().context);
 }
 
-void read_numbers(JsonFields& fields, Report& to) {
+void read_numbers(JsonObjectReader& fields, EdgeStatusReport& to) {
   to.started_ms = fields.time_ms("started_ms");
-  to.after_crash = fields.flag_or("after_crash", false);
-  to.draining = fields.flag_or("draining", false);
+  to.after_crash = fields.boolean_or("after_crash", false);
+  to.draining = fields.boolean_or("draining", false);
   to.applied_seq = fields.number("applied_seq");
   to.epoch = fields.number("epoch");
   to.era = fields.number_or("era", 0);
-  const Result<std::uint64_t> chain = parse_chain(fields.text("chain", 16, 16));
+  const Result<std::uint64_t> chain = parse_chain_checksum(fields.text("chain", 16, 16));
   if (chain) {
     to.chain = *chain;
   } else {
-    fields.wrong("chain", "must be 16 hex digits in lower case");
+    fields.report_invalid("chain", "must be 16 hex digits in lower case");
   }
   to.load_permille = fields.number_or("load_permille", 0, 1000);
   to.requests = fields.number_or("requests", 0);
@@ -105,79 +113,80 @@ void read_numbers(JsonFields& fields, Report& to) {
 
 }  // namespace
 
-std::string serialize(const Report& report) {
+std::string serialize(const EdgeStatusReport& report) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("edge").string(report.edge).key("region").string(report.region);
-  writer.key("version").string(fitting(report.version, kMostVersionBytes));
+  writer.key("version").string(truncate_utf8(report.version, kMaxVersionBytes));
   writer.key("started_ms").integer(std::max<std::int64_t>(report.started_ms, 0));
-  writer.key("after_crash").flag(report.after_crash).key("draining").flag(report.draining);
+  writer.key("after_crash").boolean(report.after_crash).key("draining").boolean(report.draining);
   writer.key("applied_seq").number(report.applied_seq);
   writer.key("epoch").number(report.epoch).key("era").number(report.era);
-  writer.key("chain").string(chain_text(report.chain));
+  writer.key("chain").string(format_chain_checksum(report.chain));
   write_config(report, writer);
   writer.key("load_permille").number(std::min<std::uint64_t>(report.load_permille, 1000));
   writer.key("requests").number(report.requests).key("hits").number(report.hits);
   writer.key("errors").number(report.errors).key("purge_hits").begin_array();
-  for (std::size_t i = first_kept(report.purge_hits, kMostPurgeHits); i < report.purge_hits.size(); ++i) {
+  for (std::size_t i = first_kept(report.purge_hits, kMaxPurgeHits); i < report.purge_hits.size(); ++i) {
     writer.begin_object().key("seq").number(report.purge_hits[i].seq);
     writer.key("objects").number(report.purge_hits[i].objects).end_object();
   }
   writer.end_array().key("widened").begin_array();
-  for (std::size_t i = first_kept(report.widened, kMostWidened); i < report.widened.size(); ++i) {
+  for (std::size_t i = first_kept(report.widened, kMaxWidened); i < report.widened.size(); ++i) {
     const WidenedPurge& widened = report.widened[i];
     writer.begin_object().key("seq").number(widened.seq);
-    writer.key("to").string(fitting(widened.to, kMostReasonBytes));
-    writer.key("why").string(fitting(widened.why, kMostReasonBytes)).end_object();
+    writer.key("to").string(truncate_utf8(widened.to, kMaxReasonBytes));
+    writer.key("why").string(truncate_utf8(widened.why, kMaxReasonBytes)).end_object();
   }
   writer.end_array();
-  if (report.sight) write(*report.sight, writer.key("sight"));
-  if (!report.areas.empty()) writer.key("areas").string(areas_text(report.areas));
-  if (!report.metrics.empty() && report.metrics.size() <= kMostMetricsBytes)
+  if (report.health_view) write(*report.health_view, writer.key("sight"));
+  if (!report.areas.empty()) writer.key("areas").string(serialize_area_traffic(report.areas));
+  if (!report.metrics.empty() && report.metrics.size() <= kMaxMetricsBytes)
     writer.key("metrics").string(report.metrics);
   if (!report.sites.empty()) write_sites(report.sites, writer);
   if (report.older_node) {
     writer.key("older_node").begin_object();
-    writer.key("url").string(fitting(report.older_node->url, kMostNodeUrlBytes));
+    writer.key("url").string(truncate_utf8(report.older_node->url, kMaxNodeUrlBytes));
     writer.key("log_format").number(report.older_node->log_format).end_object();
   }
   writer.end_object();
   return text;
 }
 
-Result<Report> parse_report(std::string_view text) {
+Result<EdgeStatusReport> parse_report(std::string_view text) {
   JsonLimits limits;
-  limits.bytes = kMostReportBytes;
+  limits.bytes = kMaxReportBytes;
   limits.values = 8192;
   const Result<Json> json = Json::parse(text, limits);
   if (!json) return Failure(json.error());
-  JsonFields fields(*json, "");
+  JsonObjectReader fields(*json, "");
   fields.allow_unknown();
-  Report report;
-  report.edge = read_name(fields, "edge");
-  const bool has_region = !fields.text_or("region", "", kMostRegionBytes).empty();
-  if (has_region) report.region = read_name(fields, "region");
-  report.version = fields.text_or("version", "", kMostVersionBytes);
+  EdgeStatusReport report;
+  report.edge = read_edge_or_region_name(fields, "edge");
+  const bool has_region = !fields.text_or("region", "", kMaxRegionBytes).empty();
+  if (has_region) report.region = read_edge_or_region_name(fields, "region");
+  report.version = fields.text_or("version", "", kMaxVersionBytes);
   read_numbers(fields, report);
   if (const Json* const config = fields.object("config")) read_config(*config, report, fields);
-  report.purge_hits = read_list<PurgeHits>(fields, "purge_hits", kMostPurgeHits, [](JsonFields& hits) {
-    return PurgeHits{hits.number("seq"), hits.number("objects")};
-  });
-  report.widened = read_list<WidenedPurge>(fields, "widened", kMostWidened, [](JsonFields& widened) {
-    return WidenedPurge{widened.number("seq"), widened.text("to", 1, kMostReasonBytes),
-                        widened.text("why", 0, kMostReasonBytes)};
+  report.purge_hits =
+      read_list<PurgeMatchCount>(fields, "purge_hits", kMaxPurgeHits, [](JsonObjectReader& hits) {
+        return PurgeMatchCount{hits.number("seq"), hits.number("objects")};
+      });
+  report.widened = read_list<WidenedPurge>(fields, "widened", kMaxWidened, [](JsonObjectReader& widened) {
+    return WidenedPurge{widened.number("seq"), widened.text("to", 1, kMaxReasonBytes),
+                        widened.text("why", 0, kMaxReasonBytes)};
   });
   if (const Json* const sight = fields.has("sight") ? fields.object("sight") : nullptr) {
-    Result<Sight> seen = parse_sight(*sight);
+    Result<HealthView> seen = parse_health_view(*sight);
     if (!seen) return Failure(seen.error());
-    report.sight = *std::move(seen);
+    report.health_view = *std::move(seen);
   }
-  if (auto areas = parse_areas(fields.text_or("areas", "", kMostAreasBytes)))
+  if (auto areas = parse_area_traffic(fields.text_or("areas", "", kMaxAreasBytes)))
     report.areas = *std::move(areas);
   else
-    fields.wrong("areas", "must be names of areas with three numbers each");
-  report.metrics = fields.text_or("metrics", "", kMostMetricsBytes);
-  report.sites = read_list<SiteTraffic>(fields, "sites", kMostReportedSites, read_site);
+    fields.report_invalid("areas", "must be names of areas with three numbers each");
+  report.metrics = fields.text_or("metrics", "", kMaxMetricsBytes);
+  report.sites = read_list<SiteTraffic>(fields, "sites", kMaxReportedSites, read_site);
   if (const Json* const node = fields.has("older_node") ? fields.object("older_node") : nullptr)
     read_older_node(*node, report, fields);
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());

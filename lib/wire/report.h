@@ -32,10 +32,10 @@ namespace meridian::wire {
 
 // The objects that matched a purge so far. Objects are checked when they are looked up, so the number grows
 // for a while.
-struct PurgeHits {
+struct PurgeMatchCount {
   std::uint64_t seq = 0;
   std::uint64_t objects = 0;
-  bool operator==(const PurgeHits&) const = default;
+  bool operator==(const PurgeMatchCount&) const = default;
 };
 
 // A purge that the edge could not read completely and therefore widened: it purged more than the purge names.
@@ -61,13 +61,13 @@ inline constexpr std::string_view kLogFormatField = "Meridian-Log-Format";
 
 // A control node that would stop at an entry of kLogFormat, or may do so. Nodes do not talk to each other, so
 // the edges tell them.
-struct OlderNode {
+struct OutdatedControlNode {
   std::string url;
   std::uint64_t log_format = 0;  // 0: the node has accepted no report of this edge
-  bool operator==(const OlderNode&) const = default;
+  bool operator==(const OutdatedControlNode&) const = default;
 };
 
-struct Report {
+struct EdgeStatusReport {
   std::string edge;             // the edge's name; must match the certificate that the edge sends
   std::string region;           // may be empty
   std::string version;          // of the program
@@ -85,32 +85,32 @@ struct Report {
   std::optional<RefusedConfig> refused;  // the latest, until it or a later one is in force
   std::uint64_t load_permille = 0;       // recent load: the used share of the capacity of all workers
   std::uint64_t requests = 0;
-  std::uint64_t hits = 0;             // requests answered from the cache
-  std::uint64_t errors = 0;           // answers of 500 and above
-  std::vector<PurgeHits> purge_hits;  // of the newest purges
+  std::uint64_t hits = 0;                   // requests answered from the cache
+  std::uint64_t errors = 0;                 // answers of 500 and above
+  std::vector<PurgeMatchCount> purge_hits;  // of the newest purges
   // Each report repeats these until a node has answered 2xx.
   std::vector<WidenedPurge> widened;
-  std::optional<Sight> sight;      // if the fleet's document has `health`
-  std::vector<AreaTraffic> areas;  // while the control plane steers clients, in some of the reports
+  std::optional<HealthView> health_view;  // if the fleet's document has `health`
+  std::vector<AreaTraffic> areas;         // while the control plane steers clients, in some of the reports
   // Where the edge serves /metrics: scheme, host and port. The host may be 0.0.0.0 or [::], which means any
   // address of the edge.
   std::string metrics;
   // The sites that have had requests since the last report on them to this node, in some of the reports.
   std::vector<SiteTraffic> sites;
-  std::optional<OlderNode> older_node;  // the oldest of the edge's other nodes, if any is older
-  bool operator==(const Report&) const = default;
+  std::optional<OutdatedControlNode> older_node;  // the oldest of the edge's other nodes, if any is older
+  bool operator==(const EdgeStatusReport&) const = default;
 };
 
-inline constexpr std::size_t kMostReportBytes = 256 * 1024;
-inline constexpr std::size_t kMostPurgeHits = 256;
-inline constexpr std::size_t kMostWidened = 16;
-inline constexpr std::size_t kMostReasonBytes = 1024;
-inline constexpr std::size_t kMostMetricsBytes = 300;
-inline constexpr std::size_t kMostNodeUrlBytes = 300;
+inline constexpr std::size_t kMaxReportBytes = 256 * 1024;
+inline constexpr std::size_t kMaxPurgeHits = 256;
+inline constexpr std::size_t kMaxWidened = 16;
+inline constexpr std::size_t kMaxReasonBytes = 1024;
+inline constexpr std::size_t kMaxMetricsBytes = 300;
+inline constexpr std::size_t kMaxNodeUrlBytes = 300;
 
 // Shortens values that exceed the limits above, so that the result can always be parsed.
-std::string serialize(const Report& report);
+std::string serialize(const EdgeStatusReport& report);
 // Unknown members are ignored. Known members with invalid values are refused.
-[[nodiscard]] Result<Report> parse_report(std::string_view text);
+[[nodiscard]] Result<EdgeStatusReport> parse_report(std::string_view text);
 
 }  // namespace meridian::wire

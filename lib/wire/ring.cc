@@ -59,11 +59,12 @@ constexpr std::uint64_t mixed(std::uint64_t x) {
 
 }  // namespace
 
-Ring::Ring(std::span<const RingMember> members, std::int64_t ramp_ms) : ramp_ms_(ramp_ms) {
-  CHECK(members.size() <= kMostMembers);
+RendezvousHash::RendezvousHash(std::span<const RendezvousMember> members, std::int64_t ramp_ms)
+    : ramp_ms_(ramp_ms) {
+  CHECK(members.size() <= kMaxMembers);
   std::int64_t first_ms = kSettled;
-  for (const RingMember& member : members) first_ms = std::min(first_ms, member.since_ms);
-  for (const RingMember& member : members) {
+  for (const RendezvousMember& member : members) first_ms = std::min(first_ms, member.since_ms);
+  for (const RendezvousMember& member : members) {
     const bool is_new = member.since_ms > first_ms && member.since_ms - first_ms > ramp_ms;
     members_.push_back({hash_bytes(member.name, kNameSeed), std::max(member.weight, 1U),
                         is_new ? member.since_ms : 0, member.until_ms});
@@ -74,9 +75,9 @@ Ring::Ring(std::span<const RingMember> members, std::int64_t ramp_ms) : ramp_ms_
   }
 }
 
-std::uint64_t Ring::hash_of(std::string_view key) { return hash_bytes(key, kKeySeed); }
+std::uint64_t RendezvousHash::hash_key(std::string_view key) { return hash_bytes(key, kKeySeed); }
 
-bool Ring::Bid::beats(const Bid& other) const {
+bool RendezvousHash::Score::is_better_than(const Score& other) const {
   if (is_early != other.is_early) return other.is_early;
   // Distances have at most 39 bits and weights 10, so that no product is cut.
   const std::uint64_t mine = distance * other.weight;
@@ -85,7 +86,7 @@ bool Ring::Bid::beats(const Bid& other) const {
 }
 
 // Another draw than the one for the score, or the member would first take the keys that it is surest of.
-std::int64_t Ring::takes_from_ms(const Member& member, std::uint64_t mixed_hash) const {
+std::int64_t RendezvousHash::key_ramp_in_time_ms(const Member& member, std::uint64_t mixed_hash) const {
   constexpr std::int64_t kParts = 1000;
   constexpr std::int64_t kAtOnce = 100;
   if (member.since_ms == 0) return 0;
@@ -93,37 +94,39 @@ std::int64_t Ring::takes_from_ms(const Member& member, std::uint64_t mixed_hash)
   return member.since_ms + ramp_ms_ * std::max<std::int64_t>(part - kAtOnce, 0) / (kParts - kAtOnce);
 }
 
-Ring::Bid Ring::bid_of(Index member, std::uint64_t hash, std::int64_t now_ms) const {
+RendezvousHash::Score RendezvousHash::compute_score(Index member, std::uint64_t hash,
+                                                    std::int64_t now_ms) const {
   const Member& m = members_[member];
   const std::uint64_t mixed_hash = mixed(hash ^ m.seed);
   return {.distance = distance_of(mixed_hash),
           .seed = m.seed,
           .weight = m.weight,
           .member = member,
-          .is_early = m.since_ms != 0 && takes_from_ms(m, mixed_hash) > now_ms};
+          .is_early = m.since_ms != 0 && key_ramp_in_time_ms(m, mixed_hash) > now_ms};
 }
 
-Ring::Index Ring::owner(std::uint64_t hash, std::int64_t now_ms) const {
+RendezvousHash::Index RendezvousHash::owner(std::uint64_t hash, std::int64_t now_ms) const {
   CHECK(!members_.empty());
-  std::array<Index, 1> room{};
-  const std::span<const Index> first = order(hash, room, now_ms);
+  std::array<Index, 1> buffer{};
+  const std::span<const Index> first = preference_order(hash, buffer, now_ms);
   return first.empty() ? 0 : first.front();
 }
 
-std::span<const Ring::Index> Ring::order(std::uint64_t hash, std::span<Index> choices,
-                                         std::int64_t now_ms) const {
+std::span<const RendezvousHash::Index> RendezvousHash::preference_order(std::uint64_t hash,
+                                                                        std::span<Index> choices,
+                                                                        std::int64_t now_ms) const {
   // The best so far, kept in order; few are asked for, so that sorting in is cheaper than a heap.
-  constexpr std::size_t kMost = 16;
-  std::array<Bid, kMost> best;
-  const std::size_t wanted = std::min({choices.size(), members_.size(), kMost});
+  constexpr std::size_t kMax = 16;
+  std::array<Score, kMax> best;
+  const std::size_t wanted = std::min({choices.size(), members_.size(), kMax});
   std::size_t found = 0;
   for (std::size_t i = 0; i < members_.size() && wanted != 0; ++i) {
-    if (!members_[i].is_there(now_ms)) continue;
-    const Bid bid = bid_of(static_cast<Index>(i), hash, now_ms);
-    if (found == wanted && !bid.beats(best[found - 1])) continue;
+    if (!members_[i].is_present_at(now_ms)) continue;
+    const Score score = compute_score(static_cast<Index>(i), hash, now_ms);
+    if (found == wanted && !score.is_better_than(best[found - 1])) continue;
     std::size_t at = found == wanted ? found - 1 : found++;
-    for (; at > 0 && bid.beats(best[at - 1]); --at) best[at] = best[at - 1];
-    best[at] = bid;
+    for (; at > 0 && score.is_better_than(best[at - 1]); --at) best[at] = best[at - 1];
+    best[at] = score;
   }
   for (std::size_t i = 0; i < found; ++i) choices[i] = best[i].member;
   return choices.first(found);
@@ -131,26 +134,27 @@ std::span<const Ring::Index> Ring::order(std::uint64_t hash, std::span<Index> ch
 
 // From when on the owner at this time has had the key: it has taken the key then, or a member with a better
 // claim has left. Perhaps it was the owner before that, too. 0: always.
-std::int64_t Ring::owns_from_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
+std::int64_t RendezvousHash::ownership_start_ms(Index owner, std::uint64_t hash, std::int64_t now_ms) const {
   const Member& m = members_[owner];
-  const std::int64_t takes_ms = takes_from_ms(m, mixed(hash ^ m.seed));
+  const std::int64_t takes_ms = key_ramp_in_time_ms(m, mixed(hash ^ m.seed));
   std::int64_t from_ms = takes_ms <= now_ms ? takes_ms : m.since_ms;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     const std::int64_t left_ms = members_[i].until_ms;
     if (left_ms <= from_ms || left_ms > now_ms) continue;
-    const Bid before = bid_of(static_cast<Index>(i), hash, left_ms - 1);
-    if (before.beats(bid_of(owner, hash, left_ms - 1))) from_ms = left_ms;
+    const Score before = compute_score(static_cast<Index>(i), hash, left_ms - 1);
+    if (before.is_better_than(compute_score(owner, hash, left_ms - 1))) from_ms = left_ms;
   }
   return from_ms;
 }
 
-std::span<const Ring::Index> Ring::holders(std::uint64_t hash, Index member, std::int64_t now_ms,
-                                           std::span<Index> choices) const {
+std::span<const RendezvousHash::Index> RendezvousHash::previous_owners(std::uint64_t hash, Index member,
+                                                                       std::int64_t now_ms,
+                                                                       std::span<Index> choices) const {
   std::size_t found = 0;
   const std::int64_t oldest_ms = std::max<std::int64_t>(now_ms - kRememberedMs, 0);
   if (last_change_ms_ <= oldest_ms) return choices.first(0);
   Index owner = this->owner(hash, now_ms);
-  if (owner != member && !bid_of(member, hash, now_ms).is_early) return choices.first(0);
+  if (owner != member && !compute_score(member, hash, now_ms).is_early) return choices.first(0);
   // The last moment before this one at which anybody was there: all may have left before the next one came.
   const auto moment_before = [this](std::int64_t ms) {
     std::int64_t last_ms = 0;
@@ -164,7 +168,7 @@ std::span<const Ring::Index> Ring::holders(std::uint64_t hash, Index member, std
     const auto known = choices.first(found);
     if (owner != member && std::find(known.begin(), known.end(), owner) == known.end())
       choices[found++] = owner;
-    const std::int64_t from_ms = owns_from_ms(owner, hash, at_ms);
+    const std::int64_t from_ms = ownership_start_ms(owner, hash, at_ms);
     if (from_ms <= oldest_ms) break;
     at_ms = moment_before(from_ms);
     if (at_ms < oldest_ms) break;
@@ -173,13 +177,14 @@ std::span<const Ring::Index> Ring::holders(std::uint64_t hash, Index member, std
   return choices.first(found);
 }
 
-std::uint64_t Ring::load_limit(Index member, std::uint64_t total, double bound) const {
+std::uint64_t RendezvousHash::load_limit(Index member, std::uint64_t total, double bound) const {
   const double share = static_cast<double>(members_[member].weight) / static_cast<double>(total_weight_);
   return static_cast<std::uint64_t>(bound * share * static_cast<double>(total + 1)) + 1;
 }
 
-Ring::Index Ring::pick(std::span<const Index> choices, std::span<const std::uint32_t> running,
-                       double bound) const {
+RendezvousHash::Index RendezvousHash::pick_with_bounded_load(std::span<const Index> choices,
+                                                             std::span<const std::uint32_t> running,
+                                                             double bound) const {
   std::uint64_t total = 0;
   for (const std::uint32_t load : running) total += load;
   for (const Index member : choices) {

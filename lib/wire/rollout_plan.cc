@@ -16,7 +16,7 @@ std::string words_of(const std::string& path, std::string_view name) {
   return path.empty() ? std::string(name) : path + "." + std::string(name);
 }
 
-bool is_stage_text(const std::string& text) { return !text.empty() && text.size() <= kMostStageTextBytes; }
+bool is_stage_text(const std::string& text) { return !text.empty() && text.size() <= kMaxStageTextBytes; }
 
 // "60s", "5m", "1h", "500ms".
 Result<std::int64_t> parse_wait(std::string_view text) {
@@ -25,7 +25,7 @@ Result<std::int64_t> parse_wait(std::string_view text) {
   for (const auto& [unit, ms] : kUnits) {
     if (!text.ends_with(unit)) continue;
     const auto number = parse_number(text.substr(0, text.size() - unit.size()));
-    if (number && *number <= static_cast<std::uint64_t>(kMostStageWaitMs) / ms)
+    if (number && *number <= static_cast<std::uint64_t>(kMaxStageWaitMs) / ms)
       return static_cast<std::int64_t>(*number * ms);
   }
   return invalid("wait is a duration such as 60s or 5m, at most 7d");
@@ -33,14 +33,14 @@ Result<std::int64_t> parse_wait(std::string_view text) {
 
 }  // namespace
 
-bool Stage::selects(std::string_view region, std::span<const Label> of_edge) const {
+bool RolloutStage::includes_edge(std::string_view region, std::span<const Label> edge_labels) const {
   if (!regions.empty() && std::find(regions.begin(), regions.end(), region) == regions.end()) return false;
   return std::all_of(labels.begin(), labels.end(), [&](const Label& label) {
-    return std::find(of_edge.begin(), of_edge.end(), label) != of_edge.end();
+    return std::find(edge_labels.begin(), edge_labels.end(), label) != edge_labels.end();
   });
 }
 
-void write(const Stage& stage, JsonWriter& to) {
+void write(const RolloutStage& stage, JsonWriter& to) {
   to.begin_object();
   if (!stage.regions.empty()) {
     to.key("regions").begin_array();
@@ -55,15 +55,15 @@ void write(const Stage& stage, JsonWriter& to) {
   to.key("wait_ms").integer(stage.wait_ms).end_object();
 }
 
-Result<Stage> parse_stage(const Json& json, const std::string& path) {
-  JsonFields fields(json, path);
-  Stage stage;
+Result<RolloutStage> parse_stage(const Json& json, const std::string& path) {
+  JsonObjectReader fields(json, path);
+  RolloutStage stage;
   if (fields.has("regions")) {
-    const Json* const regions = fields.array("regions", kMostStageTerms);
+    const Json* const regions = fields.array("regions", kMaxStageTerms);
     for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
       const Json& region = regions->items()[i];
       if (!region.is(Json::Kind::kString) || !is_stage_text(region.text()))
-        fields.wrong("regions", "must be names of regions");
+        fields.report_invalid("regions", "must be names of regions");
       stage.regions.push_back(region.text());
     }
   }
@@ -71,49 +71,49 @@ Result<Stage> parse_stage(const Json& json, const std::string& path) {
     const Json* const labels = fields.object("labels");
     for (std::size_t i = 0; labels != nullptr && i < labels->items().size(); ++i) {
       const Json& value = labels->items()[i];
-      if (!value.is(Json::Kind::kString) || value.text().size() > kMostStageTextBytes ||
-          !is_stage_text(labels->names()[i]) || i == kMostStageTerms)
-        fields.wrong("labels", "must be names, each with a string as its value");
+      if (!value.is(Json::Kind::kString) || value.text().size() > kMaxStageTextBytes ||
+          !is_stage_text(labels->names()[i]) || i == kMaxStageTerms)
+        fields.report_invalid("labels", "must be names, each with a string as its value");
       stage.labels.emplace_back(labels->names()[i], value.text());
     }
   }
   stage.wait_ms =
-      static_cast<std::int64_t>(fields.number_or("wait_ms", 0, static_cast<std::uint64_t>(kMostStageWaitMs)));
+      static_cast<std::int64_t>(fields.number_or("wait_ms", 0, static_cast<std::uint64_t>(kMaxStageWaitMs)));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return stage;
 }
 
 void write(const RolloutPlan& plan, JsonWriter& to) {
   to.begin_object().key("stages").begin_array();
-  for (const Stage& stage : plan.stages) write(stage, to);
+  for (const RolloutStage& stage : plan.stages) write(stage, to);
   to.end_array().key("error_budget_ppm").number(plan.error_budget_ppm);
-  to.key("least_requests").number(plan.least_requests);
+  to.key("least_requests").number(plan.min_requests);
   to.key("apply_timeout_ms").integer(plan.apply_timeout_ms).end_object();
 }
 
 Result<RolloutPlan> parse_rollout_plan(const Json& json, const std::string& path) {
-  JsonFields fields(json, path);
+  JsonObjectReader fields(json, path);
   RolloutPlan plan;
-  const Json* const stages = fields.array("stages", kMostStages);
+  const Json* const stages = fields.array("stages", kMaxStages);
   for (std::size_t i = 0; stages != nullptr && i < stages->items().size(); ++i) {
-    Result<Stage> stage =
+    Result<RolloutStage> stage =
         parse_stage(stages->items()[i], words_of(path, "stages[" + std::to_string(i) + "]"));
     if (!stage) return Failure(stage.error());
     plan.stages.push_back(*std::move(stage));
   }
-  if (stages != nullptr && (plan.stages.empty() || !plan.stages.back().is_all()))
-    fields.wrong("stages", "must end with a stage of all edges");
+  if (stages != nullptr && (plan.stages.empty() || !plan.stages.back().includes_all_edges()))
+    fields.report_invalid("stages", "must end with a stage of all edges");
   plan.error_budget_ppm = fields.number_or("error_budget_ppm", plan.error_budget_ppm, 1'000'000);
-  plan.least_requests = fields.number_or("least_requests", plan.least_requests, 1'000'000'000);
+  plan.min_requests = fields.number_or("least_requests", plan.min_requests, 1'000'000'000);
   plan.apply_timeout_ms = static_cast<std::int64_t>(
       fields.number_or("apply_timeout_ms", static_cast<std::uint64_t>(plan.apply_timeout_ms),
-                       static_cast<std::uint64_t>(kMostStageWaitMs)));
+                       static_cast<std::uint64_t>(kMaxStageWaitMs)));
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
   return plan;
 }
 
-Result<Stage> parse_stage_text(std::string_view text) {
-  Stage stage;
+Result<RolloutStage> parse_stage_text(std::string_view text) {
+  RolloutStage stage;
   bool says_all = false;
   while (!text.empty()) {
     const std::string_view term = text.substr(0, text.find(','));
@@ -137,14 +137,14 @@ Result<Stage> parse_stage_text(std::string_view text) {
           "a stage is `all`, or any number of region=NAME and label=NAME:VALUE; either may have wait=60s");
     }
   }
-  if (says_all != stage.is_all())
+  if (says_all != stage.includes_all_edges())
     return invalid(says_all ? "a stage of all edges cannot also name a region or a label"
                             : "a stage must name all, a region or a label");
   return stage;
 }
 
-std::string stage_text(const Stage& stage) {
-  if (stage.is_all()) return "all";
+std::string describe_stage(const RolloutStage& stage) {
+  if (stage.includes_all_edges()) return "all";
   std::string text;
   const auto next = [&text](std::string_view kind) -> std::string& {
     return text.append(text.empty() ? "" : ", ").append(kind);

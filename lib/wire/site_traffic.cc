@@ -32,7 +32,7 @@ SiteCounts& SiteCounts::operator-=(const SiteCounts& earlier) {
   return *this;
 }
 
-SiteCounts SiteCounts::part(std::int64_t part_ms, std::int64_t whole_ms) const {
+SiteCounts SiteCounts::prorated(std::int64_t part_ms, std::int64_t whole_ms) const {
   const double share =
       static_cast<double>(part_ms) / static_cast<double>(std::max<std::int64_t>(whole_ms, 1));
   SiteCounts first;
@@ -42,7 +42,7 @@ SiteCounts SiteCounts::part(std::int64_t part_ms, std::int64_t whole_ms) const {
   return first;
 }
 
-std::string counts_text(const SiteCounts& counts) {
+std::string serialize_site_counts(const SiteCounts& counts) {
   std::string text;
   visit_numbers(counts, counts, [&text](std::uint64_t number, std::uint64_t) {
     text.append(text.empty() ? "" : " ").append(std::to_string(number));
@@ -50,11 +50,11 @@ std::string counts_text(const SiteCounts& counts) {
   return text;
 }
 
-std::optional<SiteCounts> parse_counts(std::string_view text) {
+std::optional<SiteCounts> parse_site_counts(std::string_view text) {
   SiteCounts counts;
   bool is_whole = true;
   const auto read = [&](std::uint64_t& to) {
-    const auto number = parse_number(take_until(" ", text), UINT64_MAX);
+    const auto number = parse_number(consume_until(" ", text), UINT64_MAX);
     is_whole = is_whole && number;
     to = number.value_or(0);
   };

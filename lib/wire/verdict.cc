@@ -12,39 +12,39 @@
 namespace meridian::wire {
 namespace {
 
-constexpr std::uint64_t kMostAgainMs = 86'400'000;
+constexpr std::uint64_t kMaxAgainMs = 86'400'000;
 constexpr std::array<std::string_view, 3> kStates = {"up", "ill", "dead"};
 constexpr std::array<std::string_view, 3> kAddressStates = {"draining", "failing", "dead"};
-constexpr std::size_t kMostHostBytes = 255;
+constexpr std::size_t kMaxHostBytes = 255;
 
-RegionState read_state(JsonFields& fields) {
+RegionState read_state(JsonObjectReader& fields) {
   const std::string text = fields.text("state", 1, 8);
   const auto* const found = std::find(kStates.begin(), kStates.end(), text);
   if (found != kStates.end()) return static_cast<RegionState>(found - kStates.begin());
-  fields.wrong("state", "must be up, ill or dead");
+  fields.report_invalid("state", "must be up, ill or dead");
   return RegionState::kUp;
 }
 
-std::vector<std::string> read_addresses(JsonFields& fields, std::string_view name) {
+std::vector<std::string> read_addresses(JsonObjectReader& fields, std::string_view name) {
   std::vector<std::string> addresses;
-  const Json* const list = fields.array(name, kMostFaults);
+  const Json* const list = fields.array(name, kMaxFaults);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
     const Json& item = list->items()[i];
-    if (!item.is(Json::Kind::kString) || item.text().empty() || item.text().size() > kMostHostBytes)
-      fields.wrong(name, "must be IP addresses or host names");
+    if (!item.is(Json::Kind::kString) || item.text().empty() || item.text().size() > kMaxHostBytes)
+      fields.report_invalid(name, "must be IP addresses or host names");
     addresses.push_back(item.text());
   }
   return addresses;
 }
 
-std::vector<AddressFault> read_faults(JsonFields& outer) {
+std::vector<AddressFault> read_faults(JsonObjectReader& outer) {
   std::vector<AddressFault> faults;
-  const Json* const list = outer.array("faults", kMostFaults);
+  const Json* const list = outer.array("faults", kMaxFaults);
   for (std::size_t i = 0; list != nullptr && i < list->items().size(); ++i) {
-    JsonFields fields(list->items()[i], "faults");
+    JsonObjectReader fields(list->items()[i], "faults");
     fields.allow_unknown();
-    const std::string site = fields.text_or("site", "", kMostSiteNameBytes);
-    const std::string why = fields.text_or("why", "", kMostEvidenceBytes);
+    const std::string site = fields.text_or("site", "", kMaxSiteNameBytes);
+    const std::string why = fields.text_or("why", "", kMaxEvidenceBytes);
     // A state of a later release counts as failing.
     const auto* const known =
         std::find(kAddressStates.begin(), kAddressStates.end(), fields.text("state", 1, 32));
@@ -53,8 +53,8 @@ std::vector<AddressFault> read_faults(JsonFields& outer) {
                                    : static_cast<AddressState>(known - kAddressStates.begin());
     for (std::string& address : read_addresses(fields, "addresses"))
       faults.push_back({std::move(address), site, state, why});
-    if (!fields.finish() || faults.size() > kMostFaults) {
-      outer.wrong("faults", "has a malformed entry, or too many addresses");
+    if (!fields.finish() || faults.size() > kMaxFaults) {
+      outer.report_invalid("faults", "has a malformed entry, or too many addresses");
       break;
     }
   }
@@ -65,12 +65,12 @@ std::vector<AddressFault> read_faults(JsonFields& outer) {
 template <class Item>
 void write_item(const Item& item, JsonWriter& to) {
   to.begin_object().key("region").string(item.region).key("state").string(name_of(item.state));
-  if (!item.why.empty()) to.key("why").string(fitting(item.why, kMostEvidenceBytes));
+  if (!item.why.empty()) to.key("why").string(truncate_utf8(item.why, kMaxEvidenceBytes));
   if constexpr (std::is_same_v<Item, Observation>) {
     if (item.faults) write_faults(*item.faults, to);
     if (!item.abstains.empty()) {
       to.key("abstains").begin_array();
-      for (std::size_t i = 0; i < std::min(item.abstains.size(), kMostFaults); ++i)
+      for (std::size_t i = 0; i < std::min(item.abstains.size(), kMaxFaults); ++i)
         to.string(item.abstains[i]);
       to.end_array();
     }
@@ -80,12 +80,12 @@ void write_item(const Item& item, JsonWriter& to) {
 
 template <class Item>
 Result<Item> read_item(const Json& json, std::string_view what) {
-  JsonFields fields(json, std::string(what));
+  JsonObjectReader fields(json, std::string(what));
   fields.allow_unknown();
   Item item;
-  item.region = read_name(fields, "region");
+  item.region = read_edge_or_region_name(fields, "region");
   item.state = read_state(fields);
-  item.why = fields.text_or("why", "", kMostEvidenceBytes);
+  item.why = fields.text_or("why", "", kMaxEvidenceBytes);
   if constexpr (std::is_same_v<Item, Observation>) {
     if (fields.has("faults")) item.faults = read_faults(fields);
     if (fields.has("abstains")) item.abstains = read_addresses(fields, "abstains");
@@ -106,7 +106,7 @@ bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<Addre
   });
 }
 
-bool is_same_finding(const Observation& a, const Observation& b) {
+bool is_same_observation(const Observation& a, const Observation& b) {
   if (a.region != b.region || a.state != b.state) return false;
   return a.faults && b.faults ? are_same_faults(*a.faults, *b.faults) : a.faults == b.faults;
 }
@@ -114,7 +114,7 @@ bool is_same_finding(const Observation& a, const Observation& b) {
 // Consecutive faults that differ only in the address share one object.
 void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to) {
   to.key("faults").begin_array();
-  const std::size_t count = std::min(faults.size(), kMostFaults);
+  const std::size_t count = std::min(faults.size(), kMaxFaults);
   for (std::size_t i = 0; i < count;) {
     const AddressFault& first = faults[i];
     const auto is_alike = [&](const AddressFault& other) {
@@ -125,7 +125,7 @@ void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to) {
     to.end_array();
     if (!first.site.empty()) to.key("site").string(first.site);
     to.key("state").string(name_of(first.state));
-    if (!first.why.empty()) to.key("why").string(fitting(first.why, kMostEvidenceBytes));
+    if (!first.why.empty()) to.key("why").string(truncate_utf8(first.why, kMaxEvidenceBytes));
     to.end_object();
   }
   to.end_array();
@@ -133,60 +133,60 @@ void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to) {
 
 void write(const Vote& vote, JsonWriter& to) { write_item(vote, to); }
 
-void write(const Sight& sight, JsonWriter& to) {
-  to.begin_object().key("again_ms").number(sight.again_ms).key("nodes").number(sight.nodes);
-  if (sight.reaches_origin) to.key("reaches_origin").flag(*sight.reaches_origin);
+void write(const HealthView& view, JsonWriter& to) {
+  to.begin_object().key("again_ms").number(view.next_report_within_ms).key("nodes").number(view.nodes);
+  if (view.reaches_origin) to.key("reaches_origin").boolean(*view.reaches_origin);
   to.key("regions").begin_array();
-  for (std::size_t i = 0; i < std::min(sight.regions.size(), kMostObservations); ++i)
-    write_item(sight.regions[i], to);
+  for (std::size_t i = 0; i < std::min(view.regions.size(), kMaxObservations); ++i)
+    write_item(view.regions[i], to);
   to.end_array().end_object();
 }
 
-Result<Sight> parse_sight(const Json& json) {
-  JsonFields fields(json, "sight");
+Result<HealthView> parse_health_view(const Json& json) {
+  JsonObjectReader fields(json, "sight");
   fields.allow_unknown();
-  Sight sight;
-  sight.again_ms = fields.number("again_ms", kMostAgainMs);
-  sight.nodes = fields.number_or("nodes", 0);
-  if (fields.has("reaches_origin")) sight.reaches_origin = fields.flag("reaches_origin");
-  const Json* const regions = fields.array("regions", kMostObservations);
+  HealthView view;
+  view.next_report_within_ms = fields.number("again_ms", kMaxAgainMs);
+  view.nodes = fields.number_or("nodes", 0);
+  if (fields.has("reaches_origin")) view.reaches_origin = fields.boolean("reaches_origin");
+  const Json* const regions = fields.array("regions", kMaxObservations);
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     Result<Observation> seen = read_item<Observation>(regions->items()[i], "sight.regions");
     if (!seen) return Failure(seen.error());
-    sight.regions.push_back(*std::move(seen));
+    view.regions.push_back(*std::move(seen));
   }
   if (const auto finished = fields.finish(); !finished) return Failure(finished.error());
-  return sight;
+  return view;
 }
 
 void write_members(const Verdict& verdict, JsonWriter& to) {
   to.key("region").string(verdict.region).key("state").string(name_of(verdict.state));
   to.key("unreachable_from").begin_array();
-  for (std::size_t i = 0; i < std::min(verdict.unreachable_from.size(), kMostVotes); ++i)
+  for (std::size_t i = 0; i < std::min(verdict.unreachable_from.size(), kMaxVotes); ++i)
     to.string(verdict.unreachable_from[i]);
   to.end_array().key("relapses").number(verdict.relapses).key("votes").begin_array();
-  for (std::size_t i = 0; i < std::min(verdict.votes.size(), kMostVotes); ++i) write(verdict.votes[i], to);
+  for (std::size_t i = 0; i < std::min(verdict.votes.size(), kMaxVotes); ++i) write(verdict.votes[i], to);
   to.end_array();
   if (!verdict.faults.empty()) write_faults(verdict.faults, to);
 }
 
-std::string serialize(const Verdict& verdict) { return object_of(verdict); }
+std::string serialize(const Verdict& verdict) { return to_json_object(verdict); }
 
 Result<Verdict> parse_verdict(const Json& json) {
-  JsonFields fields(json, "");
+  JsonObjectReader fields(json, "");
   fields.allow_unknown();
   Verdict verdict;
-  verdict.region = read_name(fields, "region");
+  verdict.region = read_edge_or_region_name(fields, "region");
   verdict.state = read_state(fields);
-  const Json* const from = fields.array("unreachable_from", kMostVotes);
+  const Json* const from = fields.array("unreachable_from", kMaxVotes);
   for (std::size_t i = 0; from != nullptr && i < from->items().size(); ++i) {
     const std::string& name = from->items()[i].text();
     if (!from->items()[i].is(Json::Kind::kString) || !is_edge_name(name))
-      fields.wrong("unreachable_from", "must be names of regions");
+      fields.report_invalid("unreachable_from", "must be names of regions");
     verdict.unreachable_from.push_back(name);
   }
   verdict.relapses = fields.number("relapses");
-  const Json* const votes = fields.has("votes") ? fields.array("votes", kMostVotes) : nullptr;
+  const Json* const votes = fields.has("votes") ? fields.array("votes", kMaxVotes) : nullptr;
   for (std::size_t i = 0; votes != nullptr && i < votes->items().size(); ++i) {
     Result<Vote> vote = read_item<Vote>(votes->items()[i], "vote");
     if (!vote) return Failure(vote.error());

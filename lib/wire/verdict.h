@@ -50,12 +50,12 @@ struct Observation {
 };
 
 // An edge's report on the world outside its region.
-struct Sight {
-  std::uint64_t again_ms = 0;          // the edge's next report comes within this time
-  std::uint64_t nodes = 0;             // of the control plane that have taken its last report
-  std::optional<bool> reaches_origin;  // false until one answers again; nothing: none was asked lately
+struct HealthView {
+  std::uint64_t next_report_within_ms = 0;  // the edge's next report comes within this time
+  std::uint64_t nodes = 0;                  // of the control plane that have taken its last report
+  std::optional<bool> reaches_origin;       // false until one answers again; nothing: none was asked lately
   std::vector<Observation> regions;
-  bool operator==(const Sight&) const = default;
+  bool operator==(const HealthView&) const = default;
 };
 
 // One region's vote on another, by the edges that observe it.
@@ -87,7 +87,7 @@ struct Verdict {
   bool operator==(const Verdict&) const = default;
 
   // Whether the region is up and all regions reach it. Single addresses may still have faults.
-  bool is_well() const { return state == RegionState::kUp && unreachable_from.empty(); }
+  bool is_healthy() const { return state == RegionState::kUp && unreachable_from.empty(); }
   // Returns true if this verdict differs from the previous one only in its faults. The region's state then
   // still dates from the previous verdict.
   bool only_changes_faults(const Verdict& previous) const {
@@ -96,24 +96,24 @@ struct Verdict {
   }
 };
 
-inline constexpr std::size_t kMostObservations = 64;
-inline constexpr std::size_t kMostVotes = 16;
-inline constexpr std::size_t kMostFaults = 320;  // of one region
-inline constexpr std::size_t kMostEvidenceBytes = 300;
+inline constexpr std::size_t kMaxObservations = 64;
+inline constexpr std::size_t kMaxVotes = 16;
+inline constexpr std::size_t kMaxFaults = 320;  // of one region
+inline constexpr std::size_t kMaxEvidenceBytes = 300;
 
 // These compare everything but the evidence.
 bool are_same_faults(const std::vector<AddressFault>& a, const std::vector<AddressFault>& b);
-bool is_same_finding(const Observation& a, const Observation& b);
+bool is_same_observation(const Observation& a, const Observation& b);
 
 // Texts and lists that are too long are shortened. Unknown members are ignored when they are read.
-void write(const Sight& sight, JsonWriter& to);
+void write(const HealthView& view, JsonWriter& to);
 void write(const Vote& vote, JsonWriter& to);
 // Writes the member `faults` to an open object.
 void write_faults(const std::vector<AddressFault>& faults, JsonWriter& to);
 // The members of a verdict, to an open object.
 void write_members(const Verdict& verdict, JsonWriter& to);
 std::string serialize(const Verdict& verdict);
-[[nodiscard]] Result<Sight> parse_sight(const Json& json);
+[[nodiscard]] Result<HealthView> parse_health_view(const Json& json);
 [[nodiscard]] Result<Verdict> parse_verdict(const Json& json);
 
 }  // namespace meridian::wire

@@ -38,7 +38,7 @@ std::string log_time(std::int64_t wall_ms) {
 
 }  // namespace
 
-std::string combined_line(const AccessLine& line) {
+std::string format_combined_log_line(const AccessLogRecord& line) {
   std::string text = line.peer + " - - [" + log_time(line.wall_ms) + "] \"";
   append_escaped(text, line.method);
   text += ' ';

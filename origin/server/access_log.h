@@ -7,7 +7,7 @@
 namespace meridian::origin {
 
 // The logged properties of one request.
-struct AccessLine {
+struct AccessLogRecord {
   std::string peer;
   std::int64_t wall_ms = 0;
   std::string_view method;
@@ -21,6 +21,6 @@ struct AccessLine {
 
 // Formats a line in the Combined Log Format. Text from the client is escaped, so that a client cannot forge
 // lines.
-std::string combined_line(const AccessLine& line);
+std::string format_combined_log_line(const AccessLogRecord& line);
 
 }  // namespace meridian::origin

@@ -22,8 +22,8 @@ http::ServerLimits admin_limits() {
   return limits;
 }
 
-Answer json_answer(std::string_view json) {
-  Answer answer = text_answer(200, json);
+PreparedResponse json_response(std::string_view json) {
+  PreparedResponse answer = text_response(200, json);
   answer.headers.set("Content-Type", "application/json");
   return answer;
 }
@@ -51,9 +51,9 @@ std::optional<std::uint64_t> parse_version(std::string_view body) {
 }  // namespace
 
 // One command: its body is read whole, then it is answered.
-class Admin::Command final : public http::ExchangeHandler {
+class AdminApi::RequestHandler final : public http::ExchangeHandler {
  public:
-  Command(Admin& admin, http::Exchange& exchange) : admin_(admin), exchange_(exchange) {}
+  RequestHandler(AdminApi& admin, http::Exchange& exchange) : admin_(admin), exchange_(exchange) {}
 
   void start() {
     exchange_.set_handler(this);
@@ -76,10 +76,10 @@ class Admin::Command final : public http::ExchangeHandler {
   void on_closed(bool) override {
     if (pump_) pump_->stop();
     const auto found = admin_.commands_.find(this);
-    std::shared_ptr<Command> last = std::move(found->second);
+    std::shared_ptr<RequestHandler> last = std::move(found->second);
     admin_.commands_.erase(found);
     here_.reset();
-    admin_.loop_.at_end_of_turn([last = std::move(last)] {});
+    admin_.loop_.at_end_of_iteration([last = std::move(last)] {});
   }
 
  private:
@@ -87,7 +87,7 @@ class Admin::Command final : public http::ExchangeHandler {
     const std::string_view target = exchange_.request().path;
     const std::string_view path = target.substr(0, target.find('?'));
     if (path == "/metrics" && is_read(exchange_.request().method)) return reply_with_metrics();
-    Answer answer = admin_.answer(exchange_.request().method, path, body_);
+    PreparedResponse answer = admin_.handle_request(exchange_.request().method, path, body_);
     answer.headers.set("Cache-Control", "no-store");
     send_head(exchange_, answer);
     if (exchange_.request().method == Method::kHead) return exchange_.finish();
@@ -96,23 +96,23 @@ class Admin::Command final : public http::ExchangeHandler {
   }
 
   void reply_with_metrics() {
-    admin_.metrics_.ask(http::metrics_kind(exchange_.request().fields),
-                        [this, here = std::weak_ptr<bool>(here_)](const http::MetricsPage& page) {
-                          if (!here.expired()) http::send_page(exchange_, page);
-                        });
+    admin_.metrics_.request_page(http::negotiate_metrics_format(exchange_.request().fields),
+                                 [this, here = std::weak_ptr<bool>(here_)](const http::MetricsPage& page) {
+                                   if (!here.expired()) http::send_metrics_page(exchange_, page);
+                                 });
   }
 
-  Admin& admin_;
+  AdminApi& admin_;
   http::Exchange& exchange_;
   std::string body_;
   std::optional<BodyPump> pump_;
   std::shared_ptr<bool> here_ = std::make_shared<bool>(true);  // until the exchange is over
 };
 
-Admin::Admin(EventLoop& loop, ListenSocket socket, Parts parts)
+AdminApi::AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts)
     : loop_(loop),
       socket_(std::move(socket)),
-      parts_(parts),
+      deps_(parts),
       metrics_(loop, parts.registry),
       connections_(loop, kMaxConnections),
       listener_(loop, socket_, nullptr, [this](std::unique_ptr<Stream> stream) {
@@ -120,60 +120,62 @@ Admin::Admin(EventLoop& loop, ListenSocket socket, Parts parts)
         (void)connections_.add(std::move(stream), admin_limits(), *this);
       }) {}
 
-Admin::~Admin() = default;
+AdminApi::~AdminApi() = default;
 
-void Admin::on_request(http::Exchange& exchange) {
-  auto command = std::make_unique<Command>(*this, exchange);
-  Command& started = *command;
+void AdminApi::on_request(http::Exchange& exchange) {
+  auto command = std::make_unique<RequestHandler>(*this, exchange);
+  RequestHandler& started = *command;
   commands_.emplace(&started, std::move(command));
   started.start();
 }
 
-std::string_view Admin::on_bad_request(const http::BadRequest&, const SocketAddress&) { return {}; }
+std::string_view AdminApi::on_bad_request(const http::BadRequest&, const SocketAddress&) { return {}; }
 
-void Admin::on_connection_closed(http::ServerConnection& connection) { connections_.remove(connection); }
+void AdminApi::on_connection_closed(http::ServerConnection& connection) { connections_.remove(connection); }
 
-Answer Admin::answer(Method method, std::string_view path, const std::string& body) {
+PreparedResponse AdminApi::handle_request(Method method, std::string_view path, const std::string& body) {
   if (path == "/healthz" && is_read(method))
-    return draining_ ? text_answer(503, "draining\n") : text_answer(200, "ok\n");
-  if (path == "/healthz" || path == "/metrics") return method_answer(method, "GET, HEAD");
-  if (path == "/faults") return answer_faults(method, body);
-  if (path.substr(0, 8) == "/faults/") return answer_fault(method, path.substr(8));
-  if (path == "/version") return answer_version(method, body);
-  return text_answer(404, "Unknown path. This listener answers /healthz, /metrics, /faults and /version.\n");
+    return draining_ ? text_response(503, "draining\n") : text_response(200, "ok\n");
+  if (path == "/healthz" || path == "/metrics") return unsupported_method_response(method, "GET, HEAD");
+  if (path == "/faults") return handle_faults(method, body);
+  if (path.substr(0, 8) == "/faults/") return handle_delete_fault(method, path.substr(8));
+  if (path == "/version") return handle_version(method, body);
+  return text_response(404,
+                       "Unknown path. This listener answers /healthz, /metrics, /faults and /version.\n");
 }
 
-Answer Admin::answer_faults(Method method, const std::string& body) {
+PreparedResponse AdminApi::handle_faults(Method method, const std::string& body) {
   if (method == Method::kPut || method == Method::kPost) {
-    const Result<config::FaultListConfig> list = config::load_faults_text(body, "faults");
-    if (!list) return text_answer(400, list.error().context + "\n");
-    const Result<void> set = method == Method::kPut ? parts_.faults.replace_all(list->faults, loop_.now_ms())
-                                                    : parts_.faults.set(list->faults, loop_.now_ms());
-    if (!set) return text_answer(400, set.error().context + "\n");
+    const Result<config::FaultListConfig> list = config::parse_fault_list(body, "faults");
+    if (!list) return text_response(400, list.error().context + "\n");
+    const Result<void> set = method == Method::kPut
+                                 ? deps_.faults.replace_all(list->faults, loop_.now_ms())
+                                 : deps_.faults.add_or_replace(list->faults, loop_.now_ms());
+    if (!set) return text_response(400, set.error().context + "\n");
   } else if (method == Method::kDelete) {
-    parts_.faults.clear();
+    deps_.faults.clear();
   } else if (method != Method::kGet && method != Method::kHead) {
-    return method_answer(method, "GET, HEAD, PUT, POST, DELETE");
+    return unsupported_method_response(method, "GET, HEAD, PUT, POST, DELETE");
   }
-  return json_answer(faults_json(*parts_.faults.view(), loop_.now_ms()));
+  return json_response(faults_json(*deps_.faults.snapshot(), loop_.now_ms()));
 }
 
-Answer Admin::answer_fault(Method method, std::string_view name) {
-  if (method != Method::kDelete) return method_answer(method, "DELETE");
-  if (!parts_.faults.remove(name)) return text_answer(404, "No fault has this name.\n");
-  return json_answer(faults_json(*parts_.faults.view(), loop_.now_ms()));
+PreparedResponse AdminApi::handle_delete_fault(Method method, std::string_view name) {
+  if (method != Method::kDelete) return unsupported_method_response(method, "DELETE");
+  if (!deps_.faults.remove(name)) return text_response(404, "No fault has this name.\n");
+  return json_response(faults_json(*deps_.faults.snapshot(), loop_.now_ms()));
 }
 
-Answer Admin::answer_version(Method method, const std::string& body) {
+PreparedResponse AdminApi::handle_version(Method method, const std::string& body) {
   if (method == Method::kPut) {
     const std::optional<std::uint64_t> version = parse_version(body);
-    if (!version) return text_answer(400, "The body must be {\"version\": N}.\n");
-    parts_.content_version.store(*version, std::memory_order_relaxed);
+    if (!version) return text_response(400, "The body must be {\"version\": N}.\n");
+    deps_.content_version.store(*version, std::memory_order_relaxed);
   } else if (method != Method::kGet && method != Method::kHead) {
-    return method_answer(method, "GET, HEAD, PUT");
+    return unsupported_method_response(method, "GET, HEAD, PUT");
   }
-  return json_answer(
-      "{\"version\": " + std::to_string(parts_.content_version.load(std::memory_order_relaxed)) + "}\n");
+  return json_response(
+      "{\"version\": " + std::to_string(deps_.content_version.load(std::memory_order_relaxed)) + "}\n");
 }
 
 }  // namespace meridian::origin

@@ -27,40 +27,40 @@ namespace meridian::origin {
 //   GET, PUT /version      {"version": N}: the version of generated bodies that name none
 //
 // A wrong body changes nothing and is answered 400 with a line for each mistake. On the program's main loop.
-class Admin final : public http::ConnectionHost {
+class AdminApi final : public http::ConnectionHost {
  public:
-  struct Parts {
+  struct Dependencies {
     FaultTable& faults;
     stats::Registry& registry;
     std::atomic<std::uint64_t>& content_version;
   };
-  Admin(EventLoop& loop, ListenSocket socket, Parts parts);
-  ~Admin();
+  AdminApi(EventLoop& loop, ListenSocket socket, Dependencies parts);
+  ~AdminApi();
 
   // Makes /healthz answer 503, because the server is shutting down.
   void begin_drain() { draining_ = true; }
   const SocketAddress& address() const { return socket_.address(); }
 
   // Answers one request for anything but the metrics, without using sockets.
-  Answer answer(http::Method method, std::string_view path, const std::string& body);
+  PreparedResponse handle_request(http::Method method, std::string_view path, const std::string& body);
 
   void on_request(http::Exchange& exchange) override;
   std::string_view on_bad_request(const http::BadRequest& bad, const SocketAddress& peer) override;
   void on_connection_closed(http::ServerConnection& connection) override;
 
  private:
-  class Command;
-  Answer answer_faults(http::Method method, const std::string& body);
-  Answer answer_fault(http::Method method, std::string_view name);
-  Answer answer_version(http::Method method, const std::string& body);
+  class RequestHandler;
+  PreparedResponse handle_faults(http::Method method, const std::string& body);
+  PreparedResponse handle_delete_fault(http::Method method, std::string_view name);
+  PreparedResponse handle_version(http::Method method, const std::string& body);
 
   EventLoop& loop_;
   ListenSocket socket_;
-  Parts parts_;
-  http::MetricsPages metrics_;
+  Dependencies deps_;
+  http::MetricsRenderer metrics_;
   bool draining_ = false;
-  std::unordered_map<Command*, std::unique_ptr<Command>> commands_;
-  Connections connections_;
+  std::unordered_map<RequestHandler*, std::unique_ptr<RequestHandler>> commands_;
+  ConnectionSet connections_;
   Listener listener_;
 };
 

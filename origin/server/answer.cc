@@ -23,8 +23,8 @@ HeaderBlock whole_headers(const Representation& representation) {
   return headers;
 }
 
-Answer not_modified(Representation representation) {
-  Answer answer;
+PreparedResponse not_modified(Representation representation) {
+  PreparedResponse answer;
   answer.status = 304;
   // Headers that describe a body which is not sent would only overwrite those that the client has stored (RFC
   // 9110 section 15.4.5).
@@ -38,49 +38,49 @@ Answer not_modified(Representation representation) {
   return answer;
 }
 
-Answer whole(Representation representation) {
-  Answer answer;
+PreparedResponse full_response(Representation representation) {
+  PreparedResponse answer;
   answer.headers = whole_headers(representation);
   answer.length = representation.content->size();
-  std::vector<Segment> segments{{{}, 0, *answer.length}};
+  std::vector<BodySegment> segments{{{}, 0, *answer.length}};
   answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
   return answer;
 }
 
-Answer single_range(Representation representation, const http::ByteRange& range) {
-  Answer answer;
+PreparedResponse single_range(Representation representation, const http::ByteRange& range) {
+  PreparedResponse answer;
   answer.status = 206;
   answer.headers = whole_headers(representation);
   char text[70];
   answer.headers.set("Content-Range",
                      http::format_content_range(range, representation.content->size(), text));
   answer.length = range.size();
-  std::vector<Segment> segments{{{}, range.first, range.size()}};
+  std::vector<BodySegment> segments{{{}, range.first, range.size()}};
   answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
   return answer;
 }
 
-Answer several_ranges(Representation representation, std::vector<http::ByteRange> ranges,
-                      std::string_view boundary) {
+PreparedResponse several_ranges(Representation representation, std::vector<http::ByteRange> ranges,
+                                std::string_view boundary) {
   const http::MultipartRanges parts(std::move(ranges), representation.content->size(),
                                     representation.content_type, boundary);
-  Answer answer;
+  PreparedResponse answer;
   answer.status = 206;
   answer.headers = whole_headers(representation);
   answer.headers.set("Content-Type", parts.media_type());
   answer.length = parts.total_bytes();
-  std::vector<Segment> segments;
+  std::vector<BodySegment> segments;
   for (std::size_t i = 0; i < parts.count(); ++i) {
-    segments.push_back({parts.part_head(i), 0, 0});
+    segments.push_back({parts.part_header(i), 0, 0});
     segments.push_back({{}, parts.range(i).first, parts.range(i).size()});
   }
-  segments.push_back({parts.closing(), 0, 0});
+  segments.push_back({parts.closing_boundary(), 0, 0});
   answer.body = std::make_unique<SegmentBody>(std::move(representation.content), std::move(segments));
   return answer;
 }
 
-Answer unsatisfiable(const Representation& representation) {
-  Answer answer = text_answer(416, "None of the requested ranges lies within this resource.\n");
+PreparedResponse unsatisfiable(const Representation& representation) {
+  PreparedResponse answer = text_response(416, "None of the requested ranges lies within this resource.\n");
   char text[70];
   answer.headers.set("Content-Range", http::format_unsatisfied_range(representation.content->size(), text));
   return answer;
@@ -93,31 +93,32 @@ bool may_be_partial(const http::RequestHead& request, http::Validators validator
   char date[http::kHttpDateBytes];
   http::format_http_date(now_s, date);
   validators.date = {date, sizeof date};
-  return asked && http::if_range_holds(request.fields, validators, now_s);
+  return asked && http::if_range_matches(request.fields, validators, now_s);
 }
 
-Answer ranged(const http::RequestHead& request, Representation representation,
-              const http::Validators& validators, std::int64_t now_s, std::string_view boundary) {
-  if (!may_be_partial(request, validators, now_s)) return whole(std::move(representation));
-  http::RangeAnswer range =
-      http::answer_range(request.fields.value(FieldId::kRange), representation.content->size(), kRangeLimits);
+PreparedResponse apply_range(const http::RequestHead& request, Representation representation,
+                             const http::Validators& validators, std::int64_t now_s,
+                             std::string_view boundary) {
+  if (!may_be_partial(request, validators, now_s)) return full_response(std::move(representation));
+  http::RangeSelection range = http::select_ranges(request.fields.value(FieldId::kRange),
+                                                   representation.content->size(), kRangeLimits);
   switch (range.kind) {
-    case http::RangeAnswer::Kind::kWhole:
-      return whole(std::move(representation));
-    case http::RangeAnswer::Kind::kSingle:
+    case http::RangeSelection::Kind::kWhole:
+      return full_response(std::move(representation));
+    case http::RangeSelection::Kind::kSingle:
       return single_range(std::move(representation), range.single);
-    case http::RangeAnswer::Kind::kMultiple:
+    case http::RangeSelection::Kind::kMultiple:
       return several_ranges(std::move(representation), std::move(range.ranges), boundary);
-    case http::RangeAnswer::Kind::kUnsatisfiable:
+    case http::RangeSelection::Kind::kUnsatisfiable:
       return unsatisfiable(representation);
   }
-  return whole(std::move(representation));
+  return full_response(std::move(representation));
 }
 
 }  // namespace
 
-void send_head(http::Exchange& exchange, const Answer& answer) {
-  const std::string block = answer.headers.block();
+void send_head(http::Exchange& exchange, const PreparedResponse& answer) {
+  const std::string block = answer.headers.serialize();
   const std::string_view blocks[] = {block};
   http::ResponseStart start;
   start.status = answer.status;
@@ -127,40 +128,41 @@ void send_head(http::Exchange& exchange, const Answer& answer) {
   exchange.send_head(start);
 }
 
-Answer text_answer(int status, std::string_view text) {
-  Answer answer;
+PreparedResponse text_response(int status, std::string_view text) {
+  PreparedResponse answer;
   answer.status = status;
   answer.headers.set("Content-Type", "text/plain; charset=utf-8");
   answer.headers.set("X-Content-Type-Options", "nosniff");
   answer.length = text.size();
-  std::vector<Segment> segments{{std::string(text), 0, 0}};
+  std::vector<BodySegment> segments{{std::string(text), 0, 0}};
   answer.body = std::make_unique<SegmentBody>(nullptr, std::move(segments));
   return answer;
 }
 
-Answer method_answer(http::Method method, std::string_view allowed) {
+PreparedResponse unsupported_method_response(http::Method method, std::string_view allowed) {
   const bool unknown = method == http::Method::kOther;
-  Answer answer = unknown ? text_answer(501, "This server does not know the method of the request.\n")
-                          : text_answer(405, "This resource does not allow the method of the request.\n");
+  PreparedResponse answer =
+      unknown ? text_response(501, "This server does not know the method of the request.\n")
+              : text_response(405, "This resource does not allow the method of the request.\n");
   answer.headers.set("Allow", allowed);
   return answer;
 }
 
-Answer select_answer(const http::RequestHead& request, Representation representation, std::int64_t now_s,
-                     std::string_view boundary) {
+PreparedResponse respond_with_representation(const http::RequestHead& request, Representation representation,
+                                             std::int64_t now_s, std::string_view boundary) {
   // Copies: the representation moves on while its validators are still looked at.
   const std::string etag = representation.etag;
   const std::string last_modified = representation.last_modified;
   const http::Validators validators{etag, last_modified, {}, 200};
-  switch (http::evaluate(request, validators, http::Evaluate::kOrigin, now_s, now_s)) {
-    case http::Precondition::kNotModified:
+  switch (http::evaluate_preconditions(request, validators, http::EvaluationRole::kOrigin, now_s, now_s)) {
+    case http::PreconditionResult::kNotModified:
       return not_modified(std::move(representation));
-    case http::Precondition::kPreconditionFailed:
-      return text_answer(412, "The resource does not match the preconditions of the request.\n");
-    case http::Precondition::kProceed:
+    case http::PreconditionResult::kPreconditionFailed:
+      return text_response(412, "The resource does not match the preconditions of the request.\n");
+    case http::PreconditionResult::kProceed:
       break;
   }
-  return ranged(request, std::move(representation), validators, now_s, boundary);
+  return apply_range(request, std::move(representation), validators, now_s, boundary);
 }
 
 }  // namespace meridian::origin

@@ -6,7 +6,7 @@
 namespace meridian::origin {
 namespace {
 
-using config::FaultCut;
+using config::FaultAbortMode;
 
 // How often a cut looks whether what was queued before it has left.
 constexpr std::int64_t kFlushPollMs = 10;
@@ -15,7 +15,7 @@ constexpr std::uint64_t kRatePortions = 20;
 
 }  // namespace
 
-BodyPump::BodyPump(http::Exchange& exchange, std::unique_ptr<Body> body, std::string trailer_block,
+BodyPump::BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
                    const FaultPlan& plan)
     : exchange_(exchange),
       body_(std::move(body)),
@@ -41,29 +41,29 @@ void BodyPump::run() {
 }
 
 BodyPump::Step BodyPump::step() {
-  if (timer_.armed() || asked_) return Step::kWait;
+  if (timer_.armed() || read_pending_) return Step::kWait;
   if (plan_.body_delay_ms > 0 && sent_bytes_ >= plan_.body_delay_at) {
     timer_.arm(std::exchange(plan_.body_delay_ms, 0));
     return Step::kWait;
   }
-  if (plan_.cut != FaultCut::kNone && plan_.cut_in_body && sent_bytes_ >= plan_.cut_at && !ended_)
-    return cut();
-  if (pending_.size > 0) return send_some();
-  if (!ended_) return ask_for_more();
+  if (plan_.cut != FaultAbortMode::kNone && plan_.cut_in_body && sent_bytes_ >= plan_.cut_at && !ended_)
+    return inject_cut_fault();
+  if (pending_.size > 0) return send_pending();
+  if (!ended_) return request_next_piece();
   stopped_ = true;
   exchange_.finish(trailer_block_);
   return Step::kWait;
 }
 
-BodyPump::Step BodyPump::ask_for_more() {
+BodyPump::Step BodyPump::request_next_piece() {
   if (exchange_.queued_bytes() >= http::Exchange::kHighWater) return Step::kWait;
-  asked_ = true;
-  body_->next([this](Result<Slice> piece) { on_piece(std::move(piece)); });
-  return asked_ ? Step::kWait : Step::kContinue;
+  read_pending_ = true;
+  body_->read_next([this](Result<SharedBytes> piece) { on_piece(std::move(piece)); });
+  return read_pending_ ? Step::kWait : Step::kContinue;
 }
 
-void BodyPump::on_piece(Result<Slice> piece) {
-  asked_ = false;
+void BodyPump::on_piece(Result<SharedBytes> piece) {
+  read_pending_ = false;
   if (stopped_) return;
   if (!piece) {
     stopped_ = true;
@@ -75,17 +75,18 @@ void BodyPump::on_piece(Result<Slice> piece) {
   run();
 }
 
-BodyPump::Step BodyPump::send_some() {
+BodyPump::Step BodyPump::send_pending() {
   std::uint64_t size = pending_.size;
   if (plan_.body_delay_ms > 0) size = std::min(size, plan_.body_delay_at - sent_bytes_);
-  if (plan_.cut != FaultCut::kNone && plan_.cut_in_body) size = std::min(size, plan_.cut_at - sent_bytes_);
+  if (plan_.cut != FaultAbortMode::kNone && plan_.cut_in_body)
+    size = std::min(size, plan_.cut_at - sent_bytes_);
   const std::size_t now = allowed_by_rate(static_cast<std::size_t>(size));
   if (now == 0) {
     wait_for_rate();
     return Step::kWait;
   }
-  Slice part = pending_.sub(0, now);
-  pending_ = pending_.sub(now, pending_.size - now);
+  SharedBytes part = pending_.subrange(0, now);
+  pending_ = pending_.subrange(now, pending_.size - now);
   sent_bytes_ += now;
   exchange_.send_body(std::move(part));
   return Step::kContinue;
@@ -104,20 +105,20 @@ void BodyPump::wait_for_rate() {
   timer_.arm(static_cast<std::int64_t>(std::max<std::uint64_t>(portion * 1000 / plan_.rate_bytes_per_s, 1)));
 }
 
-BodyPump::Step BodyPump::cut() {
+BodyPump::Step BodyPump::inject_cut_fault() {
   // A hang mostly ends when the client leaves: stop() comes then.
-  if (plan_.cut == FaultCut::kHang && !std::exchange(hung_, true)) {
-    timer_.arm(kLongestHangMs);
+  if (plan_.cut == FaultAbortMode::kHang && !std::exchange(hung_, true)) {
+    timer_.arm(kMaxHangMs);
     return Step::kWait;
   }
   // The data before the cut must arrive; a reset would overtake it.
-  if (plan_.cut == FaultCut::kReset && exchange_.queued_bytes() > 0) {
+  if (plan_.cut == FaultAbortMode::kReset && exchange_.queued_bytes() > 0) {
     timer_.arm(kFlushPollMs);
     return Step::kWait;
   }
   stopped_ = true;
-  if (plan_.cut == FaultCut::kTruncate)
-    exchange_.truncate();
+  if (plan_.cut == FaultAbortMode::kTruncate)
+    exchange_.truncate_response();
   else
     exchange_.abort();
   return Step::kWait;

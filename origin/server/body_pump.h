@@ -16,7 +16,7 @@ namespace meridian::origin {
 // partial body for a complete one, or with the fault's cut. On the exchange's loop; owned by the responder.
 class BodyPump {
  public:
-  BodyPump(http::Exchange& exchange, std::unique_ptr<Body> body, std::string trailer_block,
+  BodyPump(http::Exchange& exchange, std::unique_ptr<BodyProducer> body, std::string trailer_block,
            const FaultPlan& plan);
 
   // Sends what can be sent now. Call once, and again whenever the exchange has drained.
@@ -27,22 +27,22 @@ class BodyPump {
  private:
   enum class Step : unsigned char { kContinue, kWait };
   Step step();
-  Step ask_for_more();
-  Step send_some();
-  Step cut();
-  void on_piece(Result<Slice> piece);
+  Step request_next_piece();
+  Step send_pending();
+  Step inject_cut_fault();
+  void on_piece(Result<SharedBytes> piece);
   std::size_t allowed_by_rate(std::size_t wanted) const;
   void wait_for_rate();
 
   http::Exchange& exchange_;
-  std::unique_ptr<Body> body_;
+  std::unique_ptr<BodyProducer> body_;
   const std::string trailer_block_;
   FaultPlan plan_;
-  Slice pending_;
+  SharedBytes pending_;
   std::uint64_t sent_bytes_ = 0;
   std::int64_t started_ms_;
   bool running_ = false;
-  bool asked_ = false;
+  bool read_pending_ = false;
   bool ended_ = false;  // the body has no more
   bool stopped_ = false;
   bool hung_ = false;

@@ -59,7 +59,7 @@ struct Weights {
 
 }  // namespace
 
-std::vector<Coding> acceptable_codings(std::string_view accept) {
+std::vector<PrecompressedCoding> acceptable_codings(std::string_view accept) {
   Weights weights;
   http::for_each_member(accept, [&](std::string_view member) {
     if (const std::optional<Weighted> parsed = parse_member(member)) weights.take(*parsed);
@@ -76,7 +76,7 @@ std::vector<Coding> acceptable_codings(std::string_view accept) {
   }
   std::stable_sort(choices.begin(), choices.end(),
                    [](const Choice& a, const Choice& b) { return a.weight > b.weight; });
-  std::vector<Coding> codings;
+  std::vector<PrecompressedCoding> codings;
   codings.reserve(choices.size());
   for (const Choice& choice : choices) codings.push_back(kCodings[choice.index]);
   return codings;

@@ -4,8 +4,8 @@
 
 namespace meridian::origin {
 
-bool Connections::add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits,
-                      http::ConnectionHost& host) {
+bool ConnectionSet::add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits,
+                        http::ConnectionHost& host) {
   if (open_.size() >= limit_) return false;
   std::unique_ptr<http::ServerConnection> connection =
       http::ServerConnection::create(loop_, std::move(stream), limits, host);
@@ -14,7 +14,7 @@ bool Connections::add(std::unique_ptr<Stream> stream, const http::ServerLimits& 
   return true;
 }
 
-void Connections::remove(http::ServerConnection& connection) {
+void ConnectionSet::remove(http::ServerConnection& connection) {
   const auto found = open_.find(&connection);
   if (found == open_.end()) return;
   // Shared, because what is posted must be copyable.
@@ -23,7 +23,7 @@ void Connections::remove(http::ServerConnection& connection) {
   loop_.post([last = std::move(last)] {});
 }
 
-void Connections::drain() {
+void ConnectionSet::drain() {
   // Draining an idle connection removes it from the map.
   std::vector<http::ServerConnection*> all;
   for (const auto& [key, connection] : open_) all.push_back(key);

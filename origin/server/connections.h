@@ -9,9 +9,9 @@
 namespace meridian::origin {
 
 // The open connections of one listener on one loop. Destroys those that have closed.
-class Connections {
+class ConnectionSet {
  public:
-  Connections(EventLoop& loop, std::size_t limit) : loop_(loop), limit_(limit) {}
+  ConnectionSet(EventLoop& loop, std::size_t limit) : loop_(loop), limit_(limit) {}
 
   // Takes a new client; false at the limit, and then the stream is closed.
   bool add(std::unique_ptr<Stream> stream, const http::ServerLimits& limits, http::ConnectionHost& host);

@@ -8,21 +8,21 @@
 namespace meridian::origin {
 namespace {
 
+using config::FaultAbortMode;
 using config::FaultConfig;
-using config::FaultCut;
 using config::FaultPoint;
 using stats::OriginFault;
 
-bool is_aimed_at(const FaultConfig& rule, std::string_view method, std::string_view path) {
+bool matches_request(const FaultConfig& rule, std::string_view method, std::string_view path) {
   const bool method_matches = rule.methods.empty() || std::find(rule.methods.begin(), rule.methods.end(),
                                                                 method) != rule.methods.end();
   return method_matches && glob_matches(rule.path, path);
 }
 
-void apply_delay(const FaultConfig& rule, Dice& dice, FaultPlan& plan) {
-  const std::int64_t delay_ms = rule.delay_ms + dice.up_to(rule.jitter_ms);
+void apply_delay(const FaultConfig& rule, FaultRandom& rng, FaultPlan& plan) {
+  const std::int64_t delay_ms = rule.delay_ms + rng.uniform_up_to(rule.jitter_ms);
   if (delay_ms == 0) return;
-  plan.note(OriginFault::kDelay);
+  plan.add_kind(OriginFault::kDelay);
   if (rule.at == FaultPoint::kHead) {
     plan.head_delay_ms += delay_ms;
   } else {
@@ -32,28 +32,28 @@ void apply_delay(const FaultConfig& rule, Dice& dice, FaultPlan& plan) {
 }
 
 void apply_cut(const FaultConfig& rule, FaultPlan& plan) {
-  if (rule.cut == FaultCut::kNone || plan.cut != FaultCut::kNone) return;
+  if (rule.cut == FaultAbortMode::kNone || plan.cut != FaultAbortMode::kNone) return;
   plan.cut = rule.cut;
-  plan.cut_in_body = rule.at == FaultPoint::kBody || rule.cut == FaultCut::kTruncate;
+  plan.cut_in_body = rule.at == FaultPoint::kBody || rule.cut == FaultAbortMode::kTruncate;
   plan.cut_at = rule.after_bytes;
-  plan.note(rule.cut == FaultCut::kTruncate ? OriginFault::kTruncate
-            : rule.cut == FaultCut::kReset  ? OriginFault::kReset
-                                            : OriginFault::kHang);
+  plan.add_kind(rule.cut == FaultAbortMode::kTruncate ? OriginFault::kTruncate
+                : rule.cut == FaultAbortMode::kReset  ? OriginFault::kReset
+                                                      : OriginFault::kHang);
 }
 
-void apply(const FaultConfig& rule, Dice& dice, FaultPlan& plan) {
-  apply_delay(rule, dice, plan);
+void apply(const FaultConfig& rule, FaultRandom& rng, FaultPlan& plan) {
+  apply_delay(rule, rng, plan);
   apply_cut(rule, plan);
   if (rule.rate_bytes_per_s != 0) {
     const std::uint64_t slowest = plan.rate_bytes_per_s == 0 ? UINT64_MAX : plan.rate_bytes_per_s;
     plan.rate_bytes_per_s = std::min(slowest, rule.rate_bytes_per_s);
-    plan.note(OriginFault::kRate);
+    plan.add_kind(OriginFault::kRate);
   }
   if (rule.status != 0 && plan.status == 0) {
     plan.status = static_cast<int>(rule.status);
-    plan.note(rule.probability < 1 ? OriginFault::kErrorRate : OriginFault::kStatus);
+    plan.add_kind(rule.probability < 1 ? OriginFault::kErrorRate : OriginFault::kStatus);
   }
-  if (rule.up_ms > 0) plan.note(OriginFault::kFlap);
+  if (rule.up_ms > 0) plan.add_kind(OriginFault::kFlap);
 }
 
 auto find_name(FaultSet& faults, std::string_view name) {
@@ -70,20 +70,22 @@ void add(FaultSet& faults, const FaultConfig& rule, std::int64_t now_ms) {
 
 }  // namespace
 
-std::uint64_t Dice::next() {
+std::uint64_t FaultRandom::next() {
   std::uint64_t x = state_ += 0x9e3779b97f4a7c15ULL;
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
   x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
   return x ^ (x >> 31);
 }
 
-bool Dice::chance(double probability) { return static_cast<double>(next() >> 11) * 0x1p-53 < probability; }
+bool FaultRandom::with_probability(double probability) {
+  return static_cast<double>(next() >> 11) * 0x1p-53 < probability;
+}
 
-std::int64_t Dice::up_to(std::int64_t limit) {
+std::int64_t FaultRandom::uniform_up_to(std::int64_t limit) {
   return limit <= 0 ? 0 : static_cast<std::int64_t>(next() % (static_cast<std::uint64_t>(limit) + 1));
 }
 
-bool ActiveFault::take() {
+bool ActiveFault::try_count_hit() {
   if (rule.count == 0) {
     hits.fetch_add(1, std::memory_order_relaxed);
     return true;
@@ -95,25 +97,25 @@ bool ActiveFault::take() {
   return false;
 }
 
-bool ActiveFault::is_down(std::int64_t now_ms) const {
+bool ActiveFault::is_in_effect(std::int64_t now_ms) const {
   const std::int64_t period_ms = rule.up_ms + rule.down_ms;
   if (period_ms == 0) return true;
   return std::max<std::int64_t>(now_ms - since_ms, 0) % period_ms >= rule.up_ms;
 }
 
 FaultPlan plan_faults(const FaultSet& faults, std::string_view method, std::string_view path,
-                      std::int64_t now_ms, Dice& dice) {
+                      std::int64_t now_ms, FaultRandom& rng) {
   FaultPlan plan;
   for (const auto& fault : faults) {
-    if (fault->is_down(now_ms) && is_aimed_at(fault->rule, method, path) &&
-        dice.chance(fault->rule.probability) && fault->take()) {
-      apply(fault->rule, dice, plan);
+    if (fault->is_in_effect(now_ms) && matches_request(fault->rule, method, path) &&
+        rng.with_probability(fault->rule.probability) && fault->try_count_hit()) {
+      apply(fault->rule, rng, plan);
     }
   }
   return plan;
 }
 
-std::shared_ptr<const FaultSet> FaultTable::view() const {
+std::shared_ptr<const FaultSet> FaultTable::snapshot() const {
   MutexLock lock(mutex_);
   return faults_;
 }
@@ -129,7 +131,7 @@ Result<void> FaultTable::publish(FaultSet next) {
   return {};
 }
 
-Result<void> FaultTable::set(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
+Result<void> FaultTable::add_or_replace(const std::vector<FaultConfig>& faults, std::int64_t now_ms) {
   MutexLock lock(mutex_);
   FaultSet next = *faults_;
   for (const FaultConfig& rule : faults) add(next, rule, now_ms);
@@ -157,10 +159,10 @@ void FaultTable::clear() {
   CHECK(publish({}).has_value());
 }
 
-const FaultSet& FaultView::faults() {
+const FaultSet& FaultTableCache::faults() {
   // The version is read first: a change in between makes the next call read again, never keeps an old view.
   if (const std::uint64_t version = table_.version(); version != version_) {
-    faults_ = table_.view();
+    faults_ = table_.snapshot();
     version_ = version;
   }
   return *faults_;

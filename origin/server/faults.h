@@ -16,13 +16,13 @@
 namespace meridian::origin {
 
 // The random numbers for faults: splitmix64, seeded, so that a run can be repeated. One for each worker.
-class Dice {
+class FaultRandom {
  public:
-  explicit Dice(std::uint64_t seed) : state_(seed) {}
+  explicit FaultRandom(std::uint64_t seed) : state_(seed) {}
   std::uint64_t next();
-  bool chance(double probability);
+  bool with_probability(double probability);
   // Evenly within [0, limit].
-  std::int64_t up_to(std::int64_t limit);
+  std::int64_t uniform_up_to(std::int64_t limit);
 
  private:
   std::uint64_t state_;
@@ -36,15 +36,15 @@ struct ActiveFault {
   std::atomic<std::uint64_t> hits{0};
 
   // Takes one of the hits that `count` allows; false when none is left.
-  bool take();
+  bool try_count_hit();
   // Whether the fault is active now; false while a flapping fault is in its `up` period.
-  bool is_down(std::int64_t now_ms) const;
+  bool is_in_effect(std::int64_t now_ms) const;
 };
 using FaultSet = std::vector<std::shared_ptr<ActiveFault>>;
 
 // A hang ends with a reset after this long, if the client has not left before. (One that only closed its
 // sending side cannot be told from one that waits.)
-inline constexpr std::int64_t kLongestHangMs = 600'000;
+inline constexpr std::int64_t kMaxHangMs = 600'000;
 
 // The combined effect of all faults that hit one request.
 struct FaultPlan {
@@ -53,31 +53,31 @@ struct FaultPlan {
   std::uint64_t body_delay_at = 0;
   std::uint64_t rate_bytes_per_s = 0;  // 0: no limit
   int status = 0;                      // 0: the resource's own
-  config::FaultCut cut = config::FaultCut::kNone;
+  config::FaultAbortMode cut = config::FaultAbortMode::kNone;
   bool cut_in_body = false;
   std::uint64_t cut_at = 0;
   std::uint32_t kinds = 0;  // a bit for each stats::OriginFault that is part of it
 
-  void note(stats::OriginFault kind) { kinds |= 1U << static_cast<unsigned>(kind); }
-  bool has(stats::OriginFault kind) const { return (kinds >> static_cast<unsigned>(kind) & 1U) != 0; }
+  void add_kind(stats::OriginFault kind) { kinds |= 1U << static_cast<unsigned>(kind); }
+  bool has_kind(stats::OriginFault kind) const { return (kinds >> static_cast<unsigned>(kind) & 1U) != 0; }
 };
 
 // Decides what happens to one request. Every fault that hits is applied: delays add up, of rates the lowest,
 // of statuses and cuts the first holds.
 FaultPlan plan_faults(const FaultSet& faults, std::string_view method, std::string_view path,
-                      std::int64_t now_ms, Dice& dice);
+                      std::int64_t now_ms, FaultRandom& rng);
 
 // The faults that are set now. Any thread may change or read them; a reader gets an immutable list.
 class FaultTable {
  public:
-  std::shared_ptr<const FaultSet> view() const EXCLUDES(mutex_);
+  std::shared_ptr<const FaultSet> snapshot() const EXCLUDES(mutex_);
   // Changes with every change of the list, so that a worker can keep its view until then.
   std::uint64_t version() const { return version_.load(std::memory_order_acquire); }
 
   // Sets faults; one of the same name is replaced, and its hits start at 0. All or none: fails, naming the
   // limit, when there would be more than kMaxFaults.
-  [[nodiscard]] Result<void> set(const std::vector<config::FaultConfig>& faults, std::int64_t now_ms)
-      EXCLUDES(mutex_);
+  [[nodiscard]] Result<void> add_or_replace(const std::vector<config::FaultConfig>& faults,
+                                            std::int64_t now_ms) EXCLUDES(mutex_);
   // Sets these and removes all others.
   [[nodiscard]] Result<void> replace_all(const std::vector<config::FaultConfig>& faults, std::int64_t now_ms)
       EXCLUDES(mutex_);
@@ -95,9 +95,9 @@ class FaultTable {
 };
 
 // A worker's view of the table: takes the lock only after a change.
-class FaultView {
+class FaultTableCache {
  public:
-  explicit FaultView(const FaultTable& table) : table_(table) {}
+  explicit FaultTableCache(const FaultTable& table) : table_(table) {}
   const FaultSet& faults();
 
  private:

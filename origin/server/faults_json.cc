@@ -17,7 +17,8 @@ class ParameterList {
   explicit ParameterList(config::FaultConfig fault) { visit(*this, fault); }
 
   template <class Value, class Kind>
-  void param(std::string_view key, const Value& value, Kind kind, const config::Allowed&, std::string_view) {
+  void param(std::string_view key, const Value& value, Kind kind, const config::ValueConstraints&,
+             std::string_view) {
     std::string text;
     wire::JsonWriter json(text);
     write(kind, value, json);
@@ -58,7 +59,7 @@ void write_active_fault(const ActiveFault& fault, const ParameterList& defaults,
   const std::uint64_t hits = fault.hits.load(std::memory_order_relaxed);
   const bool spent = fault.rule.count != 0 && hits >= fault.rule.count;
   json.key("hits").number(hits);
-  json.key("active").flag(!spent && fault.is_down(now_ms));
+  json.key("active").boolean(!spent && fault.is_in_effect(now_ms));
   json.end_object();
 }
 

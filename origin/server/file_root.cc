@@ -15,19 +15,19 @@
 namespace meridian::origin {
 namespace {
 
-std::uint64_t resolve_flags(config::Symlinks policy) {
+std::uint64_t resolve_flags(config::SymlinkPolicy policy) {
   switch (policy) {
-    case config::Symlinks::kNever:
+    case config::SymlinkPolicy::kNever:
       return RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS;
-    case config::Symlinks::kInside:
+    case config::SymlinkPolicy::kInside:
       return RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS;
-    case config::Symlinks::kAll:
+    case config::SymlinkPolicy::kAll:
       return RESOLVE_NO_MAGICLINKS;
   }
   return RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS;
 }
 
-OwnedFd open_beneath(int root, const std::string& relative, int flags, config::Symlinks policy) {
+OwnedFd open_beneath(int root, const std::string& relative, int flags, config::SymlinkPolicy policy) {
   open_how how{};
   how.flags = static_cast<std::uint64_t>(flags) | O_CLOEXEC;
   how.resolve = resolve_flags(policy);
@@ -91,7 +91,7 @@ std::string entity_tag(const FileStamp& stamp, std::string_view coding) {
   return tag += '"';
 }
 
-Result<FileRoot> FileRoot::create(const std::string& directory, config::Symlinks policy) {
+Result<DocumentRoot> DocumentRoot::create(const std::string& directory, config::SymlinkPolicy policy) {
   OwnedFd root(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!root.valid()) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator,
@@ -103,10 +103,10 @@ Result<FileRoot> FileRoot::create(const std::string& directory, config::Symlinks
         "the kernel does not offer openat2, which is needed to open paths safely. openat2 requires Linux "
         "5.6 or later, and a sandbox must not block it.");
   }
-  return FileRoot(std::move(root), policy);
+  return DocumentRoot(std::move(root), policy);
 }
 
-Result<OpenFile> FileRoot::open(const std::string& relative) const {
+Result<OpenFile> DocumentRoot::open(const std::string& relative) const {
   // First a handle that opens nothing: opening a pipe or a device for reading can have effects by itself.
   const OwnedFd handle = open_beneath(root_.get(), relative, O_PATH, policy_);
   struct stat before {};
@@ -124,8 +124,8 @@ Result<OpenFile> FileRoot::open(const std::string& relative) const {
   return OpenFile{std::move(fd), stamp_from(status), directory};
 }
 
-Result<std::vector<ListingEntry>> FileRoot::list(const OpenFile& directory, bool hidden,
-                                                 std::size_t limit) const {
+Result<std::vector<ListingEntry>> DocumentRoot::list(const OpenFile& directory, bool hidden,
+                                                     std::size_t limit) const {
   const int copy = ::fcntl(directory.fd.get(), F_DUPFD_CLOEXEC, 0);
   const std::unique_ptr<DIR, int (*)(DIR*)> stream(copy < 0 ? nullptr : ::fdopendir(copy), &::closedir);
   if (!stream) {
@@ -152,7 +152,7 @@ Result<std::vector<ListingEntry>> FileRoot::list(const OpenFile& directory, bool
   return entries;
 }
 
-Result<FileStamp> stamp_of(int fd) {
+Result<FileStamp> read_file_stamp(int fd) {
   struct stat status {};
   if (::fstat(fd, &status) != 0) return fail(ErrorCode::kIo, ErrorSource::kOrigin, std::strerror(errno));
   return stamp_from(status);

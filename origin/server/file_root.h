@@ -44,9 +44,10 @@ struct ListingEntry {
 // is, wherever it leads. Every open goes through the kernel's path rules (openat2), not through string
 // checks: no path leaves the root, whatever is renamed meanwhile. Calls may wait for a disk: use I/O
 // threads only. Immutable after create(), so any thread may call.
-class FileRoot {
+class DocumentRoot {
  public:
-  [[nodiscard]] static Result<FileRoot> create(const std::string& directory, config::Symlinks policy);
+  [[nodiscard]] static Result<DocumentRoot> create(const std::string& directory,
+                                                   config::SymlinkPolicy policy);
 
   // Opens a regular file or a directory; `relative` has no dot segments. Fails with kNotFound (also for a
   // link that the policy forbids and for special files, which are never opened for reading), kRefused
@@ -58,13 +59,13 @@ class FileRoot {
                                                        std::size_t limit) const;
 
  private:
-  FileRoot(OwnedFd root, config::Symlinks policy) : root_(std::move(root)), policy_(policy) {}
+  DocumentRoot(OwnedFd root, config::SymlinkPolicy policy) : root_(std::move(root)), policy_(policy) {}
   OwnedFd root_;
-  config::Symlinks policy_;
+  config::SymlinkPolicy policy_;
 };
 
 // The state of an open file now.
-[[nodiscard]] Result<FileStamp> stamp_of(int fd);
+[[nodiscard]] Result<FileStamp> read_file_stamp(int fd);
 
 // Reads exactly [offset, offset + size) or fails: with kClosed when the file ends before, kIo otherwise.
 [[nodiscard]] Result<void> read_exactly(int fd, std::uint64_t offset, char* to, std::size_t size);

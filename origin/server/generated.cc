@@ -52,7 +52,8 @@ class Query {
     if (!text) return fallback;
     const std::optional<std::uint64_t> number = parse_number(*text, limit);
     if (!number)
-      note(std::string(name) + ": '" + *text + "' is not a number from 0 to " + std::to_string(limit));
+      record_error(std::string(name) + ": '" + *text + "' is not a number from 0 to " +
+                   std::to_string(limit));
     return number.value_or(fallback);
   }
   // Applies the remaining parameters as header fields.
@@ -65,9 +66,9 @@ class Query {
           std::any_of(std::begin(kReservedFields), std::end(kReservedFields),
                       [&name = name](auto field) { return http::equals_ignoring_case(name, field); });
       if (!http::is_token(name) || reserved)
-        note("'" + name + "' is not a header that can be set on a response");
+        record_error("'" + name + "' is not a header that can be set on a response");
       else if (!http::is_field_value(value))
-        note(name + ": the value has characters that are not allowed in a header");
+        record_error(name + ": the value has characters that are not allowed in a header");
       else if (std::find(seen.begin(), seen.end(), name) != seen.end())
         headers.add(name, value);
       else if (value.empty())
@@ -78,7 +79,7 @@ class Query {
     }
     parameters_.clear();
   }
-  void note(std::string problem) {
+  void record_error(std::string problem) {
     if (problem_.empty()) problem_ = std::move(problem);
   }
   const std::string& problem() const { return problem_; }
@@ -113,7 +114,7 @@ std::string oracle_name(const GeneratedRequest& request, const Target& target, s
   std::string name(target.path);
   http::for_each_member(vary, [&](std::string_view field) {
     std::string scratch;
-    name.append("\n").append(field).append(":").append(request.head.fields.combined(field, scratch));
+    name.append("\n").append(field).append(":").append(request.head.fields.combined_value(field, scratch));
     return true;
   });
   return name;
@@ -125,7 +126,7 @@ std::uint64_t take_key(const GeneratedRequest& request, const Target& target, Qu
   const std::uint64_t version = query.take_number("version", request.content_version, UINT64_MAX);
   if (const std::optional<std::string> vary = query.take("vary"); vary && !vary->empty())
     headers.set("Vary", *vary);
-  return oracle_key({oracle_name(request, target, headers.value("Vary")), seed, version});
+  return generated_body_key({oracle_name(request, target, headers.value("Vary")), seed, version});
 }
 
 std::string hex(std::uint64_t number) {
@@ -133,11 +134,11 @@ std::string hex(std::uint64_t number) {
   return {digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};
 }
 
-Answer answer_bytes(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse answer_bytes(const GeneratedRequest& request, const Target& target, Query& query) {
   const std::optional<std::uint64_t> size = parse_number(target.argument, kMaxGeneratedBytes);
-  if (!size) return text_answer(404, "/_bytes/N takes a number of bytes.\n");
+  if (!size) return text_response(404, "/_bytes/N takes a number of bytes.\n");
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
-    return method_answer(request.head.method, kReadOnly);
+    return unsupported_method_response(request.head.method, kReadOnly);
   }
   Representation representation;
   const std::uint64_t key = take_key(request, target, query, representation.headers);
@@ -149,42 +150,42 @@ Answer answer_bytes(const GeneratedRequest& request, const Target& target, Query
   for (const std::string& validator :
        {representation.etag, representation.last_modified, representation.content_type}) {
     if (!http::is_field_value(validator))
-      query.note("a validator has characters that are not allowed in a header");
+      query.record_error("a validator has characters that are not allowed in a header");
   }
-  representation.content = std::make_unique<OracleContent>(key, *size);
-  return select_answer(request.head, std::move(representation), request.loop.wall_ms() / 1000,
-                       request.boundary);
+  representation.content = std::make_unique<GeneratedContent>(key, *size);
+  return respond_with_representation(request.head, std::move(representation), request.loop.wall_ms() / 1000,
+                                     request.boundary);
 }
 
-Answer answer_status(const Target& target, Query& query) {
+PreparedResponse answer_status(const Target& target, Query& query) {
   const std::optional<std::uint64_t> status = parse_number(target.argument, 599);
-  if (!status || *status < 200) return text_answer(404, "/_status/N takes a status from 200 to 599.\n");
+  if (!status || *status < 200) return text_response(404, "/_status/N takes a status from 200 to 599.\n");
   const int code = static_cast<int>(*status);
-  Answer answer =
-      text_answer(code, std::to_string(code) + " " + std::string(http::reason_phrase(code)) + "\n");
+  PreparedResponse answer =
+      text_response(code, std::to_string(code) + " " + std::string(http::reason_phrase(code)) + "\n");
   if (code == 204 || code == 304)
     answer.body = nullptr, answer.length.reset(), answer.headers.remove("Content-Type");
   query.apply_fields(answer.headers);
   return answer;
 }
 
-Answer answer_echo(const GeneratedRequest& request, Query& query) {
-  Answer answer = text_answer(200, echo_json(request.head, request.peer, request.body));
+PreparedResponse answer_echo(const GeneratedRequest& request, Query& query) {
+  PreparedResponse answer = text_response(200, echo_json(request.head, request.peer, request.body));
   answer.headers.set("Content-Type", "application/json");
   answer.headers.set("Cache-Control", "no-store");
   query.apply_fields(answer.headers);
   return answer;
 }
 
-Answer answer_sse(const GeneratedRequest& request, Query& query) {
+PreparedResponse answer_sse(const GeneratedRequest& request, Query& query) {
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
-    return method_answer(request.head.method, kReadOnly);
+    return unsupported_method_response(request.head.method, kReadOnly);
   }
   const auto interval_ms = static_cast<std::int64_t>(query.take_number("interval", 1000, kMaxWaitMs));
   const std::uint64_t count = query.take_number("count", 0, UINT64_MAX);
   // Without a pause an endless stream would only be a flood.
-  if (interval_ms == 0 && count == 0) query.note("interval: 0 needs a count");
-  Answer answer;
+  if (interval_ms == 0 && count == 0) query.record_error("interval: 0 needs a count");
+  PreparedResponse answer;
   answer.headers.set("Content-Type", "text/event-stream; charset=utf-8");
   answer.headers.set("Cache-Control", "no-store");
   query.apply_fields(answer.headers);
@@ -198,7 +199,7 @@ Answer answer_sse(const GeneratedRequest& request, Query& query) {
 }
 
 // "Name:value" as a field line of the trailer section.
-void take_trailer(Query& query, Answer& answer) {
+void take_trailer(Query& query, PreparedResponse& answer) {
   const std::optional<std::string> trailer = query.take("trailer");
   if (!trailer) return;
   const std::size_t colon = trailer->find(':');
@@ -207,18 +208,18 @@ void take_trailer(Query& query, Answer& answer) {
                                      ? std::string_view()
                                      : http::trim(std::string_view(*trailer).substr(colon + 1));
   if (!http::is_token(name) || !http::is_field_value(value))
-    return query.note("trailer: expected Name:value");
+    return query.record_error("trailer: expected Name:value");
   answer.headers.set("Trailer", name);
   http::append_field(answer.trailer_block, name, value);
 }
 
-Answer answer_chunked(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse answer_chunked(const GeneratedRequest& request, const Target& target, Query& query) {
   const std::optional<std::uint64_t> size = parse_number(target.argument, kMaxGeneratedBytes);
-  if (!size) return text_answer(404, "/_chunked/N takes a number of bytes.\n");
+  if (!size) return text_response(404, "/_chunked/N takes a number of bytes.\n");
   if (request.head.method != Method::kGet && request.head.method != Method::kHead) {
-    return method_answer(request.head.method, kReadOnly);
+    return unsupported_method_response(request.head.method, kReadOnly);
   }
-  Answer answer;
+  PreparedResponse answer;
   const std::uint64_t key = take_key(request, target, query, answer.headers);
   const std::uint64_t piece = std::max<std::uint64_t>(query.take_number("piece", 4096, kMaxPieceBytes), 1);
   const auto interval_ms = static_cast<std::int64_t>(query.take_number("interval", 0, kMaxWaitMs));
@@ -230,13 +231,13 @@ Answer answer_chunked(const GeneratedRequest& request, const Target& target, Que
         const std::uint64_t offset = n * piece;
         std::string bytes(offset >= size ? 0 : static_cast<std::size_t>(std::min(piece, size - offset)),
                           '\0');
-        oracle_fill(key, offset, bytes.data(), bytes.size());
+        fill_generated_body(key, offset, bytes.data(), bytes.size());
         return bytes;
       });
   return answer;
 }
 
-Answer dispatch(const GeneratedRequest& request, const Target& target, Query& query) {
+PreparedResponse dispatch(const GeneratedRequest& request, const Target& target, Query& query) {
   if (target.name == "_bytes") return answer_bytes(request, target, query);
   if (target.name == "_status") return answer_status(target, query);
   if (target.name == "_echo") return answer_echo(request, query);
@@ -251,23 +252,23 @@ void BodyDigest::add(std::string_view piece) {
   fnv1a64 = origin::fnv1a64(piece, fnv1a64);
 }
 
-bool is_generated(std::string_view path) {
+bool is_generated_path(std::string_view path) {
   const std::string_view name = split_target(path).name;
   return name == "_bytes" || name == "_status" || name == "_echo" || name == "_sse" || name == "_chunked";
 }
 
-bool reads_body(std::string_view path) { return split_target(path).name == "_echo"; }
+bool needs_request_body(std::string_view path) { return split_target(path).name == "_echo"; }
 
-Answer answer_generated(const GeneratedRequest& request) {
+PreparedResponse generate_response(const GeneratedRequest& request) {
   const Target target = split_target(request.head.path);
   Query query;
-  if (!query.parse(target.query)) return text_answer(400, "The query has invalid percent-encoding.\n");
+  if (!query.parse(target.query)) return text_response(400, "The query has invalid percent-encoding.\n");
   const std::uint64_t delay_ms = query.take_number("delay", 0, kMaxWaitMs);
   const std::optional<std::string> hint = query.take("hint");
   if (hint && !http::is_field_value(*hint))
-    query.note("hint: the value has characters that are not allowed in a header");
-  Answer answer = dispatch(request, target, query);
-  if (!query.problem().empty()) return text_answer(400, query.problem() + "\n");
+    query.record_error("hint: the value has characters that are not allowed in a header");
+  PreparedResponse answer = dispatch(request, target, query);
+  if (!query.problem().empty()) return text_response(400, query.problem() + "\n");
   answer.delay_ms = static_cast<std::int64_t>(delay_ms);
   if (hint) http::append_field(answer.early_hints.emplace_back(), "Link", *hint);
   return answer;

@@ -44,10 +44,10 @@ struct GeneratedRequest {
 inline constexpr std::uint64_t kMaxGeneratedBytes = std::uint64_t{1} << 42;
 
 // True for paths that begin with "/_" and name one of the resources above.
-bool is_generated(std::string_view path);
+bool is_generated_path(std::string_view path);
 // True when the answer needs the whole request body first.
-bool reads_body(std::string_view path);
+bool needs_request_body(std::string_view path);
 // Answers; a mistake in the path or query is a 400 or 404 that says what is wrong.
-Answer answer_generated(const GeneratedRequest& request);
+PreparedResponse generate_response(const GeneratedRequest& request);
 
 }  // namespace meridian::origin

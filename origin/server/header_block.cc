@@ -15,10 +15,10 @@ void HeaderBlock::set(std::string_view name, std::string_view value) {
   add(name, value);
 }
 
-void HeaderBlock::add_member(std::string_view name, std::string_view member) {
+void HeaderBlock::add_list_member(std::string_view name, std::string_view member) {
   for (auto& field : fields_) {
     if (!http::equals_ignoring_case(field.first, name)) continue;
-    if (!http::list_has(field.second, member)) field.second.append(", ").append(member);
+    if (!http::list_contains(field.second, member)) field.second.append(", ").append(member);
     return;
   }
   add(name, member);
@@ -36,7 +36,7 @@ bool HeaderBlock::has(std::string_view name) const {
                      [&](const auto& field) { return http::equals_ignoring_case(field.first, name); });
 }
 
-std::string HeaderBlock::block() const {
+std::string HeaderBlock::serialize() const {
   std::string block;
   for (const auto& field : fields_) http::append_field(block, field.first, field.second);
   return block;

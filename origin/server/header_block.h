@@ -15,12 +15,12 @@ class HeaderBlock {
   // Replaces every field of this name by one.
   void set(std::string_view name, std::string_view value);
   // Adds to a list-valued field, unless the member is there.
-  void add_member(std::string_view name, std::string_view member);
+  void add_list_member(std::string_view name, std::string_view member);
   std::string_view value(std::string_view name) const;
   bool has(std::string_view name) const;
   bool empty() const { return fields_.empty(); }
   // As append_field() writes it.
-  std::string block() const;
+  std::string serialize() const;
 
  private:
   std::vector<std::pair<std::string, std::string>> fields_;

@@ -26,7 +26,7 @@ void HeaderRules::apply(std::string_view path, HeaderBlock& headers) const {
     }
     for (const auto& [name, value] : rule.fields) {
       if (http::equals_ignoring_case(name, "Vary"))
-        headers.add_member(name, value);
+        headers.add_list_member(name, value);
       else
         headers.add(name, value);
     }

@@ -22,7 +22,7 @@ bool IoPool::submit(std::function<void()> work) {
   {
     MutexLock lock(mutex_);
     if (queue_.size() >= queue_limit_ || stopping_) {
-      refused_.fetch_add(1, std::memory_order_relaxed);
+      rejected_jobs_.fetch_add(1, std::memory_order_relaxed);
       return false;
     }
     queue_.push_back(std::move(work));
@@ -31,7 +31,7 @@ bool IoPool::submit(std::function<void()> work) {
   return true;
 }
 
-std::size_t IoPool::waiting() const {
+std::size_t IoPool::queued_jobs() const {
   MutexLock lock(mutex_);
   return queue_.size();
 }

@@ -23,8 +23,8 @@ class IoPool {
 
   // From any thread. Runs `work` on a pool thread; false when the queue is full, and then nothing runs.
   [[nodiscard]] bool submit(std::function<void()> work) EXCLUDES(mutex_);
-  std::size_t waiting() const EXCLUDES(mutex_);
-  std::uint64_t refused() const { return refused_.load(std::memory_order_relaxed); }
+  std::size_t queued_jobs() const EXCLUDES(mutex_);
+  std::uint64_t rejected_jobs() const { return rejected_jobs_.load(std::memory_order_relaxed); }
 
  private:
   void run() EXCLUDES(mutex_);
@@ -35,7 +35,7 @@ class IoPool {
   CondVar wake_;
   std::deque<std::function<void()>> queue_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
-  std::atomic<std::uint64_t> refused_{0};
+  std::atomic<std::uint64_t> rejected_jobs_{0};
   std::vector<std::thread> threads_;
 };
 

@@ -48,7 +48,8 @@ constexpr std::string_view kStyle =
 
 }  // namespace
 
-std::string listing_page(std::string_view path, const std::vector<ListingEntry>& entries, bool cut_off) {
+std::string render_directory_listing(std::string_view path, const std::vector<ListingEntry>& entries,
+                                     bool cut_off) {
   const std::string title = escape_html(path);
   std::string page =
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"

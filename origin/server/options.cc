@@ -31,13 +31,11 @@ struct Flags {
 
 using CommandLine = config::CommandLine<config::OriginServerConfig>;
 
-CommandLine refused(std::string_view message) {
-  return config::refused_command_line("meridian-origin", message);
-}
+CommandLine refused(std::string_view message) { return config::usage_error("meridian-origin", message); }
 
 CommandLine with_flags(config::OriginServerConfig config, const Flags& flags) {
-  for (const std::string& problem : {config::take_address("--listen", flags.listen, config.listen),
-                                     config::take_address("--admin", flags.admin, config.admin)}) {
+  for (const std::string& problem : {config::parse_address_option("--listen", flags.listen, config.listen),
+                                     config::parse_address_option("--admin", flags.admin, config.admin)}) {
     if (!problem.empty()) return refused(problem);
   }
   if (!flags.root.empty()) config.root = flags.root;
@@ -77,12 +75,12 @@ config::CommandLine<config::OriginServerConfig> parse_command_line(int argc, con
   add_options(app, flags);
   if (auto end = config::read_command_line(app, argc, argv)) return *end;
   if (flags.file.empty()) return with_flags({}, flags);
-  Result<config::OriginServerConfig> loaded = config::load_origin_server(flags.file);
+  Result<config::OriginServerConfig> loaded = config::load_origin_server_config(flags.file);
   if (!loaded) return {std::nullopt, loaded.error().context + "\n", 2};
   return with_flags(*std::move(loaded), flags);
 }
 
-config::CommandText command_text() {
+config::CommandDescription command_text() {
   Flags flags;
   CLI::App app{std::string(kDescription), "meridian-origin"};
   add_options(app, flags);

@@ -8,6 +8,6 @@ namespace meridian::origin {
 // Reads the command line, and the file that it names; flags win over the file.
 config::CommandLine<config::OriginServerConfig> parse_command_line(int argc, const char* const* argv);
 
-config::CommandText command_text();
+config::CommandDescription command_text();
 
 }  // namespace meridian::origin

@@ -30,11 +30,11 @@ std::uint64_t fnv1a64(std::string_view bytes, std::uint64_t state) {
   return state;
 }
 
-std::uint64_t oracle_key(const OracleName& name) {
+std::uint64_t generated_body_key(const GeneratedBodyId& name) {
   return mix_number(name.version, mix_number(name.seed, fnv1a64(name.name)));
 }
 
-void oracle_fill(std::uint64_t key, std::uint64_t offset, char* to, std::size_t size) {
+void fill_generated_body(std::uint64_t key, std::uint64_t offset, char* to, std::size_t size) {
   while (size > 0) {
     char word[8];
     store_little_endian(splitmix64(key + offset / 8), word);
@@ -45,11 +45,11 @@ void oracle_fill(std::uint64_t key, std::uint64_t offset, char* to, std::size_t 
   }
 }
 
-bool oracle_matches(std::uint64_t key, std::uint64_t offset, std::string_view bytes) {
+bool matches_generated_body(std::uint64_t key, std::uint64_t offset, std::string_view bytes) {
   char expected[4096];
   while (!bytes.empty()) {
     const std::size_t count = std::min(bytes.size(), sizeof expected);
-    oracle_fill(key, offset, expected, count);
+    fill_generated_body(key, offset, expected, count);
     if (std::memcmp(expected, bytes.data(), count) != 0) return false;
     bytes.remove_prefix(count);
     offset += count;

@@ -22,25 +22,25 @@ std::vector<std::string_view> bad_request_reasons() {
 
 }  // namespace
 
-Result<std::unique_ptr<Program>> Program::create(const config::OriginServerConfig& config) {
-  std::unique_ptr<Program> program(new Program(config));
-  if (Result<void> opened = program->open_parts(); !opened) return Failure(opened.error());
-  if (Result<void> opened = program->open_workers(); !opened) return Failure(opened.error());
+Result<std::unique_ptr<OriginServer>> OriginServer::create(const config::OriginServerConfig& config) {
+  std::unique_ptr<OriginServer> program(new OriginServer(config));
+  if (Result<void> opened = program->open_resources(); !opened) return Failure(opened.error());
+  if (Result<void> opened = program->create_workers(); !opened) return Failure(opened.error());
   return program;
 }
 
-Program::Program(const config::OriginServerConfig& config)
+OriginServer::OriginServer(const config::OriginServerConfig& config)
     : config_(config),
       rules_(config.rules),
       registry_(stats::Registry::create(stats::Program::kOrigin, build_version())) {
   registry_->register_labels(stats::LabelSet::kBadRequestReason, bad_request_reasons());
 }
 
-Program::~Program() = default;
+OriginServer::~OriginServer() = default;
 
-Result<void> Program::open_parts() {
+Result<void> OriginServer::open_resources() {
   if (!config_.root.empty()) {
-    Result<FileRoot> root = FileRoot::create(config_.root, config_.symlinks);
+    Result<DocumentRoot> root = DocumentRoot::create(config_.root, config_.symlinks);
     if (!root) return Failure(root.error());
     files_ = std::make_unique<StaticFiles>(*std::move(root), config_);
   }
@@ -52,58 +52,58 @@ Result<void> Program::open_parts() {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
   loop_ = *std::move(loop);
-  if (Result<void> set = faults_.set(config_.faults, system_clock().mono_ms()); !set) return set;
+  if (Result<void> set = faults_.add_or_replace(config_.faults, system_clock().mono_ms()); !set) return set;
   if (config_.admin.valid()) {
     Result<ListenSocket> socket = ListenSocket::open(config_.admin);
     if (!socket) return Failure(socket.error());
-    admin_ = std::make_unique<Admin>(*loop_, *std::move(socket),
-                                     Admin::Parts{faults_, *registry_, content_version_});
+    admin_ = std::make_unique<AdminApi>(*loop_, *std::move(socket),
+                                        AdminApi::Dependencies{faults_, *registry_, content_version_});
   }
   return {};
 }
 
-Result<void> Program::open_workers() {
+Result<void> OriginServer::create_workers() {
   pool_ = std::make_unique<IoPool>(config_.io_threads, config_.io_queue);
-  shared_ = std::make_unique<Shared>(Shared{config_, rules_, files_.get(), *pool_, faults_, log_.get(),
-                                            content_version_, refused_connections_});
-  source_ = registry_->add_source([this](stats::Scrape& scrape) { report_limits(scrape); });
-  Dice seeds(config_.seed != 0 ? config_.seed : std::random_device()());
+  shared_ = std::make_unique<SharedServerState>(SharedServerState{
+      config_, rules_, files_.get(), *pool_, faults_, log_.get(), content_version_, refused_connections_});
+  source_ = registry_->add_source([this](stats::MetricSink& scrape) { report_limit_metrics(scrape); });
+  FaultRandom seeds(config_.seed != 0 ? config_.seed : std::random_device()());
   address_ = config_.listen;
   for (unsigned i = 0; i < config_.workers; ++i) {
     // The first socket may be given its port by the kernel; the others share it.
-    const auto port = i == 0 ? ListenSocket::Port::kFree : ListenSocket::Port::kShared;
+    const auto port = i == 0 ? ListenSocket::PortSharing::kFree : ListenSocket::PortSharing::kShared;
     Result<ListenSocket> socket = ListenSocket::open(address_, ListenSocket::kBacklog, port);
     if (!socket) return Failure(socket.error());
     address_ = socket->address();
     Result<std::unique_ptr<Worker>> worker =
-        Worker::create(*shared_, *std::move(socket), registry_->add_sheet(), seeds.next());
+        Worker::create(*shared_, *std::move(socket), registry_->add_thread_counters(), seeds.next());
     if (!worker) return Failure(worker.error());
     workers_.push_back(*std::move(worker));
   }
   return {};
 }
 
-void Program::report_limits(stats::Scrape& scrape) const {
+void OriginServer::report_limit_metrics(stats::MetricSink& scrape) const {
   const auto count = [&](std::string_view limit, std::uint64_t number) {
-    scrape.set(stats::Sourced::kServerLimits, static_cast<double>(number), {limit});
+    scrape.set(stats::SourcedMetric::kServerLimits, static_cast<double>(number), {limit});
   };
   count("connections", refused_connections_.load(std::memory_order_relaxed));
-  count("io_queue", pool_->refused());
-  count("access_log_buffer", log_ ? log_->dropped() : 0);
+  count("io_queue", pool_->rejected_jobs());
+  count("access_log_buffer", log_ ? log_->dropped_writes() : 0);
 }
 
-void Program::run() {
+void OriginServer::run() {
   std::vector<EventLoop*> loops;
   for (const auto& worker : workers_) {
     worker->start();
     loops.push_back(&worker->loop());
   }
-  const Heartbeat heartbeat(*loop_, std::move(loops), watchdog_interval_ms());
+  const SystemdWatchdog heartbeat(*loop_, std::move(loops), watchdog_interval_ms());
   loop_->run();
   for (const auto& worker : workers_) worker->join();
 }
 
-void Program::end() {
+void OriginServer::begin_shutdown() {
   if (admin_) admin_->begin_drain();
   // The main loop goes on, so that the admin listener answers while the workers finish.
   for (const auto& worker : workers_) {
@@ -115,7 +115,7 @@ void Program::end() {
   }
 }
 
-void Program::reopen_log() {
+void OriginServer::reopen_log() {
   if (log_) log_->reopen();
 }
 

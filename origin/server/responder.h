@@ -17,8 +17,8 @@ namespace meridian::origin {
 // loop; owned by the worker, which is told when it has ended.
 class Responder final : public http::ExchangeHandler {
  public:
-  using Ended = std::function<void(Responder&)>;
-  Responder(http::Exchange& exchange, Services& services, Ended ended);
+  using FinishedCallback = std::function<void(Responder&)>;
+  Responder(http::Exchange& exchange, WorkerContext& services, FinishedCallback ended);
   void start();
 
   void on_request_body(std::string_view bytes, bool last, const http::FieldList& trailers) override;
@@ -26,27 +26,27 @@ class Responder final : public http::ExchangeHandler {
   void on_closed(bool completed) override;
 
  private:
-  void after_delay();
+  void inject_fault_or_route();
   void route();
-  void answer_from_generator();
-  void answer_from_files();
-  void on_found(Result<Found> found);
-  void reply(Answer answer);
-  void send(Answer answer);
-  Answer answer_found(Found found);
+  void serve_generated();
+  void serve_file();
+  void on_file_lookup_done(Result<FileLookupResult> found);
+  void send_after_delay(PreparedResponse answer);
+  void send_response(PreparedResponse answer);
+  PreparedResponse build_file_response(FileLookupResult found);
   std::string path_for_rules() const;
   std::string make_boundary();
   void count_faults();
-  void log(int status);
+  void write_access_log(int status);
 
   http::Exchange& exchange_;
-  Services& services_;
-  Ended ended_;
+  WorkerContext& services_;
+  FinishedCallback ended_;
   TargetPath target_;
   FaultPlan plan_;
   BodyDigest body_;
   std::optional<BodyPump> pump_;
-  std::optional<Answer> waiting_answer_;  // behind its own delay
+  std::optional<PreparedResponse> delayed_response_;  // behind its own delay
   Timer timer_;
   int status_ = 0;
   bool hung_ = false;

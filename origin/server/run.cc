@@ -13,21 +13,21 @@ namespace {
 
 int serve(const config::OriginServerConfig& config) {
   SignalWatch::block({SIGTERM, SIGINT, SIGHUP});
-  auto program = Program::create(config);
+  auto program = OriginServer::create(config);
   if (!program) {
     std::fprintf(stderr, "meridian-origin: %s\n", program.error().context.c_str());
     return 1;
   }
   SignalWatch signals((*program)->loop(), {SIGTERM, SIGINT, SIGHUP}, [&](int signal) {
     if (signal == SIGHUP) return (*program)->reopen_log();
-    tell_systemd("STOPPING=1");
-    (*program)->end();
+    notify_systemd("STOPPING=1");
+    (*program)->begin_shutdown();
   });
   std::printf("listening on %s\n", (*program)->address().to_string().c_str());
   if (const auto* admin = (*program)->admin())
     std::printf("admin on %s\n", admin->address().to_string().c_str());
   std::fflush(stdout);
-  tell_systemd("READY=1");
+  notify_systemd("READY=1");
   (*program)->run();
   return 0;
 }

@@ -17,7 +17,7 @@
 namespace meridian::origin {
 
 // The objects that all workers share. Owned by the program, which outlives the workers.
-struct Shared {
+struct SharedServerState {
   const config::OriginServerConfig& config;
   const HeaderRules& rules;
   const StaticFiles* files = nullptr;  // nullptr: no root was given
@@ -29,14 +29,15 @@ struct Shared {
 };
 
 // The objects of one worker, on its loop.
-struct Services {
-  Services(Shared& shared, EventLoop& loop, stats::Sheet& sheet, std::uint64_t seed)
-      : shared(shared), loop(loop), sheet(sheet), faults(shared.faults), dice(seed) {}
-  Shared& shared;
+struct WorkerContext {
+  WorkerContext(SharedServerState& shared, EventLoop& loop, stats::ThreadCounters& counters,
+                std::uint64_t seed)
+      : shared(shared), loop(loop), counters(counters), faults(shared.faults), rng(seed) {}
+  SharedServerState& shared;
   EventLoop& loop;
-  stats::Sheet& sheet;
-  FaultView faults;
-  Dice dice;
+  stats::ThreadCounters& counters;
+  FaultTableCache faults;
+  FaultRandom rng;
   http::DateCache date;
 };
 

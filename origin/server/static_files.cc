@@ -29,7 +29,7 @@ Failure not_found(const std::string& relative) {
 
 }  // namespace
 
-StaticFiles::StaticFiles(FileRoot root, const config::OriginServerConfig& config)
+StaticFiles::StaticFiles(DocumentRoot root, const config::OriginServerConfig& config)
     : root_(std::move(root)),
       index_(config.index),
       precompressed_(config.precompressed),
@@ -37,7 +37,7 @@ StaticFiles::StaticFiles(FileRoot root, const config::OriginServerConfig& config
       hidden_(config.hidden),
       listing_limit_(config.listing_limit) {}
 
-Result<Found> StaticFiles::find(const FileQuery& query) const {
+Result<FileLookupResult> StaticFiles::find(const FileQuery& query) const {
   Result<OpenFile> opened = root_.open(query.relative);
   if (!opened) return Failure(opened.error());
   if (!opened->directory) {
@@ -45,11 +45,12 @@ Result<Found> StaticFiles::find(const FileQuery& query) const {
     if (query.wants_directory) return not_found(query.relative);
     return find_file(query, query.relative, *std::move(opened));
   }
-  if (!query.wants_directory) return Found(FoundDirectory{});
+  if (!query.wants_directory) return FileLookupResult(FoundDirectory{});
   return find_in_directory(query, *opened);
 }
 
-Result<Found> StaticFiles::find_in_directory(const FileQuery& query, const OpenFile& directory) const {
+Result<FileLookupResult> StaticFiles::find_in_directory(const FileQuery& query,
+                                                        const OpenFile& directory) const {
   for (const std::string& name : index_) {
     const std::string relative = join(query.relative, name);
     Result<OpenFile> opened = root_.open(relative);
@@ -61,46 +62,47 @@ Result<Found> StaticFiles::find_in_directory(const FileQuery& query, const OpenF
   if (!entries) return Failure(entries.error());
   const bool cut_off = entries->size() > listing_limit_;
   if (cut_off) entries->pop_back();
-  return Found(FoundListing{listing_page(query.display_path, *entries, cut_off)});
+  return FileLookupResult(FoundListing{render_directory_listing(query.display_path, *entries, cut_off)});
 }
 
-Result<Found> StaticFiles::find_file(const FileQuery& query, const std::string& relative,
-                                     OpenFile file) const {
+Result<FileLookupResult> StaticFiles::find_file(const FileQuery& query, const std::string& relative,
+                                                OpenFile file) const {
   FoundFile found;
   found.name = last_segment(relative);
   OpenFile chosen = std::move(file);
   std::string chosen_path = relative;
   std::size_t best = query.codings.size();
-  for (const Coding& coding : kCodings) {
+  for (const PrecompressedCoding& coding : kCodings) {
     if (!precompressed_) break;
     const std::string sibling = relative + std::string(coding.extension);
     Result<OpenFile> opened = root_.open(sibling);
     if (!opened || opened->directory) continue;
     found.has_codings = true;
-    const auto wish = std::find_if(query.codings.begin(), query.codings.end(),
-                                   [&](const Coding& c) { return c.name == coding.name; });
-    const auto rank = static_cast<std::size_t>(wish - query.codings.begin());
+    const auto accepted = std::find_if(query.codings.begin(), query.codings.end(),
+                                       [&](const PrecompressedCoding& c) { return c.name == coding.name; });
+    const auto rank = static_cast<std::size_t>(accepted - query.codings.begin());
     if (rank >= best) continue;
     best = rank;
     found.coding = coding.name;
     chosen = *std::move(opened);
     chosen_path = sibling;
   }
-  Result<ReadyFile> ready = make_ready(chosen_path, std::move(chosen), query.read_head);
+  Result<PrefetchedFile> ready = prefetch_file(chosen_path, std::move(chosen), query.read_head);
   if (!ready) return Failure(ready.error());
   found.ready = *std::move(ready);
-  return Found(std::move(found));
+  return FileLookupResult(std::move(found));
 }
 
-Result<ReadyFile> StaticFiles::make_ready(const std::string& relative, OpenFile file, bool read_head) const {
+Result<PrefetchedFile> StaticFiles::prefetch_file(const std::string& relative, OpenFile file,
+                                                  bool read_head) const {
   const auto wanted = [&] {
-    return read_head
-               ? static_cast<std::size_t>(std::min<std::uint64_t>(file.stamp.size, Content::kBlockBytes))
-               : 0;
+    return read_head ? static_cast<std::size_t>(
+                           std::min<std::uint64_t>(file.stamp.size, SeekableContent::kBlockBytes))
+                     : 0;
   };
   for (int attempt = 1;; ++attempt) {
-    Result<Slice> head = read_unchanged(file, 0, wanted());
-    if (head) return ReadyFile{std::move(file), *std::move(head)};
+    Result<SharedBytes> head = read_if_unchanged(file, 0, wanted());
+    if (head) return PrefetchedFile{std::move(file), *std::move(head)};
     if (attempt == kOpenAttempts) return Failure(head.error());
     Result<OpenFile> again = root_.open(relative);
     if (!again) return Failure(again.error());
@@ -109,7 +111,7 @@ Result<ReadyFile> StaticFiles::make_ready(const std::string& relative, OpenFile 
   }
 }
 
-Representation represent(FoundFile found, EventLoop& loop, IoPool& pool) {
+Representation make_file_representation(FoundFile found, EventLoop& loop, IoPool& pool) {
   Representation representation;
   const FileStamp stamp = found.ready.file.stamp;
   representation.etag = entity_tag(stamp, found.coding);
@@ -119,26 +121,26 @@ Representation represent(FoundFile found, EventLoop& loop, IoPool& pool) {
   representation.last_modified.assign(date, sizeof date);
   representation.content_type = media_type_of(found.name);
   if (!found.coding.empty()) representation.headers.set("Content-Encoding", found.coding);
-  if (found.has_codings) representation.headers.add_member("Vary", "Accept-Encoding");
+  if (found.has_codings) representation.headers.add_list_member("Vary", "Accept-Encoding");
   representation.headers.set("X-Content-Type-Options", "nosniff");
   representation.content = std::make_unique<FileContent>(loop, pool, std::move(found.ready));
   return representation;
 }
 
-Answer file_error_answer(const Error& error) {
+PreparedResponse file_error_response(const Error& error) {
   switch (error.code) {
     case ErrorCode::kNotFound:
-      return text_answer(404, "Not found.\n");
+      return text_response(404, "Not found.\n");
     case ErrorCode::kRefused:
-      return text_answer(403, "The server is not allowed to read this file.\n");
+      return text_response(403, "The server is not allowed to read this file.\n");
     case ErrorCode::kUnavailable:
     case ErrorCode::kClosed: {
-      Answer answer = text_answer(503, "The file cannot be read at the moment.\n");
+      PreparedResponse answer = text_response(503, "The file cannot be read at the moment.\n");
       answer.headers.set("Retry-After", "1");
       return answer;
     }
     default:
-      return text_answer(500, "Reading the file failed.\n");
+      return text_response(500, "Reading the file failed.\n");
   }
 }
 

@@ -25,39 +25,39 @@ bool is_hidden(const std::vector<std::string>& segments) {
 }
 
 // Adds one raw segment to the decoded ones. `last` has a say only in what `.` and `..` at the end mean.
-PathFault add_segment(std::string_view raw, std::vector<std::string>& segments, bool& wants_directory) {
+PathError add_segment(std::string_view raw, std::vector<std::string>& segments, bool& wants_directory) {
   std::optional<std::string> segment = percent_decode(raw);
-  if (!segment || segment->find('\0') != std::string::npos) return PathFault::kMalformed;
+  if (!segment || segment->find('\0') != std::string::npos) return PathError::kMalformed;
   wants_directory = segment->empty() || *segment == "." || *segment == "..";
   if (*segment == "..") {
-    if (segments.empty()) return PathFault::kEscape;
+    if (segments.empty()) return PathError::kEscape;
     segments.pop_back();
   } else if (!wants_directory) {
     if (segment->find('/') != std::string::npos || segment->size() > kLongestSegment)
-      return PathFault::kNoSuch;
+      return PathError::kInvalidFileName;
     segments.push_back(*std::move(segment));
   }
-  return PathFault::kNone;
+  return PathError::kNone;
 }
 
 }  // namespace
 
-PathFault decode_target(std::string_view target, TargetPath& path) {
+PathError decode_target(std::string_view target, TargetPath& path) {
   const std::size_t question = target.find('?');
   path = {};
   if (question != std::string_view::npos) path.query = target.substr(question + 1);
   std::string_view rest = target.substr(0, question);
-  if (rest.empty() || rest.front() != '/') return PathFault::kMalformed;
+  if (rest.empty() || rest.front() != '/') return PathError::kMalformed;
   rest.remove_prefix(1);
 
   std::vector<std::string> segments;
-  PathFault fault = PathFault::kNone;
+  PathError fault = PathError::kNone;
   while (true) {
     const std::size_t slash = rest.find('/');
-    const PathFault found = add_segment(rest.substr(0, slash), segments, path.wants_directory);
-    if (found == PathFault::kNoSuch)
+    const PathError found = add_segment(rest.substr(0, slash), segments, path.wants_directory);
+    if (found == PathError::kInvalidFileName)
       fault = found;
-    else if (found != PathFault::kNone)
+    else if (found != PathError::kNone)
       return found;
     if (slash == std::string_view::npos) break;
     rest.remove_prefix(slash + 1);

@@ -16,17 +16,17 @@ struct TargetPath {
   std::string_view query;        // as received, without '?'
 };
 
-enum class PathFault : unsigned char {
+enum class PathError : unsigned char {
   kNone,
-  kMalformed,  // bad percent-encoding or a NUL: 400
-  kEscape,     // dot segments climb above the root: 400
-  kNoSuch,     // cannot name a file: an encoded '/', a segment longer than file systems have: 404
+  kMalformed,        // bad percent-encoding or a NUL: 400
+  kEscape,           // dot segments climb above the root: 400
+  kInvalidFileName,  // cannot name a file: an encoded '/', a segment longer than file systems have: 404
 };
 
 // Decodes percent-encoding segment by segment, so that an encoded slash is never taken for a separator, and
 // then removes dot segments (RFC 3986 section 5.2.4), whether they were encoded or not. Empty segments are
 // skipped.
-PathFault decode_target(std::string_view target, TargetPath& path);
+PathError decode_target(std::string_view target, TargetPath& path);
 
 // The canonical absolute path of `path`, percent-encoded, beginning with exactly one '/' (so that a redirect
 // to it can never be read as //another-host).

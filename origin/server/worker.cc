@@ -7,20 +7,20 @@
 
 namespace meridian::origin {
 
-Result<std::unique_ptr<Worker>> Worker::create(Shared& shared, ListenSocket socket, stats::Sheet& sheet,
-                                               std::uint64_t seed) {
+Result<std::unique_ptr<Worker>> Worker::create(SharedServerState& shared, ListenSocket socket,
+                                               stats::ThreadCounters& counters, std::uint64_t seed) {
   Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
   if (!loop) return Failure(loop.error());
-  return std::unique_ptr<Worker>(new Worker(shared, *std::move(loop), std::move(socket), sheet, seed));
+  return std::unique_ptr<Worker>(new Worker(shared, *std::move(loop), std::move(socket), counters, seed));
 }
 
-Worker::Worker(Shared& shared, std::unique_ptr<EventLoop> loop, ListenSocket socket, stats::Sheet& sheet,
-               std::uint64_t seed)
+Worker::Worker(SharedServerState& shared, std::unique_ptr<EventLoop> loop, ListenSocket socket,
+               stats::ThreadCounters& counters, std::uint64_t seed)
     : shared_(shared),
       limits_(config::server_limits(shared.config.limits)),
       loop_(std::move(loop)),
       socket_(std::move(socket)),
-      services_(shared, *loop_, sheet, seed),
+      services_(shared, *loop_, counters, seed),
       connections_(*loop_, shared.config.connections) {}
 
 Worker::~Worker() = default;
@@ -43,7 +43,7 @@ void Worker::run() {
 
 void Worker::accept(std::unique_ptr<Stream> stream) {
   if (connections_.add(std::move(stream), limits_, *this)) {
-    services_.sheet.change(stats::kServerConnections, +1);
+    services_.counters.change(stats::kServerConnections, +1);
   } else {
     shared_.refused_connections.fetch_add(1, std::memory_order_relaxed);
   }
@@ -55,7 +55,7 @@ void Worker::on_request(http::Exchange& exchange) {
     // Destroyed at the end of the turn: the responder that has ended may be on the stack.
     std::shared_ptr<Responder> last = std::move(found->second);
     responders_.erase(found);
-    loop_->at_end_of_turn([last = std::move(last)] {});
+    loop_->at_end_of_iteration([last = std::move(last)] {});
   });
   Responder& started = *responder;
   responders_.emplace(&started, std::move(responder));
@@ -66,7 +66,7 @@ std::string_view Worker::on_bad_request(const http::BadRequest& bad, const Socke
   for (std::size_t i = 0; i < http::kBadMessageCount; ++i) {
     const auto reason = static_cast<http::BadMessage>(i);
     if (http::token_of(reason) != bad.reason) continue;
-    services_.sheet.add(stats::kServerBadRequests, stats::label<stats::BadRequestReason>(reason));
+    services_.counters.add(stats::kServerBadRequests, stats::label<stats::BadRequestReason>(reason));
     break;
   }
   return {};
@@ -74,7 +74,7 @@ std::string_view Worker::on_bad_request(const http::BadRequest& bad, const Socke
 
 void Worker::on_connection_closed(http::ServerConnection& connection) {
   connections_.remove(connection);
-  services_.sheet.change(stats::kServerConnections, -1);
+  services_.counters.change(stats::kServerConnections, -1);
   if (draining_ && connections_.size() == 0) loop_->stop();
 }
 

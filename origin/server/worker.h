@@ -18,8 +18,9 @@ namespace meridian::origin {
 // Owned by the program; everything but start(), drain(), join() and loop() happens on its own thread.
 class Worker final : public http::ConnectionHost {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<Worker>> create(Shared& shared, ListenSocket socket,
-                                                              stats::Sheet& sheet, std::uint64_t seed);
+  [[nodiscard]] static Result<std::unique_ptr<Worker>> create(SharedServerState& shared, ListenSocket socket,
+                                                              stats::ThreadCounters& counters,
+                                                              std::uint64_t seed);
   ~Worker();
 
   void start();
@@ -34,19 +35,19 @@ class Worker final : public http::ConnectionHost {
   void on_connection_closed(http::ServerConnection& connection) override;
 
  private:
-  Worker(Shared& shared, std::unique_ptr<EventLoop> loop, ListenSocket socket, stats::Sheet& sheet,
-         std::uint64_t seed);
+  Worker(SharedServerState& shared, std::unique_ptr<EventLoop> loop, ListenSocket socket,
+         stats::ThreadCounters& counters, std::uint64_t seed);
   void run();
   void accept(std::unique_ptr<Stream> stream);
   void begin_drain(std::int64_t deadline_ms, std::function<void()> ended);
 
-  Shared& shared_;
+  SharedServerState& shared_;
   const http::ServerLimits limits_;
   std::unique_ptr<EventLoop> loop_;
   ListenSocket socket_;
-  Services services_;
+  WorkerContext services_;
   std::unordered_map<Responder*, std::unique_ptr<Responder>> responders_;
-  Connections connections_;
+  ConnectionSet connections_;
   std::unique_ptr<Listener> listener_;
   std::unique_ptr<Timer> deadline_;
   bool draining_ = false;

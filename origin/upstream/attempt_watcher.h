@@ -11,30 +11,30 @@
 namespace meridian::upstream {
 
 // How one attempt of a fetch has gone.
-struct Attempt {
+struct AttemptRecord {
   std::string_view target;    // the target's url
   std::string_view tier;      // see Request
   unsigned repeats = 0;       // attempts of the same fetch before it
   std::int64_t began_us = 0;  // by the time of the loop
   std::int64_t ended_us = 0;
-  Phases phases = {};
+  PhaseDurations phases = {};
   int status = 0;                       // 0: no answer came
   std::optional<ErrorCode> error = {};  // nothing: it went well, or was given up
 };
 
 // Follows the attempts of fetches, for the trace of the request behind them. On the loop of the fetches,
 // which own it together.
-class AttemptWatcher {
+class AttemptTracer {
  public:
   // An attempt begins. The result is sent to its target.
-  virtual http::TraceParent begin() = 0;
+  virtual http::TraceParent begin_attempt() = 0;
   // The attempt that got this parent is over.
-  virtual void end(const http::TraceParent& parent, const Attempt& attempt) = 0;
+  virtual void end_attempt(const http::TraceParent& parent, const AttemptRecord& attempt) = 0;
   // The value of tracestate for all of them; may be empty.
-  virtual std::string_view state() const = 0;
+  virtual std::string_view tracestate() const = 0;
 
  protected:
-  ~AttemptWatcher() = default;
+  ~AttemptTracer() = default;
 };
 
 }  // namespace meridian::upstream

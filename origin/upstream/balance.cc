@@ -8,7 +8,7 @@ namespace meridian::upstream {
 namespace {
 
 // Draws by weight from all but `without` (candidates.size(): from all).
-std::size_t draw(std::span<const Candidate> candidates, std::size_t without, std::uint64_t random) {
+std::size_t draw(std::span<const BalanceCandidate> candidates, std::size_t without, std::uint64_t random) {
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < candidates.size(); ++i) total += i == without ? 0 : candidates[i].weight;
   std::uint64_t at = total == 0 ? 0 : random % total;
@@ -27,8 +27,8 @@ double unit(std::uint64_t bits) { return (static_cast<double>(bits >> 11U) + 1) 
 
 }  // namespace
 
-std::size_t LeastOfTwo::pick(std::span<const Candidate> candidates, std::uint64_t,
-                             std::uint64_t random) const {
+std::size_t PowerOfTwoChoices::pick(std::span<const BalanceCandidate> candidates, std::uint64_t,
+                                    std::uint64_t random) const {
   if (candidates.size() == 1) return 0;
   const std::size_t a = draw(candidates, candidates.size(), random & 0xffffffffU);
   const std::size_t b = draw(candidates, a, random >> 32U);
@@ -38,7 +38,8 @@ std::size_t LeastOfTwo::pick(std::span<const Candidate> candidates, std::uint64_
   return load_b < load_a ? b : a;
 }
 
-std::size_t Rendezvous::pick(std::span<const Candidate> candidates, std::uint64_t hash, std::uint64_t) const {
+std::size_t RendezvousHashing::pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
+                                    std::uint64_t) const {
   std::size_t best = 0;
   double best_score = -1;
   for (std::size_t i = 0; i < candidates.size(); ++i) {
@@ -53,9 +54,9 @@ std::size_t Rendezvous::pick(std::span<const Candidate> candidates, std::uint64_
   return best;
 }
 
-std::unique_ptr<BalancePolicy> make_balance(GroupOptions::Balance kind) {
-  if (kind == GroupOptions::Balance::kConsistentHash) return std::make_unique<Rendezvous>();
-  return std::make_unique<LeastOfTwo>();
+std::unique_ptr<BalancePolicy> make_balance_policy(GroupOptions::Balance kind) {
+  if (kind == GroupOptions::Balance::kConsistentHash) return std::make_unique<RendezvousHashing>();
+  return std::make_unique<PowerOfTwoChoices>();
 }
 
 }  // namespace meridian::upstream

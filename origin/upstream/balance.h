@@ -10,7 +10,7 @@
 namespace meridian::upstream {
 
 // A target that a request may go to now.
-struct Candidate {
+struct BalanceCandidate {
   std::size_t index = 0;
   unsigned weight = 1;
   unsigned running = 0;
@@ -22,27 +22,27 @@ class BalancePolicy {
  public:
   virtual ~BalancePolicy() = default;
   // The position in `candidates`, which is not empty.
-  virtual std::size_t pick(std::span<const Candidate> candidates, std::uint64_t hash,
+  virtual std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
                            std::uint64_t random) const = 0;
 };
 
 // Draws two targets at random by weight, and picks the one with less to do for its weight (Mitzenmacher, "The
 // power of two choices").
-class LeastOfTwo final : public BalancePolicy {
+class PowerOfTwoChoices final : public BalancePolicy {
  public:
-  std::size_t pick(std::span<const Candidate> candidates, std::uint64_t hash,
+  std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
                    std::uint64_t random) const override;
 };
 
 // Weighted rendezvous hashing: a target that leaves moves only its own keys (Thaler and Ravishankar; weights
 // by the logarithmic method).
-class Rendezvous final : public BalancePolicy {
+class RendezvousHashing final : public BalancePolicy {
  public:
-  std::size_t pick(std::span<const Candidate> candidates, std::uint64_t hash,
+  std::size_t pick(std::span<const BalanceCandidate> candidates, std::uint64_t hash,
                    std::uint64_t random) const override;
 };
 
-std::unique_ptr<BalancePolicy> make_balance(GroupOptions::Balance kind);
+std::unique_ptr<BalancePolicy> make_balance_policy(GroupOptions::Balance kind);
 
 // A small generator for balancing and jitter; not for secrets.
 class Random {

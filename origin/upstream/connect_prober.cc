@@ -16,12 +16,12 @@ void ConnectProber::start() {
   if (!reachability.claim_probe(core_.loop().now_ms())) return;
   is_running_ = true;
   started_ms_ = core_.loop().now_ms();
-  if (reachability.fault() == PathFault::kNoConnection) return timer_.arm(Reachability::kRetryMs);
+  if (reachability.fault() == NetworkPathFault::kNoConnection) return timer_.arm(Reachability::kRetryMs);
   connect();
 }
 
 void ConnectProber::on_timer() {
-  if (core_.shared().reachability().fault() != PathFault::kNoConnection) return stop();
+  if (core_.shared().reachability().fault() != NetworkPathFault::kNoConnection) return stop();
   connect();
 }
 
@@ -39,13 +39,13 @@ void ConnectProber::connect() {
 void ConnectProber::on_result(bool is_connected) {
   Reachability& reachability = core_.shared().reachability();
   if (is_connected) {
-    reachability.note_connected();
+    reachability.record_connected();
     return stop();
   }
   if (--pending_ > 0) return;
   connectors_.clear();
   const std::int64_t now_ms = core_.loop().now_ms();
-  reachability.note_fault(PathFault::kNoConnection, now_ms);
+  reachability.record_fault(NetworkPathFault::kNoConnection, now_ms);
   timer_.arm(now_ms - started_ms_ < kLongFaultMs ? Reachability::kRetryMs : kLongFaultRetryMs);
 }
 

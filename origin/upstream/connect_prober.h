@@ -15,7 +15,7 @@ namespace meridian::upstream {
 class ConnectProber {
  public:
   // `core` must outlive the prober.
-  explicit ConnectProber(GroupCore& core) : core_(core), timer_(core.loop(), [this] { on_timer(); }) {}
+  explicit ConnectProber(WorkerGroupState& core) : core_(core), timer_(core.loop(), [this] { on_timer(); }) {}
   ~ConnectProber() { stop(); }
   ConnectProber(const ConnectProber&) = delete;
   ConnectProber& operator=(const ConnectProber&) = delete;
@@ -29,7 +29,7 @@ class ConnectProber {
   void on_result(bool is_connected);
   void stop();
 
-  GroupCore& core_;
+  WorkerGroupState& core_;
   Timer timer_;
   std::vector<std::unique_ptr<Connector>> connectors_;
   std::size_t pending_ = 0;

@@ -10,9 +10,10 @@
 namespace meridian::upstream {
 
 // Classifies a failure to connect. An address that the operator has forbidden is no fault of the path.
-inline PathFault path_fault_of(const Error& error) {
+inline NetworkPathFault classify_connect_error(const Error& error) {
   const bool is_forbidden = error.code == ErrorCode::kRefused && !error.retryable;
-  return error.source == ErrorSource::kOrigin && !is_forbidden ? PathFault::kNoConnection : PathFault::kNone;
+  return error.source == ErrorSource::kOrigin && !is_forbidden ? NetworkPathFault::kNoConnection
+                                                               : NetworkPathFault::kNone;
 }
 
 // One new connection to a target: resolves its name, then connects to the first of its addresses that accepts
@@ -32,7 +33,7 @@ class Connector {
  private:
   void on_resolved(Result<std::vector<SocketAddress>> addresses);
   // Removes the addresses that are not allowed.
-  void keep_allowed();
+  void remove_forbidden_addresses();
   void open();
   void finish(Result<std::unique_ptr<Stream>> result);
 
@@ -40,11 +41,11 @@ class Connector {
   SharedTarget& target_;
   const std::shared_ptr<TlsClientContext> tls_;
   const std::int64_t deadline_ms_;
-  const std::shared_ptr<const AddressRules> reach_;
+  const std::shared_ptr<const OutboundAddressRules> reach_;
   const SocketAddress source_;
   Done done_;
   Timer deadline_;
-  Soon soon_;  // an answer that was known at once
+  DeferredCall soon_;  // an answer that was known at once
   bool is_resolved_ = false;
   bool has_tried_address_ = false;
   std::vector<SocketAddress> addresses_;

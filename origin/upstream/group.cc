@@ -8,10 +8,10 @@ namespace meridian::upstream {
 namespace {
 
 // The handle that a worker holds; the fetches share the core behind it.
-class WorkerGroup final : public Group {
+class WorkerGroup final : public UpstreamGroup {
  public:
   WorkerGroup(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)
-      : core_(std::make_shared<GroupCore>(loop, resolver, std::move(shared))) {}
+      : core_(std::make_shared<WorkerGroupState>(loop, resolver, std::move(shared))) {}
   ~WorkerGroup() override { core_->close(); }
   WorkerGroup(const WorkerGroup&) = delete;
   WorkerGroup& operator=(const WorkerGroup&) = delete;
@@ -24,17 +24,19 @@ class WorkerGroup final : public Group {
     if (!prober_) prober_ = std::make_unique<ConnectProber>(*core_);
     prober_->start();
   }
-  void count_phases(std::shared_ptr<PhaseCells> cells) override { core_->count_phases(std::move(cells)); }
+  void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) override {
+    core_->set_phase_histograms(std::move(cells));
+  }
 
  private:
-  const std::shared_ptr<GroupCore> core_;
+  const std::shared_ptr<WorkerGroupState> core_;
   std::unique_ptr<ConnectProber> prober_;  // made when it is first needed
 };
 
 }  // namespace
 
-std::unique_ptr<Group> Group::create(EventLoop& loop, Resolver& resolver,
-                                     std::shared_ptr<SharedGroup> shared) {
+std::unique_ptr<UpstreamGroup> UpstreamGroup::create(EventLoop& loop, Resolver& resolver,
+                                                     std::shared_ptr<SharedGroup> shared) {
   return std::make_unique<WorkerGroup>(loop, resolver, std::move(shared));
 }
 

@@ -11,31 +11,33 @@ constexpr std::size_t kHeadMemoryBytes = 16 * 1024;
 
 }  // namespace
 
-GroupCore::GroupCore(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)
+WorkerGroupState::WorkerGroupState(EventLoop& loop, Resolver& resolver, std::shared_ptr<SharedGroup> shared)
     : loop_(loop),
       resolver_(resolver),
       shared_(std::move(shared)),
-      balance_(make_balance(shared_->options().balance)),
+      balance_(make_balance_policy(shared_->options().balance)),
       random_(static_cast<std::uint64_t>(loop.clock().mono_ns()) ^ reinterpret_cast<std::uintptr_t>(this)) {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
-    pools_.push_back(std::make_unique<IdlePool>(options().idle_connections, options().idle_timeout_ms));
+    pools_.push_back(
+        std::make_unique<IdleConnectionPool>(options().idle_connections, options().idle_timeout_ms));
     if (options().http2) h2_pools_.push_back(make_h2_pool(i));
   }
 }
 
-std::unique_ptr<H2Pool> GroupCore::make_h2_pool(std::size_t target) {
-  const H2Connection::Setting setting{loop_, blocks_, options(), shared_->target(target)};
+std::unique_ptr<H2Pool> WorkerGroupState::make_h2_pool(std::size_t target) {
+  const H2Connection::Context setting{loop_, blocks_, options(), shared_->target(target)};
   return std::make_unique<H2Pool>(setting, resolver_, shared_->tls());
 }
 
-void GroupCore::gather(Rank rank, Health health, const std::vector<std::size_t>& tried, std::uint64_t path) {
+void WorkerGroupState::add_candidates(Rank rank, Health health, const std::vector<std::size_t>& tried,
+                                      std::uint64_t path) {
   const std::int64_t now_ms = loop_.now_ms();
   const auto may_be_asked = [&](SharedTarget& target) {
-    if (heeds_probes_ && target.is_down()) return false;
-    if (path != 0 && target.odd_path().is_avoided(path, now_ms)) return false;
+    if (skips_down_targets_ && target.is_down()) return false;
+    if (path != 0 && target.failing_path().is_avoided(path, now_ms)) return false;
     if (health == Health::kAny) return true;
-    if (health == Health::kBreakerOnly) return target.passes(now_ms);
-    return target.usable(now_ms) && (health == Health::kWell || takes_part(target));
+    if (health == Health::kBreakerOnly) return target.breaker_allows(now_ms);
+    return target.is_usable(now_ms) && (health == Health::kHealthy || passes_slow_start(target));
   };
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     SharedTarget& target = shared_->target(i);
@@ -49,8 +51,8 @@ void GroupCore::gather(Rank rank, Health health, const std::vector<std::size_t>&
 
 // All targets that came back together take part in the same choices: otherwise several of them would get more
 // than their share between them. With consistent hashing a key stays where it is.
-bool GroupCore::takes_part(const SharedTarget& target) {
-  const double share = target.share(loop_.now_ms());
+bool WorkerGroupState::passes_slow_start(const SharedTarget& target) {
+  const double share = target.slow_start_share(loop_.now_ms());
   if (share >= 1) return true;
   if (draw_ < 0) {
     const bool is_by_key = options().balance == GroupOptions::Balance::kConsistentHash;
@@ -60,74 +62,77 @@ bool GroupCore::takes_part(const SharedTarget& target) {
   return draw_ < share;
 }
 
-void GroupCore::gather_best(const std::vector<std::size_t>& tried, std::uint64_t path) {
+void WorkerGroupState::collect_best_candidates(const std::vector<std::size_t>& tried, std::uint64_t path) {
   candidates_.clear();
-  gather(Rank::kPrimary, Health::kFull, tried, path);
-  if (candidates_.empty()) gather(Rank::kBackup, Health::kWell, tried, path);
-  if (candidates_.empty()) gather(Rank::kPrimary, Health::kWell, tried, path);
+  add_candidates(Rank::kPrimary, Health::kFull, tried, path);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kHealthy, tried, path);
+  if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kHealthy, tried, path);
   // Ejection is only an estimate from error rates. If all targets are ejected, that must not be the reason to
   // refuse the request.
-  if (candidates_.empty()) gather(Rank::kPrimary, Health::kBreakerOnly, tried);
-  if (candidates_.empty()) gather(Rank::kBackup, Health::kBreakerOnly, tried);
+  if (candidates_.empty()) add_candidates(Rank::kPrimary, Health::kBreakerOnly, tried);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kBreakerOnly, tried);
 }
 
-void GroupCore::gather_any(const std::vector<std::size_t>& tried) {
+void WorkerGroupState::collect_any_candidates(const std::vector<std::size_t>& tried) {
   candidates_.clear();
-  gather(Rank::kPrimary, Health::kAny, tried);
-  if (candidates_.empty()) gather(Rank::kBackup, Health::kAny, tried);
+  add_candidates(Rank::kPrimary, Health::kAny, tried);
+  if (candidates_.empty()) add_candidates(Rank::kBackup, Health::kAny, tried);
 }
 
 // The position in candidates_, which is not empty.
-std::size_t GroupCore::pick(std::uint64_t hash) {
+std::size_t WorkerGroupState::pick_candidate(std::uint64_t hash) {
   return candidates_.size() == 1 ? 0 : balance_->pick(candidates_, hash, random_.next());
 }
 
-std::optional<Choice> GroupCore::choose_only() {
-  const Breaker::Pass pass = shared_->target(0).breaker().enter(loop_.now_ms());
-  if (pass != Breaker::Pass::kRefused) return Choice{0, pass};
+std::optional<TargetChoice> WorkerGroupState::choose_single_target() {
+  const CircuitBreaker::Admission pass = shared_->target(0).breaker().try_admit(loop_.now_ms());
+  if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{0, pass};
   if (!options().last_resort) return std::nullopt;
-  return Choice{0, Breaker::Pass::kLastResort};
+  return TargetChoice{0, CircuitBreaker::Admission::kLastResort};
 }
 
-std::optional<Choice> GroupCore::choose(const Wish& wish, const std::vector<std::size_t>& tried) {
-  if (shared_->size() == 1) return choose_only();
+std::optional<TargetChoice> WorkerGroupState::choose_target(const SelectionInput& input,
+                                                            const std::vector<std::size_t>& tried) {
+  if (shared_->size() == 1) return choose_single_target();
   handle_unreachable();
-  heeds_probes_ = true;
-  hash_ = wish.hash;
+  skips_down_targets_ = true;
+  hash_ = input.hash;
   draw_ = -1;
-  gather_best(tried, wish.path);
+  collect_best_candidates(tried, input.path);
   if (candidates_.empty() && shared_->is_all_down()) {
-    heeds_probes_ = false;
-    gather_best(tried, wish.path);
+    skips_down_targets_ = false;
+    collect_best_candidates(tried, input.path);
   }
-  if (candidates_.empty() && wish.is_lost && options().last_resort) {
+  if (candidates_.empty() && input.last_unreachable && options().last_resort) {
     // A target whose breaker is open may be back, while the one that was tried is certainly away.
-    gather_any(tried);
-    if (!candidates_.empty()) return Choice{candidates_[pick(wish.hash)].index, Breaker::Pass::kLastResort};
+    collect_any_candidates(tried);
+    if (!candidates_.empty())
+      return TargetChoice{candidates_[pick_candidate(input.hash)].index,
+                          CircuitBreaker::Admission::kLastResort};
   }
-  if (candidates_.empty() && !tried.empty()) gather_best({}, wish.path);
+  if (candidates_.empty() && !tried.empty()) collect_best_candidates({}, input.path);
   while (!candidates_.empty()) {
-    const std::size_t at = pick(wish.hash);
+    const std::size_t at = pick_candidate(input.hash);
     const std::size_t index = candidates_[at].index;
-    const Breaker::Pass pass = shared_->target(index).breaker().enter(loop_.now_ms());
-    if (pass != Breaker::Pass::kRefused) return Choice{index, pass};
+    const CircuitBreaker::Admission pass = shared_->target(index).breaker().try_admit(loop_.now_ms());
+    if (pass != CircuitBreaker::Admission::kRefused) return TargetChoice{index, pass};
     // Another worker took the trial in between.
     candidates_.erase(candidates_.begin() + static_cast<std::ptrdiff_t>(at));
   }
   if (!options().last_resort) return std::nullopt;
   // A breaker is a guess too: one URL that fails opens it for all others. It may move requests to another
   // target, and never take the last one away.
-  gather_any(tried);
-  if (candidates_.empty()) gather_any({});
+  collect_any_candidates(tried);
+  if (candidates_.empty()) collect_any_candidates({});
   if (candidates_.empty()) {
     // The last server that was up has gone down just now.
-    heeds_probes_ = false;
-    gather_any({});
+    skips_down_targets_ = false;
+    collect_any_candidates({});
   }
-  return Choice{candidates_[pick(wish.hash)].index, Breaker::Pass::kLastResort};
+  return TargetChoice{candidates_[pick_candidate(input.hash)].index, CircuitBreaker::Admission::kLastResort};
 }
 
-bool GroupCore::has_other(const std::vector<std::size_t>& tried, std::size_t current) const {
+bool WorkerGroupState::has_untried_target(const std::vector<std::size_t>& tried, std::size_t current) const {
   const bool is_all_down = shared_->is_all_down();
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     const bool is_tried = i == current || std::find(tried.begin(), tried.end(), i) != tried.end();
@@ -136,15 +141,16 @@ bool GroupCore::has_other(const std::vector<std::size_t>& tried, std::size_t cur
   return false;
 }
 
-bool GroupCore::has_usable_other(const std::vector<std::size_t>& tried, std::size_t current) const {
+bool WorkerGroupState::has_healthy_untried_target(const std::vector<std::size_t>& tried,
+                                                  std::size_t current) const {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     if (i == current || std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
-    if (!shared_->target(i).is_down() && shared_->target(i).usable(loop_.now_ms())) return true;
+    if (!shared_->target(i).is_down() && shared_->target(i).is_usable(loop_.now_ms())) return true;
   }
   return false;
 }
 
-void GroupCore::probe(std::size_t target) {
+void WorkerGroupState::probe(std::size_t target) {
   if (closed_) return;
   probers_.resize(shared_->size());
   std::unique_ptr<TargetProber>& prober = probers_[target];
@@ -153,7 +159,7 @@ void GroupCore::probe(std::size_t target) {
 }
 
 // Idle connections may not survive the outage. The probe is taken over if its worker has dropped the group.
-void GroupCore::handle_unreachable() {
+void WorkerGroupState::handle_unreachable() {
   for (std::size_t i = 0; i < shared_->size(); ++i) {
     if (!shared_->target(i).reachability().is_unreachable()) continue;
     pools_[i]->clear();
@@ -161,31 +167,31 @@ void GroupCore::handle_unreachable() {
   }
 }
 
-void GroupCore::keep_idle(std::size_t target, std::unique_ptr<Connection> connection) {
-  if (may_keep(*connection)) pools_[target]->put(std::move(connection));
+void WorkerGroupState::return_to_pool(std::size_t target, std::unique_ptr<Connection> connection) {
+  if (may_pool_connection(*connection)) pools_[target]->put(std::move(connection));
 }
 
-bool GroupCore::may_keep(Connection& connection) const {
-  return !closed_ && connection.stream().fd() <= most_idle_fd_;
+bool WorkerGroupState::may_pool_connection(Connection& connection) const {
+  return !closed_ && connection.stream().fd() <= max_idle_fd_;
 }
 
-void GroupCore::close() {
+void WorkerGroupState::close() {
   closed_ = true;
   probers_.clear();
   for (auto& pool : pools_) pool->clear();
   for (auto& pool : h2_pools_) pool->close();
 }
 
-std::string GroupCore::take_head_memory() {
-  if (head_memory_.empty()) return {};
-  std::string memory = std::move(head_memory_.back());
-  head_memory_.pop_back();
+std::string WorkerGroupState::acquire_head_buffer() {
+  if (spare_head_buffers_.empty()) return {};
+  std::string memory = std::move(spare_head_buffers_.back());
+  spare_head_buffers_.pop_back();
   return memory;
 }
 
-void GroupCore::give_head_memory(std::string memory) {
-  if (head_memory_.size() < kHeadMemoryMax && memory.capacity() <= kHeadMemoryBytes) {
-    head_memory_.push_back(std::move(memory));
+void WorkerGroupState::recycle_head_buffer(std::string memory) {
+  if (spare_head_buffers_.size() < kHeadMemoryMax && memory.capacity() <= kHeadMemoryBytes) {
+    spare_head_buffers_.push_back(std::move(memory));
   }
 }
 

@@ -10,7 +10,7 @@ constexpr std::size_t kMessagePrefixBytes = 5;
 
 }  // namespace
 
-std::string grpc_health_question(std::string_view service) {
+std::string grpc_health_request_body(std::string_view service) {
   std::string message;
   if (!service.empty()) {
     message += '\x0a';  // field 1, with a length
@@ -25,7 +25,7 @@ std::string grpc_health_question(std::string_view service) {
 }
 
 // Field 1 has the number 1. The question offers no compression.
-bool says_serving(std::string_view body) {
+bool is_grpc_status_serving(std::string_view body) {
   return body.size() > kMessagePrefixBytes && body[0] == '\0' &&
          body.substr(kMessagePrefixBytes).starts_with("\x08\x01");
 }

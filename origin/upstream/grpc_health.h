@@ -9,8 +9,8 @@ namespace meridian::upstream {
 inline constexpr std::string_view kGrpcHealthPath = "/grpc.health.v1.Health/Check";
 
 // The body of a call that asks about this service. Empty: about the whole server.
-std::string grpc_health_question(std::string_view service);
+std::string grpc_health_request_body(std::string_view service);
 // Whether the body of the answer says SERVING.
-bool says_serving(std::string_view body);
+bool is_grpc_status_serving(std::string_view body);
 
 }  // namespace meridian::upstream

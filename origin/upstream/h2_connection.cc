@@ -16,9 +16,9 @@ constexpr std::size_t kUnsentBodyBytes = 64 * 1024;
 // With more than this unsent the origin does not read, and gets no further streams.
 constexpr std::size_t kCloggedBytes = 4 * kUnsentBodyBytes;
 // An origin that makes the edge answer frames, and does not read, loses its connection at this size.
-constexpr std::size_t kMostUnsentBytes = std::size_t{8} << 20U;
+constexpr std::size_t kMaxUnsentBytes = std::size_t{8} << 20U;
 // Between two other events of the loop one connection reads this often at most.
-constexpr int kH2ReadsPerTurn = 8;
+constexpr int kMaxH2ReadsPerEvent = 8;
 // A stream's window grows until the path could carry a gigabit a second.
 constexpr std::int64_t kBytesPerUs = 125;
 
@@ -35,30 +35,31 @@ Error speaks_no_http2() {
           "does not speak HTTP/2; turn it on there, or turn off `upstream.http2` and `grpc` here"};
 }
 
-ExchangeFailure::Work work_before_reset(std::uint32_t code) {
-  if (code == NGHTTP2_REFUSED_STREAM) return ExchangeFailure::Work::kRefused;
-  return code == NGHTTP2_ENHANCE_YOUR_CALM ? ExchangeFailure::Work::kUnknown : ExchangeFailure::Work::kTaken;
+ExchangeFailure::Processing work_before_reset(std::uint32_t code) {
+  if (code == NGHTTP2_REFUSED_STREAM) return ExchangeFailure::Processing::kRefused;
+  return code == NGHTTP2_ENHANCE_YOUR_CALM ? ExchangeFailure::Processing::kUnknown
+                                           : ExchangeFailure::Processing::kMaybeProcessed;
 }
 
 }  // namespace
 
-H2Connection::H2Connection(const Setting& setting, std::unique_ptr<Stream> stream,
-                           std::int64_t ready_within_ms, H2Owner& owner)
-    : setting_(setting),
+H2Connection::H2Connection(const Context& setting, std::unique_ptr<Stream> stream,
+                           std::int64_t ready_within_ms, H2ConnectionOwner& owner)
+    : context_(setting),
       owner_(owner),
       stream_(std::move(stream)),
       session_(http::h2::Session::Side::kClient, *this, setting.target.options().limits.header_bytes),
       window_(kConnectionWindowBytes, kConnectionWindowBytes),
       probed_us_(setting.loop.now_us()),
       timer_(setting.loop, [this] { on_timer(); }),
-      work_(setting.loop, [this] { work(); }) {
+      deferred_flush_(setting.loop, [this] { flush_and_notify(); }) {
   const nghttp2_settings_entry ours[] = {{NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
                                          {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kFirstWindowBytes}};
   nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, ours, std::size(ours));
-  window_.offer(session_.get(), 0);
+  window_.submit_window_update(session_.get(), 0);
   stream_->set_handler(this);
   timer_.arm(ready_within_ms);
-  work_.schedule();
+  deferred_flush_.schedule();
 }
 
 // --- room for streams
@@ -67,69 +68,70 @@ std::uint32_t H2Connection::remote_setting(nghttp2_settings_id id) const {
   return nghttp2_session_get_remote_settings(session_.get(), id);
 }
 
-std::size_t H2Connection::most_streams() const {
+std::size_t H2Connection::max_streams() const {
   return std::min(options().streams, remote_setting(NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS));
 }
 
-bool H2Connection::has_room() const {
+bool H2Connection::can_open_stream() const {
   const bool is_in_doubt =
       probed_us_ && (loop().now_us() - *probed_us_) / 1000 > options().connect_timeout_ms;
-  return is_ready_ && !is_in_doubt && !is_overloaded_ && !is_unwritable_ &&
-         streams_.size() < most_streams() && session_.waiting_bytes() < kCloggedBytes &&
+  return is_ready_ && !is_in_doubt && !is_overloaded_ && !is_unwritable_ && streams_.size() < max_streams() &&
+         session_.pending_output_bytes() < kCloggedBytes &&
          nghttp2_session_check_request_allowed(session_.get()) != 0;
 }
 
 // Near origins need no large windows, and a slow client holds as much memory as its window is large.
-std::size_t H2Connection::most_window_bytes() const {
+std::size_t H2Connection::max_window_bytes() const {
   const auto path_bytes = static_cast<std::uint64_t>(round_trip_us_.value_or(0) * kBytesPerUs);
   return static_cast<std::size_t>(std::min(path_bytes, options().window_bytes));
 }
 
 void H2Connection::attach(H2Stream& stream) {
   streams_.push_back(&stream);
-  if (streams_.size() == 1 && !probed_us_) watch();
+  if (streams_.size() == 1 && !probed_us_) restart_timeout();
 }
 
 void H2Connection::detach(H2Stream& stream, bool is_unanswered) {
   std::erase(streams_, &stream);
   // The origin still has the stream.
   if (find(stream.id()) != nullptr) {
-    places_[stream.id()]->stream = nullptr;
+    stream_entries_[stream.id()]->stream = nullptr;
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, stream.id(), NGHTTP2_CANCEL);
     // Servers limit how often they answer probes.
-    if (is_unanswered && loop().now_ms() - heard_ms_ >= options().connect_timeout_ms) probe();
+    if (is_unanswered && loop().now_ms() - last_read_ms_ >= options().connect_timeout_ms)
+      send_liveness_probe();
   }
   has_emptied_ = streams_.empty();
-  work_.schedule();
+  deferred_flush_.schedule();
 }
 
 H2Stream* H2Connection::find(std::int32_t id) const {
-  const auto found = places_.find(id);
-  return found == places_.end() ? nullptr : found->second->stream;
+  const auto found = stream_entries_.find(id);
+  return found == stream_entries_.end() ? nullptr : found->second->stream;
 }
 
 // --- sending
 
-std::int32_t H2Connection::submit(H2Stream& stream, const http::h2::NameValues& fields, bool has_body) {
-  auto place = std::make_unique<Place>();
-  place->session = session_.get();
-  place->stream = &stream;
-  const nghttp2_data_provider body = http::h2::Session::provider_of(*place);
+std::int32_t H2Connection::submit(H2Stream& stream, const http::h2::HeaderNvList& fields, bool has_body) {
+  auto entry = std::make_unique<StreamEntry>();
+  entry->session = session_.get();
+  entry->stream = &stream;
+  const nghttp2_data_provider body = http::h2::Session::data_provider_for(*entry);
   const std::int32_t id = nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(),
                                                  has_body ? &body : nullptr, nullptr);
   if (id < 0) return 0;
-  places_.emplace(id, std::move(place));
-  work_.schedule();
+  stream_entries_.emplace(id, std::move(entry));
+  deferred_flush_.schedule();
   return id;
 }
 
-http::h2::BodySource::Offer H2Connection::Place::offer(std::size_t most_bytes) {
+http::h2::BodySource::NextChunk H2Connection::StreamEntry::peek_next_chunk(std::size_t max_bytes) {
   if (stream == nullptr) return {};
-  const Outgoing::Piece piece = stream->next_piece(most_bytes);
+  const OutgoingRequest::BodyPiece piece = stream->next_body_piece(max_bytes);
   offered = piece.bytes;
   const bool has_trailers = piece.is_last && !stream->request_trailers().empty();
   if (has_trailers) {
-    http::h2::NameValues& trailers = http::h2::scratch_name_values();
+    http::h2::HeaderNvList& trailers = http::h2::scratch_header_list();
     trailers.add_block(stream->request_trailers());
     nghttp2_submit_trailer(session, stream->id(), trailers.data(), trailers.size());
   }
@@ -138,12 +140,12 @@ http::h2::BodySource::Offer H2Connection::Place::offer(std::size_t most_bytes) {
 
 void H2Connection::resume_body(std::int32_t id) {
   nghttp2_session_resume_data(session_.get(), id);
-  work_.schedule();
+  deferred_flush_.schedule();
 }
 
-void H2Connection::open_window(std::int32_t id, const http::h2::ReceiveWindow& window) {
-  window.offer(session_.get(), id);
-  work_.schedule();
+void H2Connection::send_window_update(std::int32_t id, const http::h2::ReceiveWindow& window) {
+  window.submit_window_update(session_.get(), id);
+  deferred_flush_.schedule();
 }
 
 void H2Connection::on_frame_sent(const nghttp2_frame& frame) {
@@ -154,54 +156,56 @@ void H2Connection::on_frame_sent(const nghttp2_frame& frame) {
 }
 
 // Writes what all streams have submitted in this turn, and then tells the owner what has changed.
-void H2Connection::work() {
+void H2Connection::flush_and_notify() {
   IoResult::Kind written = IoResult::Kind::kOk;
   for (bool has_more = !is_unwritable_; has_more && written == IoResult::Kind::kOk;) {
-    has_more = session_.frame(kUnsentBodyBytes);
+    has_more = session_.serialize_frames(kUnsentBodyBytes);
     written = session_.write(*stream_);
   }
   // Responses may still wait to be read; the end of the connection follows them.
   is_unwritable_ = is_unwritable_ || written == IoResult::Kind::kError;
-  stream_->want(true, written == IoResult::Kind::kWouldBlock);
-  if (fault_) return end(is_ready_ ? Error(*fault_) : speaks_no_http2());
-  if (session_.waiting_bytes() > kMostUnsentBytes) return end(broke_protocol("the origin does not read"));
-  if (session_.is_over()) return end(closed_because("ended the connection by GOAWAY"));
+  stream_->set_interest(true, written == IoResult::Kind::kWouldBlock);
+  if (fault_) return close_with_error(is_ready_ ? Error(*fault_) : speaks_no_http2());
+  if (session_.pending_output_bytes() > kMaxUnsentBytes)
+    return close_with_error(broke_protocol("the origin does not read"));
+  if (session_.is_finished()) return close_with_error(closed_because("ended the connection by GOAWAY"));
   if (!is_ready_ && round_trip_us_) {
     is_ready_ = true;
-    if (has_room()) {
-      watch();
+    if (can_open_stream()) {
+      restart_timeout();
       return owner_.on_ready(*this);
     }
     is_ready_ = false;
-    return end({ErrorCode::kRefused, ErrorSource::kOrigin, true, "allows no streams on a new connection"});
+    return close_with_error(
+        {ErrorCode::kRefused, ErrorSource::kOrigin, true, "allows no streams on a new connection"});
   }
   if (!std::exchange(has_emptied_, false) || !streams_.empty()) return;
-  if (!probed_us_) watch();
+  if (!probed_us_) restart_timeout();
   owner_.on_idle(*this);
 }
 
-void H2Connection::say_goodbye() {
-  session_.frame(0);
-  session_.cut(NGHTTP2_NO_ERROR);
+void H2Connection::send_goaway() {
+  session_.serialize_frames(0);
+  session_.terminate_with_goaway(NGHTTP2_NO_ERROR);
   session_.write(*stream_);
 }
 
 // --- receiving
 
 void H2Connection::on_readable() {
-  ReadRoom room = setting_.blocks.take();
-  const std::optional<Error> failure = receive(room);
-  setting_.blocks.give_back(std::move(room));
-  if (failure) return end(*failure);
-  window_.offer(session_.get(), 0);
-  heard_ms_ = loop().now_ms();
-  if (is_ready_) watch();
-  work_.schedule();
+  ReadBuffer buffer = context_.blocks.acquire();
+  const std::optional<Error> failure = receive(buffer);
+  context_.blocks.recycle(std::move(buffer));
+  if (failure) return close_with_error(*failure);
+  window_.submit_window_update(session_.get(), 0);
+  last_read_ms_ = loop().now_ms();
+  if (is_ready_) restart_timeout();
+  deferred_flush_.schedule();
 }
 
-std::optional<Error> H2Connection::receive(ReadRoom& room) {
-  for (int i = 0; i < kH2ReadsPerTurn; ++i) {
-    const IoResult result = stream_->read(room.at(), room.left());
+std::optional<Error> H2Connection::receive(ReadBuffer& buffer) {
+  for (int i = 0; i < kMaxH2ReadsPerEvent; ++i) {
+    const IoResult result = stream_->read(buffer.write_ptr(), buffer.free_bytes());
     if (result.kind == IoResult::Kind::kWouldBlock) break;
     if (result.kind != IoResult::Kind::kOk) {
       std::string what =
@@ -210,10 +214,10 @@ std::optional<Error> H2Connection::receive(ReadRoom& room) {
       if (goaway_) what.append(" after GOAWAY with ").append(nghttp2_http2_strerror(*goaway_));
       return closed_because(std::move(what));
     }
-    const std::string_view bytes(room.at(), result.bytes);
+    const std::string_view bytes(buffer.write_ptr(), result.bytes);
     if (!is_ready_ && bytes.starts_with("HTTP/")) return speaks_no_http2();
     if (const int error = session_.receive(bytes); error != 0) return broke_protocol(nghttp2_strerror(error));
-    if (result.bytes < room.left()) break;
+    if (result.bytes < buffer.free_bytes()) break;
   }
   return std::nullopt;
 }
@@ -241,7 +245,7 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
   // The stream is over for both sides, and needs no reset of ours.
   if (is_reset ||
       (is_last && nghttp2_session_get_stream_local_close(session_.get(), frame.hd.stream_id) == 1))
-    places_[frame.hd.stream_id]->stream = nullptr;
+    stream_entries_[frame.hd.stream_id]->stream = nullptr;
   if (frame.hd.type == NGHTTP2_HEADERS) stream->on_fields_end(is_last);
   if (frame.hd.type == NGHTTP2_DATA && is_last) stream->on_data_end();
   if (!is_reset) return;
@@ -255,11 +259,11 @@ void H2Connection::on_frame(const nghttp2_frame& frame) {
 // A stream that is still here lies behind the last one of a GOAWAY, or nghttp2 has reset it.
 void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
   H2Stream* const stream = find(id);
-  places_.erase(id);
+  stream_entries_.erase(id);
   if (stream == nullptr) return;
   if (error_code == NGHTTP2_REFUSED_STREAM)
     stream->fail(closed_because("ended the connection before it took the request"),
-                 ExchangeFailure::Work::kMissed);
+                 ExchangeFailure::Processing::kNotReceived);
   else
     stream->fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true,
                   std::string("sent a malformed response: ") + nghttp2_http2_strerror(error_code)});
@@ -267,16 +271,16 @@ void H2Connection::on_stream_closed(std::int32_t id, std::uint32_t error_code) {
 
 // --- silence and the end
 
-void H2Connection::probe() {
+void H2Connection::send_liveness_probe() {
   if (probed_us_) return;
   probed_us_ = loop().now_us();
   nghttp2_submit_settings(session_.get(), NGHTTP2_FLAG_NONE, nullptr, 0);
-  watch();
-  work_.schedule();
+  restart_timeout();
+  deferred_flush_.schedule();
 }
 
 // From now on.
-void H2Connection::watch() {
+void H2Connection::restart_timeout() {
   const GroupOptions& group = options();
   timer_.arm(probed_us_         ? std::max(group.first_byte_timeout_ms, group.between_bytes_timeout_ms)
              : streams_.empty() ? group.idle_timeout_ms
@@ -285,20 +289,21 @@ void H2Connection::watch() {
 
 void H2Connection::on_timer() {
   if (probed_us_) {
-    return end({ErrorCode::kTimeout, ErrorSource::kOrigin, true,
-                is_ready_ ? "stopped sending, and did not answer a probe (an HTTP/2 SETTINGS frame)"
-                          : "accepted the connection, but did not begin HTTP/2 in time"});
+    return close_with_error({ErrorCode::kTimeout, ErrorSource::kOrigin, true,
+                             is_ready_
+                                 ? "stopped sending, and did not answer a probe (an HTTP/2 SETTINGS frame)"
+                                 : "accepted the connection, but did not begin HTTP/2 in time"});
   }
-  if (!streams_.empty()) return probe();
-  say_goodbye();
-  end(closed_because("was idle"));
+  if (!streams_.empty()) return send_liveness_probe();
+  send_goaway();
+  close_with_error(closed_because("was idle"));
 }
 
-void H2Connection::end(const Error& why) {
-  session_.cut(NGHTTP2_NO_ERROR);
-  for (const auto& [id, place] : places_) place->stream = nullptr;
+void H2Connection::close_with_error(const Error& why) {
+  session_.terminate_with_goaway(NGHTTP2_NO_ERROR);
+  for (const auto& [id, entry] : stream_entries_) entry->stream = nullptr;
   while (!streams_.empty()) streams_.back()->fail(why);
-  owner_.on_ended(*this, why);
+  owner_.on_connection_closed(*this, why);
 }
 
 }  // namespace meridian::upstream

@@ -15,36 +15,36 @@ namespace meridian::upstream {
 
 // The parts of a response that have come on one stream of HTTP/2 and were not handed on yet. The inbox copies
 // them out of the connection's buffer, so that a response that waits holds no memory of other responses.
-class H2Inbox {
+class H2ResponseBuffer {
  public:
   struct Head {
     int status = 0;
     std::string block;     // field lines
     bool is_last = false;  // nothing follows it
   };
-  enum class Fault : std::uint8_t { kNone, kBadField, kTooLarge };
+  enum class FieldError : std::uint8_t { kNone, kBadField, kTooLarge };
 
-  explicit H2Inbox(const http::HeadLimits& limits) : limits_(limits) {}
+  explicit H2ResponseBuffer(const http::HeadLimits& limits) : limits_(limits) {}
 
   // A field of a head or of the trailers; end_fields() follows the last one.
-  [[nodiscard]] Fault add_field(std::string_view name, std::string_view value);
+  [[nodiscard]] FieldError add_field(std::string_view name, std::string_view value);
   void end_fields(bool is_last);
   void add_body(std::string_view bytes);
-  void end_body() { is_whole_ = true; }
+  void end_body() { is_complete_ = true; }
 
-  std::optional<Head> take_head();
+  std::optional<Head> pop_head();
   // An empty slice: no more of the body is here.
-  Slice take_body();
+  SharedBytes pop_body();
   std::string take_trailers() { return std::move(fields_.block); }
 
   bool has_begun() const { return interim_heads_ > 0 || has_head_ || field_count_ > 0; }
   bool has_head() const { return has_head_; }  // the final one has come
   unsigned interim_heads() const { return interim_heads_; }
   bool has_body() const { return !body_.empty(); }
-  bool is_whole() const { return is_whole_; }
+  bool is_complete() const { return is_complete_; }
 
  private:
-  void make_room(std::size_t bytes);
+  void ensure_capacity(std::size_t bytes);
 
   const http::HeadLimits& limits_;
   Head fields_;  // that are coming
@@ -52,11 +52,11 @@ class H2Inbox {
   std::vector<Head> heads_;
   unsigned interim_heads_ = 0;
   bool has_head_ = false;
-  bool is_whole_ = false;
+  bool is_complete_ = false;
   std::uint64_t length_ = 0;  // as announced; 0: not known
   std::uint64_t received_ = 0;
-  ReadRoom room_;
-  std::vector<Slice> body_;
+  ReadBuffer buffer_;
+  std::vector<SharedBytes> body_;
 };
 
 }  // namespace meridian::upstream

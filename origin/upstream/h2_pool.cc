@@ -12,14 +12,14 @@ class H2Pool::Waiter final : public Operation {
       : pool_(pool),
         place_(pool.waiters_.insert(pool.waiters_.end(), this)),
         done_(std::move(done)),
-        soon_(pool.setting_.loop, [this] { std::exchange(done_, nullptr)(*std::move(result_)); }) {}
+        soon_(pool.context_.loop, [this] { std::exchange(done_, nullptr)(*std::move(result_)); }) {}
   ~Waiter() override {
     if (!result_) pool_.waiters_.erase(place_);
   }
   Waiter(const Waiter&) = delete;
   Waiter& operator=(const Waiter&) = delete;
 
-  void give(Result<Granted> result) {
+  void give(Result<AcquiredTransport> result) {
     pool_.waiters_.erase(place_);
     result_ = std::move(result);
     soon_.schedule();
@@ -29,28 +29,29 @@ class H2Pool::Waiter final : public Operation {
   H2Pool& pool_;
   const std::list<Waiter*>::iterator place_;
   Done done_;
-  std::optional<Result<Granted>> result_;
-  Soon soon_;
+  std::optional<Result<AcquiredTransport>> result_;
+  DeferredCall soon_;
 };
 
-H2Pool::H2Pool(const H2Connection::Setting& setting, Resolver& resolver,
+H2Pool::H2Pool(const H2Connection::Context& setting, Resolver& resolver,
                std::shared_ptr<TlsClientContext> tls)
-    : setting_(setting),
+    : context_(setting),
       resolver_(resolver),
       tls_(std::move(tls)),
       expected_streams_(setting.options.streams) {}
 
 H2Pool::~H2Pool() { close(); }
 
-std::unique_ptr<H2Stream> H2Pool::take(bool checks_idle) {
+std::unique_ptr<H2Stream> H2Pool::try_open_stream(bool checks_idle) {
   for (const auto& connection : connections_) {
-    if (connection->has_room() && !(checks_idle && connection->is_idle() && connection->stream().stale()))
+    if (connection->can_open_stream() &&
+        !(checks_idle && connection->is_idle() && connection->stream().stale()))
       return std::make_unique<H2Stream>(*connection);
   }
   return nullptr;
 }
 
-std::unique_ptr<Operation> H2Pool::wait(Done done) {
+std::unique_ptr<Operation> H2Pool::wait_for_stream(Done done) {
   auto waiter = std::make_unique<Waiter>(*this, std::move(done));
   open_for_waiters();
   return waiter;
@@ -61,10 +62,10 @@ void H2Pool::open_for_waiters() {
   std::size_t opening = connectors_.size() + static_cast<std::size_t>(std::count_if(
                                                  connections_.begin(), connections_.end(), is_opening));
   for (; opening * expected_streams_ < waiters_.size(); ++opening) {
-    setting_.target.counters().connects.fetch_add(1, std::memory_order_relaxed);
+    context_.target.counters().connects.fetch_add(1, std::memory_order_relaxed);
     const auto place = connectors_.emplace(connectors_.end());
-    const std::int64_t deadline_ms = setting_.loop.now_ms() + setting_.options.connect_timeout_ms;
-    *place = std::make_unique<Connector>(setting_.loop, resolver_, setting_.target, tls_, setting_.options,
+    const std::int64_t deadline_ms = context_.loop.now_ms() + context_.options.connect_timeout_ms;
+    *place = std::make_unique<Connector>(context_.loop, resolver_, context_.target, tls_, context_.options,
                                          [this, place, deadline_ms](Result<std::unique_ptr<Stream>> stream) {
                                            connectors_.erase(place);
                                            on_connected(std::move(stream), deadline_ms);
@@ -76,14 +77,14 @@ void H2Pool::on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t d
   if (!stream) return fail_waiters(stream.error());
   const TlsInfo* const tls = (*stream)->tls();
   if (tls == nullptr || tls->alpn == "h2") {
-    const std::int64_t left_ms = std::max<std::int64_t>(deadline_ms - setting_.loop.now_ms(), 1);
-    H2Owner& owner = *this;
-    connections_.push_back(std::make_unique<H2Connection>(setting_, *std::move(stream), left_ms, owner));
+    const std::int64_t left_ms = std::max<std::int64_t>(deadline_ms - context_.loop.now_ms(), 1);
+    H2ConnectionOwner& owner = *this;
+    connections_.push_back(std::make_unique<H2Connection>(context_, *std::move(stream), left_ms, owner));
     return;
   }
   expected_streams_ = 1;
   const std::int64_t tls_us = tls->handshake_us;
-  if (!waiters_.empty()) waiters_.front()->give(Granted{nullptr, *std::move(stream), tls_us});
+  if (!waiters_.empty()) waiters_.front()->give(AcquiredTransport{nullptr, *std::move(stream), tls_us});
   open_for_waiters();
 }
 
@@ -95,11 +96,11 @@ void H2Pool::fail_waiters(const Error& why) {
 }
 
 void H2Pool::on_ready(H2Connection& connection) {
-  expected_streams_ = connection.most_streams();
+  expected_streams_ = connection.max_streams();
   const TlsInfo* const tls = connection.stream().tls();
-  while (!waiters_.empty() && connection.has_room()) {
-    waiters_.front()->give(
-        Granted{std::make_unique<H2Stream>(connection), nullptr, tls == nullptr ? 0 : tls->handshake_us});
+  while (!waiters_.empty() && connection.can_open_stream()) {
+    waiters_.front()->give(AcquiredTransport{std::make_unique<H2Stream>(connection), nullptr,
+                                             tls == nullptr ? 0 : tls->handshake_us});
   }
   open_for_waiters();
   if (connection.is_idle()) on_idle(connection);
@@ -108,14 +109,14 @@ void H2Pool::on_ready(H2Connection& connection) {
 void H2Pool::on_idle(H2Connection& connection) {
   const auto idle = std::count_if(connections_.begin(), connections_.end(),
                                   [](const auto& each) { return each->is_idle(); });
-  if (!is_closed_ && connection.has_room() &&
-      static_cast<std::size_t>(idle) <= setting_.options.idle_connections)
+  if (!is_closed_ && connection.can_open_stream() &&
+      static_cast<std::size_t>(idle) <= context_.options.idle_connections)
     return;
-  connection.say_goodbye();
+  connection.send_goaway();
   drop(connection);
 }
 
-void H2Pool::on_ended(H2Connection& connection, const Error& why) {
+void H2Pool::on_connection_closed(H2Connection& connection, const Error& why) {
   const bool was_ready = connection.is_ready();
   drop(connection);
   if (!was_ready) fail_waiters(why);
@@ -128,7 +129,7 @@ void H2Pool::drop(H2Connection& connection) {
 void H2Pool::close() {
   is_closed_ = true;
   for (const auto& connection : connections_) {
-    if (connection->is_idle()) connection->say_goodbye();
+    if (connection->is_idle()) connection->send_goaway();
   }
   std::erase_if(connections_, [](const auto& connection) { return connection->is_idle(); });
 }

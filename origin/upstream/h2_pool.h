@@ -16,26 +16,26 @@ namespace meridian::upstream {
 // One worker's HTTP/2 connections to one target. Requests fill the oldest connection first, so that those
 // which a lower load does not need become idle. Requests that find no room wait for the same new connection.
 // On one loop; the pool outlives its streams and waits.
-class H2Pool final : private H2Owner {
+class H2Pool final : private H2ConnectionOwner {
  public:
   // One of the two is set.
-  struct Granted {
+  struct AcquiredTransport {
     std::unique_ptr<H2Stream> stream;
     std::unique_ptr<Stream> http1;  // a new connection, on which the origin has chosen HTTP/1.1
     std::int64_t tls_us = 0;        // how long the handshake of a new connection took
   };
-  using Done = std::function<void(Result<Granted>)>;
+  using Done = std::function<void(Result<AcquiredTransport>)>;
 
-  H2Pool(const H2Connection::Setting& setting, Resolver& resolver, std::shared_ptr<TlsClientContext> tls);
+  H2Pool(const H2Connection::Context& setting, Resolver& resolver, std::shared_ptr<TlsClientContext> tls);
   ~H2Pool();
   H2Pool(const H2Pool&) = delete;
   H2Pool& operator=(const H2Pool&) = delete;
 
   // nullptr: no connection has room. `checks_idle`: an idle connection is skipped if the origin may have
   // closed it, which costs a system call.
-  std::unique_ptr<H2Stream> take(bool checks_idle);
+  std::unique_ptr<H2Stream> try_open_stream(bool checks_idle);
   // Waits for a new connection. `done` is called once, never inside wait(); it may destroy the pool.
-  [[nodiscard]] std::unique_ptr<Operation> wait(Done done);
+  [[nodiscard]] std::unique_ptr<Operation> wait_for_stream(Done done);
   // Closes the idle connections now, and the others after their last stream.
   void close();
 
@@ -44,14 +44,14 @@ class H2Pool final : private H2Owner {
 
   void on_ready(H2Connection& connection) override;
   void on_idle(H2Connection& connection) override;
-  void on_ended(H2Connection& connection, const Error& why) override;
+  void on_connection_closed(H2Connection& connection, const Error& why) override;
 
   void open_for_waiters();
   void on_connected(Result<std::unique_ptr<Stream>> stream, std::int64_t deadline_ms);
   void fail_waiters(const Error& why);
   void drop(H2Connection& connection);
 
-  const H2Connection::Setting setting_;
+  const H2Connection::Context context_;
   Resolver& resolver_;
   const std::shared_ptr<TlsClientContext> tls_;
   std::list<std::unique_ptr<Connector>> connectors_;

@@ -12,25 +12,25 @@ H2Stream::H2Stream(H2Connection& connection)
     : loop_(connection.loop()),
       connection_(&connection),
       call_idle_ms_(connection.options().grpc_idle_timeout_ms),
-      inbox_(connection.target().options().limits),
-      window_(H2Connection::kFirstWindowBytes, connection.most_window_bytes()),
+      response_(connection.target().options().limits),
+      window_(H2Connection::kFirstWindowBytes, connection.max_window_bytes()),
       deadline_(loop_, [this] { on_deadline(); }),
-      news_(loop_, [this] { tell_user(); }) {
+      deferred_dispatch_(loop_, [this] { dispatch_events(); }) {
   connection.attach(*this);
 }
 
-H2Stream::~H2Stream() { leave(); }
+H2Stream::~H2Stream() { detach_from_connection(); }
 
-void H2Stream::leave() {
+void H2Stream::detach_from_connection() {
   deadline_.cancel();
   if (connection_ != nullptr)
-    std::exchange(connection_, nullptr)->detach(*this, is_sent_ && !inbox_.is_whole());
+    std::exchange(connection_, nullptr)->detach(*this, is_sent_ && !response_.is_complete());
 }
 
 // --- the request
 
 // Returns the size of the fields as SETTINGS_MAX_HEADER_LIST_SIZE counts it. `timeout` holds a value.
-std::size_t H2Stream::list_request(std::string& timeout, http::h2::NameValues& to) {
+std::size_t H2Stream::build_header_list(std::string& timeout, http::h2::HeaderNvList& to) {
   using http::FieldId;
   constexpr http::FieldSet kOfHttp1 = {FieldId::kHost,      FieldId::kConnection, FieldId::kProxyConnection,
                                        FieldId::kKeepAlive, FieldId::kTe,         FieldId::kTransferEncoding,
@@ -41,9 +41,9 @@ std::size_t H2Stream::list_request(std::string& timeout, http::h2::NameValues& t
     to.add(name, value);
     bytes += name.size() + value.size() + kFieldBytes;
   };
-  const Outgoing::Head head = exchange_.request->take_head();
+  const OutgoingRequest::Head head = exchange_.request->consume_head();
   http::FieldList fields;
-  http::parse_block(head.block, fields);
+  http::parse_header_block(head.block, fields);
   add(":method", head.method);
   add(":scheme", connection_->target().url().tls ? "https" : "http");
   add(":path", head.path);
@@ -64,11 +64,11 @@ std::size_t H2Stream::list_request(std::string& timeout, http::h2::NameValues& t
 
 void H2Stream::begin(const Exchange& exchange) {
   exchange_ = exchange;
-  if (connection_ == nullptr) return news_.schedule();
+  if (connection_ == nullptr) return deferred_dispatch_.schedule();
   std::string timeout;
-  http::h2::NameValues& fields = http::h2::scratch_name_values();
+  http::h2::HeaderNvList& fields = http::h2::scratch_header_list();
   // Some servers end the whole connection for such a request.
-  if (list_request(timeout, fields) > connection_->most_field_bytes()) {
+  if (build_header_list(timeout, fields) > connection_->max_header_list_bytes()) {
     return fail({ErrorCode::kTooLarge, ErrorSource::kClient, false,
                  "the request's header is larger than the origin allows"});
   }
@@ -76,127 +76,128 @@ void H2Stream::begin(const Exchange& exchange) {
   if (id_ == 0)
     return fail(
         {ErrorCode::kClosed, ErrorSource::kOrigin, true, "accepts no more streams on this connection"});
-  arm();
+  update_timeout();
 }
 
 void H2Stream::send_more() {
   if (connection_ == nullptr) return;
   connection_->resume_body(id_);
-  arm();
+  update_timeout();
 }
 
-Outgoing::Piece H2Stream::next_piece(std::size_t most_bytes) {
-  const Outgoing::Piece piece = exchange_.request->take_piece(most_bytes);
+OutgoingRequest::BodyPiece H2Stream::next_body_piece(std::size_t max_bytes) {
+  const OutgoingRequest::BodyPiece piece = exchange_.request->consume_body(max_bytes);
   if (piece.bytes.empty() && !piece.is_last) return piece;
   has_moved_ = true;
-  news_.schedule();
-  arm();
+  deferred_dispatch_.schedule();
+  update_timeout();
   return piece;
 }
 
 // --- the response, as it comes
 
 void H2Stream::on_field(std::string_view name, std::string_view value) {
-  const H2Inbox::Fault fault = inbox_.add_field(name, value);
-  if (fault == H2Inbox::Fault::kBadField)
+  const H2ResponseBuffer::FieldError fault = response_.add_field(name, value);
+  if (fault == H2ResponseBuffer::FieldError::kBadField)
     fail({ErrorCode::kInvalid, ErrorSource::kOrigin, true, "sent a malformed header field"});
-  if (fault == H2Inbox::Fault::kTooLarge) {
+  if (fault == H2ResponseBuffer::FieldError::kTooLarge) {
     fail({ErrorCode::kTooLarge, ErrorSource::kOrigin, false,
           "sent a header that exceeds upstream.response_header or response_header_count"});
   }
 }
 
 void H2Stream::on_fields_end(bool is_last) {
-  inbox_.end_fields(is_last);
-  if (inbox_.interim_heads() > exchange_.interim_responses)
+  response_.end_fields(is_last);
+  if (response_.interim_heads() > exchange_.interim_responses)
     return fail({ErrorCode::kTooLarge, ErrorSource::kOrigin, false, "sent too many interim responses"});
-  news_.schedule();
-  if (is_last) leave();
-  arm();
+  deferred_dispatch_.schedule();
+  if (is_last) detach_from_connection();
+  update_timeout();
 }
 
 void H2Stream::on_data(std::string_view bytes) {
   if (bytes.empty()) return;
-  inbox_.add_body(bytes);
-  window_.hold(bytes.size());
-  news_.schedule();
-  arm();
+  response_.add_body(bytes);
+  window_.on_bytes_received(bytes.size());
+  deferred_dispatch_.schedule();
+  update_timeout();
 }
 
 void H2Stream::on_data_end() {
-  inbox_.end_body();
-  news_.schedule();
-  leave();
+  response_.end_body();
+  deferred_dispatch_.schedule();
+  detach_from_connection();
 }
 
-void H2Stream::fail(Error error, ExchangeFailure::Work work) {
-  if (!is_sent_) work = ExchangeFailure::Work::kMissed;
+void H2Stream::fail(Error error, ExchangeFailure::Processing work) {
+  if (!is_sent_) work = ExchangeFailure::Processing::kNotReceived;
   // Whatever the origin says now, it has begun.
-  if (inbox_.has_begun() || error.source != ErrorSource::kOrigin) work = ExchangeFailure::Work::kUnknown;
-  failure_ = ExchangeFailure{std::move(error), inbox_.has_begun(), work};
-  leave();
-  if (exchange_.user != nullptr) news_.schedule();
+  if (response_.has_begun() || error.source != ErrorSource::kOrigin)
+    work = ExchangeFailure::Processing::kUnknown;
+  failure_ = ExchangeFailure{std::move(error), response_.has_begun(), work};
+  detach_from_connection();
+  if (exchange_.callbacks != nullptr) deferred_dispatch_.schedule();
 }
 
 // --- the response, as the user gets it
 
-void H2Stream::tell_head(const H2Inbox::Head& from) {
+void H2Stream::deliver_head(const H2ResponseBuffer::Head& from) {
   http::ResponseHead head;
   head.status = from.status;
   head.version = http::Version::kHttp2;
-  http::parse_block(from.block, head.fields);
+  http::parse_header_block(from.block, head.fields);
   if (head.status == 100) return;
-  if (head.status < 200) return exchange_.user->on_informational(head);
+  if (head.status < 200) return exchange_.callbacks->on_informational(head);
   is_event_stream_ = is_event_stream(head);
-  arm();
-  const bool is_bodiless = exchange_.to_head || head.status == 204 || head.status == 304;
-  std::optional<std::uint64_t> length = announced_length(head);
+  update_timeout();
+  const bool is_bodiless = exchange_.is_head_request || head.status == 204 || head.status == 304;
+  std::optional<std::uint64_t> length = declared_content_length(head);
   // A status of gRPC in a head goes on as it came.
-  if (!length && from.is_last && !is_bodiless && !http::grpc_code_in(head.fields)) length = 0;
-  exchange_.user->on_head(head, length, from.is_last || is_bodiless);
+  if (!length && from.is_last && !is_bodiless && !http::parse_grpc_status(head.fields)) length = 0;
+  exchange_.callbacks->on_head(head, length, from.is_last || is_bodiless);
 }
 
-void H2Stream::tell_user() {
-  const Lifeline::Scope scope(life_);
-  while (const std::optional<H2Inbox::Head> head = inbox_.take_head()) {
-    tell_head(*head);
+void H2Stream::dispatch_events() {
+  const DestructionGuard::Scope scope(life_);
+  while (const std::optional<H2ResponseBuffer::Head> head = response_.pop_head()) {
+    deliver_head(*head);
     if (!scope.alive()) return;
   }
-  while (!is_paused_ && inbox_.has_body()) {
-    Slice bytes = inbox_.take_body();
-    window_.take(bytes.size, loop_.now_ms());
-    exchange_.user->on_body(std::move(bytes));
+  while (!is_paused_ && response_.has_body()) {
+    SharedBytes bytes = response_.pop_body();
+    window_.on_bytes_consumed(bytes.size, loop_.now_ms());
+    exchange_.callbacks->on_body(std::move(bytes));
     if (!scope.alive()) return;
   }
-  if (connection_ != nullptr && !is_paused_) connection_->open_window(id_, window_);
-  if (std::exchange(has_moved_, false)) exchange_.user->on_request_progress();
-  if (!scope.alive() || inbox_.has_body() || connection_ != nullptr) return;
-  news_.cancel();
-  if (failure_) return exchange_.user->on_failed(*std::move(failure_));
-  const std::string block = inbox_.take_trailers();
+  if (connection_ != nullptr && !is_paused_) connection_->send_window_update(id_, window_);
+  if (std::exchange(has_moved_, false)) exchange_.callbacks->on_request_progress();
+  if (!scope.alive() || response_.has_body() || connection_ != nullptr) return;
+  deferred_dispatch_.cancel();
+  if (failure_) return exchange_.callbacks->on_failed(*std::move(failure_));
+  const std::string block = response_.take_trailers();
   http::FieldList trailers;
-  http::parse_block(block, trailers);
-  exchange_.user->on_complete(trailers, false);
+  http::parse_header_block(block, trailers);
+  exchange_.callbacks->on_complete(trailers, false);
 }
 
 void H2Stream::pause() {
   is_paused_ = true;
-  arm();
+  update_timeout();
 }
 
 void H2Stream::resume() {
   if (!std::exchange(is_paused_, false)) return;
-  news_.schedule();
-  arm();
+  deferred_dispatch_.schedule();
+  update_timeout();
 }
 
 // --- deadlines
 
-void H2Stream::arm() {
+void H2Stream::update_timeout() {
   std::optional<std::int64_t> wait_ms;
   if (connection_ != nullptr && !is_paused_ && !is_event_stream_) {
     if (!exchange_.call)
-      wait_ms = time_to_wait_ms(exchange_, inbox_.has_head());
+      wait_ms = current_timeout_ms(exchange_, response_.has_head());
     else if (call_idle_ms_ > 0)
       wait_ms = call_idle_ms_;
   }
@@ -212,7 +213,7 @@ void H2Stream::on_deadline() {
     return fail({ErrorCode::kTimeout, ErrorSource::kEdge, false,
                  "the call carried no data for longer than upstream.grpc_idle_timeout"});
   }
-  fail({ErrorCode::kTimeout, ErrorSource::kOrigin, true, why_timed_out(exchange_, inbox_.has_head())});
+  fail({ErrorCode::kTimeout, ErrorSource::kOrigin, true, timeout_reason(exchange_, response_.has_head())});
 }
 
 }  // namespace meridian::upstream

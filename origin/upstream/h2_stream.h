@@ -23,7 +23,7 @@ class H2Connection;
 // The connection only records events here. The stream tells its user later in the same turn, outside nghttp2,
 // so the user may destroy anything. While the user pauses, the stream's window stays shut, and the connection
 // goes on for the other streams.
-class H2Stream final : public Carrier {
+class H2Stream final : public ExchangeTransport {
  public:
   explicit H2Stream(H2Connection& connection);
   ~H2Stream() override;
@@ -38,21 +38,21 @@ class H2Stream final : public Carrier {
   // --- for the connection; these call no user
   std::int32_t id() const { return id_; }  // 0: not begun
   void on_head_sent() { is_sent_ = true; }
-  Outgoing::Piece next_piece(std::size_t most_bytes);
+  OutgoingRequest::BodyPiece next_body_piece(std::size_t max_bytes);
   const std::string& request_trailers() const { return exchange_.request->trailer_block(); }
   void on_field(std::string_view name, std::string_view value);
   void on_fields_end(bool is_last);
   void on_data(std::string_view bytes);
   void on_data_end();
   // Detaches the stream from its connection. The user gets the data received so far, and then the failure.
-  void fail(Error error, ExchangeFailure::Work work = ExchangeFailure::Work::kUnknown);
+  void fail(Error error, ExchangeFailure::Processing work = ExchangeFailure::Processing::kUnknown);
 
  private:
-  std::size_t list_request(std::string& timeout, http::h2::NameValues& to);
-  void leave();
-  void tell_user();
-  void tell_head(const H2Inbox::Head& from);
-  void arm();
+  std::size_t build_header_list(std::string& timeout, http::h2::HeaderNvList& to);
+  void detach_from_connection();
+  void dispatch_events();
+  void deliver_head(const H2ResponseBuffer::Head& from);
+  void update_timeout();
   void on_deadline();
 
   EventLoop& loop_;
@@ -60,7 +60,7 @@ class H2Stream final : public Carrier {
   const std::int64_t call_idle_ms_;
   std::int32_t id_ = 0;
   Exchange exchange_;
-  H2Inbox inbox_;
+  H2ResponseBuffer response_;
   http::h2::ReceiveWindow window_;
   std::optional<ExchangeFailure> failure_;
   bool is_sent_ = false;    // the origin may have the head of the request
@@ -68,8 +68,8 @@ class H2Stream final : public Carrier {
   bool is_paused_ = false;
   bool is_event_stream_ = false;
   Timer deadline_;
-  Soon news_;
-  Lifeline life_;
+  DeferredCall deferred_dispatch_;
+  DestructionGuard life_;
 };
 
 }  // namespace meridian::upstream

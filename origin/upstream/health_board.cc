@@ -8,8 +8,8 @@ namespace meridian::upstream {
 namespace {
 
 // A group of the one server, in which a request gets one attempt on a new connection.
-GroupOptions question_of(const GroupOptions& group, std::size_t index,
-                         const std::shared_ptr<TlsClientContext>& tls) {
+GroupOptions make_check_group_options(const GroupOptions& group, std::size_t index,
+                                      const std::shared_ptr<TlsClientContext>& tls) {
   const HealthCheckOptions& check = *group.health_check;
   GroupOptions to;
   to.name = "health check of " + group.targets[index].url;
@@ -25,51 +25,53 @@ GroupOptions question_of(const GroupOptions& group, std::size_t index,
   to.tls_files = group.tls_files;
   to.tls_context = tls;
   to.tls_server_name = group.tls_server_name;
-  to.reach = group.reach;
+  to.allowed_addresses = group.allowed_addresses;
   to.source = group.source;
   to.http2 = group.http2;
   return to;
 }
 
 // Everything that the outcome of a probe depends on, but the addresses that are allowed.
-std::string text_of(const GroupOptions& question, const HealthCheckOptions& check) {
+std::string health_check_key(const GroupOptions& check_group, const HealthCheckOptions& check) {
   std::string text;
   for (const std::string& part :
-       {question.targets.front().url, question.tls.ca_file, question.tls.certificate_file,
-        question.tls.key_file, question.tls_server_name, check.path, check.host, check.text,
+       {check_group.targets.front().url, check_group.tls.ca_file, check_group.tls.certificate_file,
+        check_group.tls.key_file, check_group.tls_server_name, check.path, check.host, check.text,
         check.grpc_service.value_or("/")})
     text.append(part) += '\n';
   for (const std::int64_t number :
-       {std::int64_t{question.tls.verify}, std::int64_t{check.status}, check.interval_ms, check.timeout_ms,
+       {std::int64_t{check_group.tls.verify}, std::int64_t{check.status}, check.interval_ms, check.timeout_ms,
         std::int64_t{check.fall}, std::int64_t{check.rise}, std::int64_t{check.rate},
-        std::int64_t{question.http2}})
+        std::int64_t{check_group.http2}})
     text.append(std::to_string(number)) += ' ';
-  return text + std::to_string(question.tls_files);
+  return text + std::to_string(check_group.tls_files);
 }
 
 bool same_reach(const GroupOptions& a, const GroupOptions& b) {
-  return a.reach == nullptr || b.reach == nullptr ? a.reach == b.reach : *a.reach == *b.reach;
+  return a.allowed_addresses == nullptr || b.allowed_addresses == nullptr
+             ? a.allowed_addresses == b.allowed_addresses
+             : *a.allowed_addresses == *b.allowed_addresses;
 }
 
 }  // namespace
 
-Result<std::shared_ptr<ServerHealth>> HealthBoard::find(const GroupOptions& group, std::size_t index,
-                                                        const std::shared_ptr<TlsClientContext>& tls) {
-  const GroupOptions question = question_of(group, index, tls);
-  const std::string name = text_of(question, *group.health_check);
+Result<std::shared_ptr<ServerHealth>> ServerHealthRegistry::find_or_create(
+    const GroupOptions& group, std::size_t index, const std::shared_ptr<TlsClientContext>& tls) {
+  const GroupOptions check_group = make_check_group_options(group, index, tls);
+  const std::string name = health_check_key(check_group, *group.health_check);
   const MutexLock lock(mutex_);
   std::weak_ptr<ServerHealth>& place = servers_[name];
   if (std::shared_ptr<ServerHealth> known = place.lock();
-      known != nullptr && same_reach(known->question()->options(), question))
+      known != nullptr && same_reach(known->check_group()->options(), check_group))
     return known;
-  auto shared = make_shared_group(question);
+  auto shared = make_shared_group(check_group);
   if (!shared) return Failure(std::move(shared.error()));
   auto health = std::make_shared<ServerHealth>(*std::move(shared), *group.health_check);
   place = health;
   return health;
 }
 
-std::vector<std::shared_ptr<ServerHealth>> HealthBoard::all() {
+std::vector<std::shared_ptr<ServerHealth>> ServerHealthRegistry::servers_in_use() {
   std::vector<std::shared_ptr<ServerHealth>> all;
   const MutexLock lock(mutex_);
   std::erase_if(servers_, [](const auto& each) { return each.second.expired(); });

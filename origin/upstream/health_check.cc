@@ -23,11 +23,11 @@ HealthCheck::HealthCheck(EventLoop& loop, Resolver& resolver, std::shared_ptr<Se
     : loop_(loop),
       health_(std::move(health)),
       changed_(std::move(changed)),
-      group_(Group::create(loop, resolver, health_->question())),
+      group_(UpstreamGroup::create(loop, resolver, health_->check_group())),
       timer_(loop, [this] { on_timer(); }) {}
 
-void HealthCheck::set_least_pause(std::int64_t ms) {
-  if (std::exchange(least_pause_ms_, ms) >= 0) return;
+void HealthCheck::set_min_interval(std::int64_t ms) {
+  if (std::exchange(min_interval_ms_, ms) >= 0) return;
   // All edges of a fleet get a new configuration at once, and must not all probe at once.
   timer_.arm(static_cast<std::int64_t>(loop_.random().u64() % static_cast<std::uint64_t>(ms + 1)));
 }
@@ -35,19 +35,19 @@ void HealthCheck::set_least_pause(std::int64_t ms) {
 // Comes four times in each interval, or as often as the rate allows.
 void HealthCheck::on_timer() {
   const std::int64_t interval_ms = health_->options().interval_ms;
-  timer_.arm(std::max(interval_ms / 4, least_pause_ms_));
+  timer_.arm(std::max(interval_ms / 4, min_interval_ms_));
   if (fetch_ != nullptr) return;
-  const bool is_due = asked_ms_ == 0 || loop_.now_ms() - asked_ms_ >= interval_ms;
-  if (health_->is_in_doubt() || is_due) ask();
+  const bool is_due = last_probe_ms_ == 0 || loop_.now_ms() - last_probe_ms_ >= interval_ms;
+  if (health_->needs_early_check() || is_due) send_probe();
 }
 
-void HealthCheck::ask() {
-  asked_ms_ = loop_.now_ms();
+void HealthCheck::send_probe() {
+  last_probe_ms_ = loop_.now_ms();
   body_.clear();
   const HealthCheckOptions& options = health_->options();
   http::RequestHead head;
   head.method_name = options.grpc_service ? "POST" : "GET";
-  head.method = http::method_of(head.method_name);
+  head.method = http::parse_method(head.method_name);
   head.path = options.grpc_service ? kGrpcHealthPath : options.path;
   static const std::string agent = "Meridian (health check) " + user_agent("meridian-edge");
   head.fields.add("User-Agent", agent);
@@ -61,39 +61,40 @@ void HealthCheck::ask() {
   request.has_body = request.takes_trailers = options.grpc_service.has_value();
   fetch_ = group_->start(request, *this);
   if (!options.grpc_service) return;
-  fetch_->send_body(grpc_health_question(*options.grpc_service));
+  fetch_->send_body(grpc_health_request_body(*options.grpc_service));
   fetch_->finish_body();
 }
 
 void HealthCheck::on_head(const http::ResponseHead& head, std::optional<std::uint64_t>, bool) {
-  code_ = http::grpc_code_in(head.fields);
+  code_ = http::parse_grpc_status(head.fields);
   if (is_expected(head.status, health_->options().grpc_service ? 200 : health_->options().status)) return;
   finish("status " + std::to_string(head.status));
 }
 
-void HealthCheck::on_body(Slice bytes) {
-  body_.append(bytes.view().substr(0, kMostText - body_.size()));
-  if (body_.size() == kMostText && !health_->options().grpc_service)
-    finish(has_text() ? "" : "the first 64 KiB of the body do not contain the expected text");
+void HealthCheck::on_body(SharedBytes bytes) {
+  body_.append(bytes.view().substr(0, kMaxText - body_.size()));
+  if (body_.size() == kMaxText && !health_->options().grpc_service)
+    finish(body_has_expected_text() ? "" : "the first 64 KiB of the body do not contain the expected text");
 }
 
 void HealthCheck::on_done(const http::FieldList& trailers) {
   if (!health_->options().grpc_service)
-    return finish(has_text() ? "" : "the body does not contain the expected text");
-  if (!code_) code_ = http::grpc_code_in(trailers);
-  judge_call();
+    return finish(body_has_expected_text() ? "" : "the body does not contain the expected text");
+  if (!code_) code_ = http::parse_grpc_status(trailers);
+  evaluate_grpc_result();
 }
 
-void HealthCheck::judge_call() {
+void HealthCheck::evaluate_grpc_result() {
   if (!code_) return finish("the response has no gRPC status");
-  if (*code_ == http::GrpcCode::kOk) return finish(says_serving(body_) ? "" : "the service is not serving");
-  const auto& codes = stats::label_row(stats::LabelSet::kGrpcCode).values;
+  if (*code_ == http::GrpcCode::kOk)
+    return finish(is_grpc_status_serving(body_) ? "" : "the service is not serving");
+  const auto& codes = stats::label_set_definition(stats::LabelSet::kGrpcCode).values;
   finish("gRPC status " + std::string(codes[static_cast<std::size_t>(*code_)]));
 }
 
 void HealthCheck::on_error(const Error& error) {
   // The url stands before the reason.
-  const std::string& url = health_->question()->options().targets.front().url;
+  const std::string& url = health_->check_group()->options().targets.front().url;
   std::string why = error.context;
   if (why.starts_with(url + ": ")) why.erase(0, url.size() + 2);
   finish(error.code == ErrorCode::kTimeout
@@ -104,7 +105,7 @@ void HealthCheck::on_error(const Error& error) {
 void HealthCheck::finish(std::string why) {
   // Destroys the handler's fetch inside its own call, which it allows.
   const std::unique_ptr<Fetch> ended = std::move(fetch_);
-  if (health_->take(std::move(why), loop_.now_ms())) changed_(*health_);
+  if (health_->record_check_result(std::move(why), loop_.now_ms())) changed_(*health_);
 }
 
 }  // namespace meridian::upstream

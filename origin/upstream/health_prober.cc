@@ -9,45 +9,46 @@
 
 namespace meridian::upstream {
 
-HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, HealthBoard& board,
+HealthProber::HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry,
                            std::function<void(const std::string&)> say)
-    : loop_(loop), resolver_(resolver), board_(board), say_(std::move(say)), timer_(loop, [this] {
-        look();
+    : loop_(loop), resolver_(resolver), registry_(registry), say_(std::move(say)), timer_(loop, [this] {
+        sync_checks();
       }) {
-  look();
+  sync_checks();
 }
 
-void HealthProber::look() {
-  timer_.arm(kLookMs);
+void HealthProber::sync_checks() {
+  timer_.arm(kSyncIntervalMs);
   // Only the check itself still holds the health of such a server.
   std::erase_if(checks_, [](const auto& check) { return check->health().use_count() == 1; });
   std::unordered_set<const ServerHealth*> known;
   for (const auto& check : checks_) known.insert(check->health().get());
-  for (std::shared_ptr<ServerHealth>& health : board_.all()) {
+  for (std::shared_ptr<ServerHealth>& health : registry_.servers_in_use()) {
     if (known.contains(health.get())) continue;
-    checks_.push_back(std::make_unique<HealthCheck>(loop_, resolver_, std::move(health),
-                                                    [this](const ServerHealth& changed) { tell(changed); }));
+    checks_.push_back(
+        std::make_unique<HealthCheck>(loop_, resolver_, std::move(health),
+                                      [this](const ServerHealth& changed) { log_health_change(changed); }));
   }
-  set_pauses();
+  update_min_intervals();
 }
 
 // Sites that ask different things of one server share its rate, and so do all edges.
-void HealthProber::set_pauses() {
+void HealthProber::update_min_intervals() {
   const auto authority_of = [](const HealthCheck& check) -> const std::string& {
-    return check.health()->question()->target(0).url().authority;
+    return check.health()->check_group()->target(0).url().authority;
   };
-  std::unordered_map<std::string, std::size_t> questions;
-  for (const auto& check : checks_) ++questions[authority_of(*check)];
+  std::unordered_map<std::string, std::size_t> checks_per_server;
+  for (const auto& check : checks_) ++checks_per_server[authority_of(*check)];
   for (const auto& check : checks_) {
-    const std::size_t askers = questions[authority_of(*check)] * board_.edges();
-    check->set_least_pause(static_cast<std::int64_t>(askers * 1000 / check->health()->options().rate));
+    const std::size_t prober_count = checks_per_server[authority_of(*check)] * registry_.edge_count();
+    check->set_min_interval(static_cast<std::int64_t>(prober_count * 1000 / check->health()->options().rate));
   }
 }
 
-void HealthProber::tell(const ServerHealth& health) {
+void HealthProber::log_health_change(const ServerHealth& health) {
   TargetState state;
-  health.show(state, loop_.now_ms());
-  const std::string& url = health.question()->options().targets.front().url;
+  health.copy_health_to(state, loop_.now_ms());
+  const std::string& url = health.check_group()->options().targets.front().url;
   if (state.health == TargetState::Health::kDown) {
     say_("origin " + url + " is down: " + state.why_down +
          "; requests go to the site's other origins, if any is up");

@@ -15,22 +15,22 @@ namespace meridian::upstream {
 class HealthProber {
  public:
   // `say`: for operators. All outlive the prober.
-  HealthProber(EventLoop& loop, Resolver& resolver, HealthBoard& board,
+  HealthProber(EventLoop& loop, Resolver& resolver, ServerHealthRegistry& registry,
                std::function<void(const std::string&)> say);
   HealthProber(const HealthProber&) = delete;
   HealthProber& operator=(const HealthProber&) = delete;
 
   // Looks for servers that have come or gone; it also does so by itself, each kLookMs.
-  void look();
+  void sync_checks();
 
  private:
-  static constexpr std::int64_t kLookMs = 1000;
-  void set_pauses();
-  void tell(const ServerHealth& health);
+  static constexpr std::int64_t kSyncIntervalMs = 1000;
+  void update_min_intervals();
+  void log_health_change(const ServerHealth& health);
 
   EventLoop& loop_;
   Resolver& resolver_;
-  HealthBoard& board_;
+  ServerHealthRegistry& registry_;
   const std::function<void(const std::string&)> say_;
   std::vector<std::unique_ptr<HealthCheck>> checks_;
   Timer timer_;

@@ -10,9 +10,10 @@ namespace meridian::upstream {
 
 // One worker's idle connections to one target, the latest used first: so that those which a lower load does
 // not need grow old. On one loop.
-class IdlePool final : private IdleOwner {
+class IdleConnectionPool final : private IdleConnectionOwner {
  public:
-  IdlePool(std::size_t most, std::int64_t timeout_ms) : most_(most), timeout_ms_(timeout_ms) {}
+  IdleConnectionPool(std::size_t max_idle, std::int64_t timeout_ms)
+      : max_idle_(max_idle), timeout_ms_(timeout_ms) {}
 
   // Returns nullptr if no connection is idle.
   std::unique_ptr<Connection> take();
@@ -22,12 +23,12 @@ class IdlePool final : private IdleOwner {
   std::size_t size() const { return idle_.size(); }
 
  private:
-  void on_unfit(Connection& connection) override;
+  void on_connection_unusable(Connection& connection) override;
 
   // An origin that closes after a time is given up a little before, as a request that crosses the close is
   // lost.
-  static constexpr std::int64_t kBeforePeerMs = 1000;
-  const std::size_t most_;
+  static constexpr std::int64_t kKeepAliveMarginMs = 1000;
+  const std::size_t max_idle_;
   const std::int64_t timeout_ms_;
   std::vector<std::unique_ptr<Connection>> idle_;
 };

@@ -10,32 +10,32 @@ namespace meridian::upstream {
 // the others do not. After `failures` in a row at that path, the first of them at least `span_ms` ago, its
 // requests avoid the target for `open_ms`. Paths are hashes, not 0. Any thread; no locks, so that of failures
 // in the same moment some may not be counted.
-class OddPath {
+class FailingPathTracker {
  public:
-  OddPath(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
+  FailingPathTracker(unsigned failures, std::int64_t span_ms, std::int64_t open_ms)
       : limit_(failures), span_ms_(span_ms), open_ms_(open_ms) {}
 
-  bool is_known() const { return path_.load(std::memory_order_relaxed) != 0; }
+  bool has_failing_path() const { return path_.load(std::memory_order_relaxed) != 0; }
   bool is_avoided(std::uint64_t path, std::int64_t now_ms) const {
     return path_.load(std::memory_order_relaxed) == path &&
            now_ms < until_ms_.load(std::memory_order_relaxed);
   }
   // Returns whether the failure counts against the target.
-  bool failed(std::uint64_t path, std::int64_t now_ms) {
+  bool record_failure(std::uint64_t path, std::int64_t now_ms) {
     const std::uint64_t last = path_.exchange(path, std::memory_order_relaxed);
     if (last != path) {
       if (last != 0) mixed_until_ms_.store(now_ms + kMixedMs, std::memory_order_relaxed);
-      row_.store(1, std::memory_order_relaxed);
+      consecutive_failures_.store(1, std::memory_order_relaxed);
       since_ms_.store(now_ms, std::memory_order_relaxed);
       until_ms_.store(0, std::memory_order_relaxed);
       return true;
     }
-    const unsigned row = row_.fetch_add(1, std::memory_order_relaxed) + 1;
+    const unsigned row = consecutive_failures_.fetch_add(1, std::memory_order_relaxed) + 1;
     if (row >= limit_ && now_ms - since_ms_.load(std::memory_order_relaxed) >= span_ms_)
       until_ms_.store(now_ms + open_ms_, std::memory_order_relaxed);
     return now_ms < mixed_until_ms_.load(std::memory_order_relaxed);
   }
-  void succeeded(std::uint64_t path) {
+  void record_success(std::uint64_t path) {
     if (path_.compare_exchange_strong(path, 0, std::memory_order_relaxed))
       until_ms_.store(0, std::memory_order_relaxed);
   }
@@ -47,7 +47,7 @@ class OddPath {
   const std::int64_t span_ms_;
   const std::int64_t open_ms_;
   std::atomic<std::uint64_t> path_{0};
-  std::atomic<unsigned> row_{0};
+  std::atomic<unsigned> consecutive_failures_{0};
   std::atomic<std::int64_t> since_ms_{0};
   std::atomic<std::int64_t> until_ms_{0};
   std::atomic<std::int64_t> mixed_until_ms_{0};

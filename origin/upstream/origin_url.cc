@@ -13,7 +13,7 @@ Failure refused(std::string_view url, std::string_view why) {
               "origin url '" + std::string(url) + "': " + std::string(why));
 }
 
-bool take_scheme(std::string_view& rest, bool& tls) {
+bool consume_scheme(std::string_view& rest, bool& tls) {
   constexpr std::string_view kHttp = "http://";
   constexpr std::string_view kHttps = "https://";
   if (rest.starts_with(kHttp)) {
@@ -54,7 +54,7 @@ bool is_path_character(char c) { return c > ' ' && c < 0x7f && c != '?' && c != 
 Result<OriginUrl> OriginUrl::parse(std::string_view url) {
   OriginUrl out;
   std::string_view rest = url;
-  if (!take_scheme(rest, out.tls)) return refused(url, "the url must begin with http:// or https://");
+  if (!consume_scheme(rest, out.tls)) return refused(url, "the url must begin with http:// or https://");
   const std::size_t slash = std::min(rest.find('/'), rest.size());
   std::string_view authority = rest.substr(0, slash);
   std::string_view base = rest.substr(slash);

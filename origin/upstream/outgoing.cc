@@ -10,9 +10,9 @@
 namespace meridian::upstream {
 namespace {
 
-constexpr http::FieldSet kOurs{http::FieldId::kHost, http::FieldId::kContentLength,
-                               http::FieldId::kTransferEncoding, http::FieldId::kConnection,
-                               http::FieldId::kExpect};
+constexpr http::FieldSet kGeneratedFields{http::FieldId::kHost, http::FieldId::kContentLength,
+                                          http::FieldId::kTransferEncoding, http::FieldId::kConnection,
+                                          http::FieldId::kExpect};
 
 constexpr std::size_t kLineEnd = 2;
 constexpr std::size_t kLineEnds = 2 * kLineEnd;  // of the request line and of the head
@@ -45,7 +45,7 @@ void append_length(std::string& to, std::uint64_t length) {
 
 }  // namespace
 
-Outgoing::Outgoing(const Request& request, std::string head_memory)
+OutgoingRequest::OutgoingRequest(const Request& request, std::string head_memory)
     : head_(std::move(head_memory)),
       own_host_(request.authority.empty()),
       asterisk_(request.head->path == "*"),
@@ -56,7 +56,7 @@ Outgoing::Outgoing(const Request& request, std::string head_memory)
   write_head(request);
 }
 
-void Outgoing::write_head(const Request& request) {
+void OutgoingRequest::write_head(const Request& request) {
   constexpr std::string_view kVersionAndHost = " HTTP/1.1\r\nHost: ";
   const http::RequestHead& from = *request.head;
   base_at_ = from.method_name.size() + 1;
@@ -67,19 +67,19 @@ void Outgoing::write_head(const Request& request) {
     const std::size_t trace_line =
         request.watcher ? kTraceField.size() + http::kTraceParentBytes + kLineEnds : 0;
     http::FieldWriter to(head_, host_at_ + host_size_ + trace_line + request.block.size() +
-                                    http::bytes_of_lines(from.fields) + kLineEnds);
-    to.text(from.method_name);
-    to.text(" ");
-    to.text(from.path);
-    to.text(kVersionAndHost);
-    to.text(request.authority);
-    to.end();
-    if (request.watcher) to.field(kTraceField, {kNoParent.data(), kNoParent.size()});
+                                    http::serialized_size(from.fields) + kLineEnds);
+    to.append_value(from.method_name);
+    to.append_value(" ");
+    to.append_value(from.path);
+    to.append_value(kVersionAndHost);
+    to.append_value(request.authority);
+    to.end_field();
+    if (request.watcher) to.write_field(kTraceField, {kNoParent.data(), kNoParent.size()});
     for (const http::Field& field : from.fields) {
-      if (!kOurs.has(field.id)) to.field(field.name, field.value);
+      if (!kGeneratedFields.has(field.id)) to.write_field(field.name, field.value);
     }
-    to.text(request.block);
-    if (!request.has_body && !request.upgrade && !anticipates_body(from.method)) return to.end();
+    to.append_value(request.block);
+    if (!request.has_body && !request.upgrade && !anticipates_body(from.method)) return to.end_field();
   }
   if (chunked_) {
     head_.append("Transfer-Encoding: chunked\r\n");
@@ -90,14 +90,14 @@ void Outgoing::write_head(const Request& request) {
   head_.append("\r\n");
 }
 
-void Outgoing::set_parent(const http::TraceParent& parent) {
+void OutgoingRequest::set_traceparent(const http::TraceParent& parent) {
   const http::TraceParentText text = http::write_traceparent(parent);
   const std::size_t at = host_at_ + host_size_ + kLineEnd + kTraceField.size() + kColon;
   CHECK(at + text.size() < head_.size());
   std::copy(text.begin(), text.end(), head_.begin() + static_cast<std::ptrdiff_t>(at));
 }
 
-void Outgoing::address_to(const OriginUrl& url) {
+void OutgoingRequest::set_target_url(const OriginUrl& url) {
   // Back to front, so that the first offset stays right.
   if (own_host_ && head_.compare(host_at_, host_size_, url.authority) != 0) {
     head_.replace(host_at_, host_size_, url.authority);
@@ -109,19 +109,19 @@ void Outgoing::address_to(const OriginUrl& url) {
   base_size_ = url.base_path.size();
 }
 
-std::uint64_t Outgoing::path_hash() const {
+std::uint64_t OutgoingRequest::path_hash() const {
   const std::size_t begin = base_at_ + base_size_;
   return hash_bytes(std::string_view(head_).substr(begin, head_.find_first_of("? ", begin) - begin)) | 1U;
 }
 
-Outgoing::Accepted Outgoing::add_body(std::string_view bytes, Stream* stream) {
-  if (bytes.empty()) return Accepted::kYes;
-  if (finished_) return Accepted::kTooMuch;
+OutgoingRequest::AddBodyResult OutgoingRequest::add_body(std::string_view bytes, Stream* stream) {
+  if (bytes.empty()) return AddBodyResult::kYes;
+  if (finished_) return AddBodyResult::kTooMuch;
   if (body_left_) {
-    if (bytes.size() > *body_left_) return Accepted::kTooMuch;
+    if (bytes.size() > *body_left_) return AddBodyResult::kTooMuch;
     *body_left_ -= bytes.size();
   }
-  if (broken_) return Accepted::kYes;
+  if (broken_) return AddBodyResult::kYes;
   std::array<char, 20> size_line;
   const std::string_view before = chunked_ ? chunk_head(bytes.size(), size_line) : std::string_view();
   const std::string_view after = chunked_ ? "\r\n" : "";
@@ -130,15 +130,15 @@ Outgoing::Accepted Outgoing::add_body(std::string_view bytes, Stream* stream) {
     drop_sent();
     if (head_sent_ == head_.size() && queue_.empty()) {
       write_through({before, bytes, after}, *stream);
-      return Accepted::kYes;
+      return AddBodyResult::kYes;
     }
   }
   queue_.append(before).append(bytes).append(after);
-  return Accepted::kYes;
+  return AddBodyResult::kYes;
 }
 
 // Queues only what the stream does not take at once.
-void Outgoing::write_through(const std::array<std::string_view, 3>& pieces, Stream& stream) {
+void OutgoingRequest::write_through(const std::array<std::string_view, 3>& pieces, Stream& stream) {
   std::array<iovec, 3> parts;
   for (std::size_t i = 0; i < pieces.size(); ++i) {
     parts[i] = {const_cast<char*>(pieces[i].data()), pieces[i].size()};
@@ -157,7 +157,7 @@ void Outgoing::write_through(const std::array<std::string_view, 3>& pieces, Stre
   }
 }
 
-void Outgoing::drop_sent() {
+void OutgoingRequest::drop_sent() {
   if (queue_sent_ == queue_.size()) {
     queue_.clear();
     queue_sent_ = 0;
@@ -167,7 +167,7 @@ void Outgoing::drop_sent() {
   }
 }
 
-bool Outgoing::finish(std::string_view trailer_block) {
+bool OutgoingRequest::finish(std::string_view trailer_block) {
   if (finished_) return true;
   if (body_left_ && *body_left_ != 0) return false;
   finished_ = true;
@@ -176,13 +176,13 @@ bool Outgoing::finish(std::string_view trailer_block) {
   return true;
 }
 
-Outgoing::Progress Outgoing::progress() const {
+OutgoingRequest::Progress OutgoingRequest::progress() const {
   if (broken_) return Progress::kFailed;
   if (head_sent_ < head_.size() || queue_sent_ < queue_.size()) return Progress::kBlocked;
   return finished_ ? Progress::kAllSent : Progress::kWaitsForBody;
 }
 
-Outgoing::Progress Outgoing::flush(Stream& stream) {
+OutgoingRequest::Progress OutgoingRequest::flush(Stream& stream) {
   while (progress() == Progress::kBlocked) {
     iovec parts[2];
     int count = 0;
@@ -191,17 +191,17 @@ Outgoing::Progress Outgoing::flush(Stream& stream) {
       parts[count++] = {queue_.data() + queue_sent_, queue_.size() - queue_sent_};
     const IoResult result = stream.write(parts, count);
     if (result.kind == IoResult::Kind::kWouldBlock) break;
-    note_sent(result);
+    record_write_result(result);
   }
   if (dropped_) drop_sent();
   return progress();
 }
 
-std::string_view Outgoing::unsent_head() const {
+std::string_view OutgoingRequest::unsent_head() const {
   return queue_.empty() && !broken_ ? std::string_view(head_).substr(head_sent_) : std::string_view();
 }
 
-Outgoing::Head Outgoing::take_head() {
+OutgoingRequest::Head OutgoingRequest::consume_head() {
   head_sent_ = head_.size();
   const std::string_view head = head_;
   const std::size_t lines_at = head.rfind('\n', host_at_ - 1) + 1;
@@ -209,7 +209,7 @@ Outgoing::Head Outgoing::take_head() {
           head.substr(lines_at, head.size() - lines_at - kLineEnd)};
 }
 
-Outgoing::Piece Outgoing::take_piece(std::size_t most_bytes) {
+OutgoingRequest::BodyPiece OutgoingRequest::consume_body(std::size_t max_bytes) {
   dropped_ = dropped_ || (queue_sent_ > kQueueBytes && !finished_);
   if (dropped_) drop_sent();
   const auto rest = [this] { return std::string_view(queue_).substr(queue_sent_); };
@@ -219,7 +219,7 @@ Outgoing::Piece Outgoing::take_piece(std::size_t most_bytes) {
     std::from_chars(rest().data(), rest().data() + rest().size(), chunk_left_, 16);
     queue_sent_ += rest().find('\n') + 1;
   }
-  const std::string_view bytes = rest().substr(0, chunked_ ? std::min(most_bytes, chunk_left_) : most_bytes);
+  const std::string_view bytes = rest().substr(0, chunked_ ? std::min(max_bytes, chunk_left_) : max_bytes);
   queue_sent_ += bytes.size();
   if (chunked_) {
     chunk_left_ -= bytes.size();
@@ -229,7 +229,7 @@ Outgoing::Piece Outgoing::take_piece(std::size_t most_bytes) {
   return {bytes, finished_ && rest().empty()};
 }
 
-void Outgoing::note_sent(const IoResult& result) {
+void OutgoingRequest::record_write_result(const IoResult& result) {
   if (result.kind == IoResult::Kind::kWouldBlock) return;
   if (result.kind != IoResult::Kind::kOk) {
     broken_ = true;

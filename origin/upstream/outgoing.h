@@ -17,23 +17,23 @@ namespace meridian::upstream {
 // A request as HTTP/1.1 bytes (RFC 9112) on its way out: the head, and a bounded queue of its framed body.
 // Keeps what it has sent as long as that is little, so that it can be sent again. HTTP/2 takes the same
 // request apart, because each attempt may meet another version. On one loop.
-class Outgoing {
+class OutgoingRequest {
  public:
   // Above this the sender is asked to wait; bodies up to this stay replayable.
   static constexpr std::size_t kQueueBytes = 64 * 1024;
 
   // `head_memory` is a string whose memory is used.
-  Outgoing(const Request& request, std::string head_memory);
+  OutgoingRequest(const Request& request, std::string head_memory);
   // Puts the target's base path and Host into the head; called before each attempt.
-  void address_to(const OriginUrl& url);
+  void set_target_url(const OriginUrl& url);
   // Tells the target which span of a trace it is asked in. Only of a request with a watcher; called before
   // each attempt.
-  void set_parent(const http::TraceParent& parent);
+  void set_traceparent(const http::TraceParent& parent);
 
-  enum class Accepted : std::uint8_t { kYes, kTooMuch };
+  enum class AddBodyResult : std::uint8_t { kYes, kTooMuch };
   // Frames and queues body bytes; with a stream whose queue is empty they go out without being copied.
   // kTooMuch: more than was announced.
-  [[nodiscard]] Accepted add_body(std::string_view bytes, Stream* stream);
+  [[nodiscard]] AddBodyResult add_body(std::string_view bytes, Stream* stream);
   // False: less came than was announced.
   [[nodiscard]] bool finish(std::string_view trailer_block);
 
@@ -42,7 +42,7 @@ class Outgoing {
   // For a writer that sends the head by itself: the unsent part, "" if a body is queued behind it; and then
   // the result of sending it.
   std::string_view unsent_head() const;
-  void note_sent(const IoResult& result);
+  void record_write_result(const IoResult& result);
   Progress progress() const;
 
   // --- for HTTP/2. The data that these return counts as sent, and is valid until the next call.
@@ -50,12 +50,12 @@ class Outgoing {
     std::string_view method, path;
     std::string_view block;  // field lines, with Host and framing
   };
-  Head take_head();
-  struct Piece {
+  Head consume_head();
+  struct BodyPiece {
     std::string_view bytes;  // of the body, without framing; empty: none are here
     bool is_last = false;
   };
-  Piece take_piece(std::size_t most_bytes);
+  BodyPiece consume_body(std::size_t max_bytes);
   bool has_body() const { return has_body_; }
   const std::string& trailer_block() const { return trailer_block_; }
 
@@ -68,7 +68,7 @@ class Outgoing {
   int error() const { return error_; }
   // The hash of the path without its query, whatever the target; never 0.
   std::uint64_t path_hash() const;
-  std::string take_memory() { return std::move(head_); }
+  std::string release_head_buffer() { return std::move(head_); }
 
  private:
   void write_head(const Request& request);

@@ -13,7 +13,7 @@ namespace meridian::upstream {
 class PhaseClock {
  public:
   // `to`: what it measures; outlives it.
-  explicit PhaseClock(Phases& to) : to_(to) {}
+  explicit PhaseClock(PhaseDurations& to) : to_(to) {}
 
   // In place of the part that runs, which does not count then.
   void begin(stats::OriginPhase phase, std::int64_t now_us) {
@@ -21,14 +21,14 @@ class PhaseClock {
     began_us_ = now_us;
   }
   // Forgets how long the part that runs has taken so far.
-  void begin_anew(std::int64_t now_us) { began_us_ = now_us; }
+  void restart_phase(std::int64_t now_us) { began_us_ = now_us; }
   // The part that runs has been another one since `at_us`, or since its own beginning if that was later.
-  void split(stats::OriginPhase phase, std::int64_t at_us, PhaseCells* cells) {
+  void switch_phase_at(stats::OriginPhase phase, std::int64_t at_us, PhaseHistograms* cells) {
     end(at_us, cells);
     begin(phase, std::max(at_us, began_us_));
   }
   // Ends the part that runs, if there is one. `cells`: where it counts; nullptr: nowhere.
-  void end(std::int64_t now_us, PhaseCells* cells) {
+  void end(std::int64_t now_us, PhaseHistograms* cells) {
     if (!phase_ || now_us <= began_us_) return phase_.reset();
     const auto phase = static_cast<std::size_t>(*phase_);
     phase_.reset();
@@ -38,9 +38,10 @@ class PhaseClock {
 
  private:
   // By stats::OriginPhase.
-  static constexpr std::int64_t Phases::*kMembers[] = {&Phases::wait_us, &Phases::connect_us, &Phases::tls_us,
-                                                       &Phases::first_byte_us};
-  Phases& to_;
+  static constexpr std::int64_t PhaseDurations::*kMembers[] = {
+      &PhaseDurations::wait_us, &PhaseDurations::connect_us, &PhaseDurations::tls_us,
+      &PhaseDurations::first_byte_us};
+  PhaseDurations& to_;
   std::optional<stats::OriginPhase> phase_;
   std::int64_t began_us_ = 0;
 };

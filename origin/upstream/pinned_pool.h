@@ -13,35 +13,37 @@ namespace meridian::upstream {
 // The connections to one group that belong to a single client, because that client may have authenticated
 // them (NTLM, Negotiate). They never enter the shared pools, and close when the client and its last fetch
 // have dropped this object. On one loop.
-class PinnedPool {
+class PinnedConnectionPool {
  public:
-  enum class Keep : std::uint8_t {
+  enum class KeepPolicy : std::uint8_t {
     kAlways,
     kDuringLogin,  // only after a 401, for a client connection that may carry several users
   };
-  explicit PinnedPool(Keep keep) : keep_(keep) {}
+  explicit PinnedConnectionPool(KeepPolicy keep) : keep_(keep) {}
 
   // Each fetch calls this first, always with the same group.
-  void bind(const std::shared_ptr<GroupCore>& core);
+  void bind(const std::shared_ptr<WorkerGroupState>& core);
   // Returns the target of the last response, or nullopt if no connection to it was kept.
   std::optional<std::size_t> target() const;
   // Returns nullptr if no HTTP/1.1 connection to the target is idle.
   std::unique_ptr<Connection> take_idle(std::size_t target);
   H2Pool& h2_pool(std::size_t target);
   // Records a complete response. `connection`: the reusable HTTP/1.1 connection that carried it, or nullptr.
-  void finish(std::size_t target, std::unique_ptr<Connection> connection);
+  void on_response_complete(std::size_t target, std::unique_ptr<Connection> connection);
   // Whether the login is over and its connections must not serve another request.
-  bool is_spent() const { return is_spent_; }
+  bool is_retired() const { return is_retired_; }
   // Call this when a response head arrives.
-  void note_status(int status) { is_spent_ = is_spent_ || (keep_ == Keep::kDuringLogin && status != 401); }
+  void record_status(int status) {
+    is_retired_ = is_retired_ || (keep_ == KeepPolicy::kDuringLogin && status != 401);
+  }
 
  private:
-  const Keep keep_;
-  std::shared_ptr<GroupCore> core_;  // outlives the connections, which use its buffers and options
-  std::optional<IdlePool> idle_;     // all to target_
+  const KeepPolicy keep_;
+  std::shared_ptr<WorkerGroupState> core_;  // outlives the connections, which use its buffers and options
+  std::optional<IdleConnectionPool> idle_;  // all to target_
   std::map<std::size_t, std::unique_ptr<H2Pool>> h2_pools_;  // by target
   std::size_t target_ = 0;
-  bool is_spent_ = false;
+  bool is_retired_ = false;
 };
 
 }  // namespace meridian::upstream

@@ -12,17 +12,17 @@ namespace meridian::upstream {
 // few counts may be lost, which a rate can bear.
 class RateWindow {
  public:
-  struct Sums {
+  struct WindowCounts {
     std::uint64_t all = 0;
     std::uint64_t some = 0;
   };
   static constexpr std::size_t kSeconds = 10;
 
-  void count_all(std::int64_t now_ms) { bucket(now_ms).all.fetch_add(1, std::memory_order_relaxed); }
-  void count_some(std::int64_t now_ms) { bucket(now_ms).some.fetch_add(1, std::memory_order_relaxed); }
+  void increment_total(std::int64_t now_ms) { bucket(now_ms).all.fetch_add(1, std::memory_order_relaxed); }
+  void increment_subset(std::int64_t now_ms) { bucket(now_ms).some.fetch_add(1, std::memory_order_relaxed); }
 
-  Sums sums(std::int64_t now_ms) const {
-    Sums sums;
+  WindowCounts window_counts(std::int64_t now_ms) const {
+    WindowCounts sums;
     const std::int64_t now_s = now_ms / 1000;
     for (const Bucket& b : buckets_) {
       const std::int64_t second = b.second.load(std::memory_order_relaxed);

@@ -14,32 +14,33 @@ class Reachability {
   // The time between two attempts to use the direct path again.
   static constexpr std::int64_t kRetryMs = 1000;
 
-  PathFault fault() const { return fault_.load(std::memory_order_relaxed); }
-  void note_fault(PathFault fault, std::int64_t now_ms) {
+  NetworkPathFault fault() const { return fault_.load(std::memory_order_relaxed); }
+  void record_fault(NetworkPathFault fault, std::int64_t now_ms) {
     tried_ms_.store(now_ms, std::memory_order_relaxed);
     fault_.store(fault, std::memory_order_relaxed);
   }
-  void note_response() {
-    if (fault() != PathFault::kNone) fault_.store(PathFault::kNone, std::memory_order_relaxed);
+  void record_response() {
+    if (fault() != NetworkPathFault::kNone) fault_.store(NetworkPathFault::kNone, std::memory_order_relaxed);
   }
-  void note_connected() {
-    PathFault expected = PathFault::kNoConnection;
-    fault_.compare_exchange_strong(expected, PathFault::kNone, std::memory_order_relaxed);
+  void record_connected() {
+    NetworkPathFault expected = NetworkPathFault::kNoConnection;
+    fault_.compare_exchange_strong(expected, NetworkPathFault::kNone, std::memory_order_relaxed);
   }
 
   // Returns true if a request should take the direct path. A probe finds the end of kNoConnection, but only a
   // trial request can find the end of kNoResponse. A request that cannot be repeated is lost if its trial
   // fails, so it is used only if no other has come for a long time.
-  bool admits(bool is_repeatable, std::int64_t now_ms) {
-    const PathFault known = fault();
-    if (known != PathFault::kNoResponse) return known == PathFault::kNone;
-    return claim(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
+  bool should_try_direct(bool is_repeatable, std::int64_t now_ms) {
+    const NetworkPathFault known = fault();
+    if (known != NetworkPathFault::kNoResponse) return known == NetworkPathFault::kNone;
+    return claim_once_per_interval(tried_ms_, is_repeatable ? kRetryMs : kUnsafeTrialMs, now_ms);
   }
 
   // One worker probes at a time. While no fault is known, probes are rare.
   bool claim_probe(std::int64_t now_ms) {
     if (is_probed_.load(std::memory_order_relaxed)) return false;
-    if (fault() != PathFault::kNoConnection && !claim(checked_ms_, kCheckMs, now_ms)) return false;
+    if (fault() != NetworkPathFault::kNoConnection && !claim_once_per_interval(checked_ms_, kCheckMs, now_ms))
+      return false;
     return !is_probed_.exchange(true, std::memory_order_relaxed);
   }
   void release_probe() { is_probed_.store(false, std::memory_order_relaxed); }
@@ -49,18 +50,19 @@ class Reachability {
     return now_ms - relays_failed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs;
   }
   // A failure among successes is due to its request, and pauses nothing.
-  void note_relays_failed(std::int64_t now_ms) {
+  void record_relay_failure(std::int64_t now_ms) {
     if (now_ms - relayed_ms_.load(std::memory_order_relaxed) >= kRelayPauseMs)
       relays_failed_ms_.store(now_ms, std::memory_order_relaxed);
   }
-  void note_relayed(std::int64_t now_ms) { relayed_ms_.store(now_ms, std::memory_order_relaxed); }
+  void record_relay_success(std::int64_t now_ms) { relayed_ms_.store(now_ms, std::memory_order_relaxed); }
 
   // These return true once for each period in which relays are used, so that the caller can log it.
-  bool claim_begin_report(std::int64_t now_ms) {
-    return !is_reported_.load(std::memory_order_relaxed) && claim(reported_ms_, kReportMs, now_ms) &&
+  bool should_log_relay_start(std::int64_t now_ms) {
+    return !is_reported_.load(std::memory_order_relaxed) &&
+           claim_once_per_interval(reported_ms_, kReportMs, now_ms) &&
            !is_reported_.exchange(true, std::memory_order_relaxed);
   }
-  bool claim_end_report() {
+  bool should_log_relay_end() {
     return is_reported_.load(std::memory_order_relaxed) &&
            is_reported_.exchange(false, std::memory_order_relaxed);
   }
@@ -73,13 +75,14 @@ class Reachability {
   static constexpr std::int64_t kNever = INT64_MIN / 2;
 
   // Returns true for one caller in each interval.
-  static bool claim(std::atomic<std::int64_t>& last_ms, std::int64_t interval_ms, std::int64_t now_ms) {
+  static bool claim_once_per_interval(std::atomic<std::int64_t>& last_ms, std::int64_t interval_ms,
+                                      std::int64_t now_ms) {
     std::int64_t last = last_ms.load(std::memory_order_relaxed);
     return now_ms - last >= interval_ms &&
            last_ms.compare_exchange_strong(last, now_ms, std::memory_order_relaxed);
   }
 
-  std::atomic<PathFault> fault_{PathFault::kNone};
+  std::atomic<NetworkPathFault> fault_{NetworkPathFault::kNone};
   std::atomic<bool> is_probed_{false};
   std::atomic<bool> is_reported_{false};
   std::atomic<std::int64_t> tried_ms_{kNever};

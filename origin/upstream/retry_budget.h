@@ -13,13 +13,13 @@ class RetryBudget {
   static constexpr std::uint64_t kAlwaysAllowed = 3;
 
   explicit RetryBudget(double share) : share_(share) {}
-  void count_request(std::int64_t now_ms) { window_.count_all(now_ms); }
+  void count_request(std::int64_t now_ms) { window_.increment_total(now_ms); }
   // True, and counted, when one more retry fits.
-  bool take(std::int64_t now_ms) {
-    const RateWindow::Sums sums = window_.sums(now_ms);
+  bool try_consume(std::int64_t now_ms) {
+    const RateWindow::WindowCounts sums = window_.window_counts(now_ms);
     const double share = share_ * static_cast<double>(sums.all);
     if (sums.some >= kAlwaysAllowed && static_cast<double>(sums.some) + 1 > share) return false;
-    window_.count_some(now_ms);
+    window_.increment_subset(now_ms);
     return true;
   }
 

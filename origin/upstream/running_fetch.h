@@ -46,115 +46,117 @@ namespace meridian::upstream {
 // A slow client holds no slot that others need: a small body is gathered before the request takes one, and a
 // request whose client is slow in the middle of a body offers its slot to those who wait.
 class RunningFetch final : public Fetch,
-                           private ExchangeUser,
+                           private ExchangeCallbacks,
                            private SlotWaiter,
-                           private SlotHolder,
-                           public Recycled<RunningFetch> {
+                           private PreemptibleRequest,
+                           public FreeListAllocated<RunningFetch> {
  public:
-  RunningFetch(std::shared_ptr<GroupCore> core, const Request& request, FetchHandler& handler);
+  RunningFetch(std::shared_ptr<WorkerGroupState> core, const Request& request, FetchHandler& handler);
   ~RunningFetch() override;
   RunningFetch(const RunningFetch&) = delete;
   RunningFetch& operator=(const RunningFetch&) = delete;
 
   void send_body(std::string_view bytes) override;
   void finish_body(std::string_view trailer_block) override;
-  bool writable() const override { return gathers_ || outgoing_.writable(); }
+  bool writable() const override { return is_buffering_body_ || outgoing_.writable(); }
   void pause() override;
   void resume() override;
   const FetchInfo& info() const override { return info_; }
 
  private:
   // ExchangeUser
-  void on_lines_dropped(std::size_t count) override;
+  void on_header_lines_dropped(std::size_t count) override;
   void on_informational(const http::ResponseHead& head) override;
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override;
-  void on_body(Slice bytes) override;
+  void on_body(SharedBytes bytes) override;
   void on_complete(const http::FieldList& trailers, bool reusable) override;
   void on_failed(ExchangeFailure failure) override;
-  void on_switched(const http::ResponseHead& head, Slice early) override;
+  void on_protocol_switched(const http::ResponseHead& head, SharedBytes early) override;
   void on_request_progress() override;
   // SlotWaiter
-  void on_slot(Slot slot) override;
+  void on_slot_granted(ConcurrencySlot slot) override;
   // SlotHolder
-  void on_slot_wanted() override;
+  void on_slot_preempted() override;
 
   SharedTarget& target() { return core_->shared().target(choice_.target); }
   void begin_attempt();
-  std::optional<Choice> choose();
+  std::optional<TargetChoice> select_target();
   bool uses_http2();
   H2Pool& h2_pool() { return pinned_ ? pinned_->h2_pool(choice_.target) : core_->h2_pool(choice_.target); }
-  std::unique_ptr<Connection> take_idle() {
-    return pinned_ ? pinned_->take_idle(choice_.target) : core_->take_idle(choice_.target);
+  std::unique_ptr<Connection> take_idle_connection() {
+    return pinned_ ? pinned_->take_idle(choice_.target) : core_->take_idle_connection(choice_.target);
   }
-  void wait_for_budget();
-  void take_slot();
-  void with_slot(bool fresh_only);
-  bool take_open();
+  void wait_for_rate_limit();
+  void acquire_slot();
+  void reuse_or_connect(bool fresh_only);
+  bool try_reuse_connection();
   void connect();
-  void on_connected(Result<H2Pool::Granted> granted);
+  void on_connected(Result<H2Pool::AcquiredTransport> granted);
   // nullptr: no exchange runs.
-  Carrier* carrier() const { return connection_ ? static_cast<Carrier*>(connection_.get()) : stream_.get(); }
-  bool repeats_at_once(const ExchangeFailure& failure);
+  ExchangeTransport* active_transport() const {
+    return connection_ ? static_cast<ExchangeTransport*>(connection_.get()) : stream_.get();
+  }
+  bool should_resend_immediately(const ExchangeFailure& failure);
   void run_exchange();
   void begin_phase(stats::OriginPhase phase) { phase_.begin(phase, core_->loop().now_us()); }
-  void end_phase() { phase_.end(core_->loop().now_us(), core_->phase_cells()); }
+  void end_phase() { phase_.end(core_->loop().now_us(), core_->phase_histograms()); }
   void on_timer();
-  void watch_client();
+  void start_slow_client_check();
   void leave_unreachable_target();
-  void miss_deadline();
+  void fail_on_grpc_deadline();
   void on_total_timeout();
-  bool fails_over();
-  void retry_or_end(Error error, bool safe, PathFault fault);
+  bool try_failover();
+  void retry_or_fail(Error error, bool safe, NetworkPathFault fault);
   void schedule_retry();
   bool may_retry();
-  void settle(Outcome outcome);
-  void refuse(Error error);
-  void fail_soon(Error error);
-  void end(Error error);
-  Error told(Error error);
+  void finish_attempt(AttemptOutcome outcome);
+  void reject_request(Error error);
+  void schedule_failure(Error error);
+  void finish_with_error(Error error);
+  Error annotate_error(Error error);
 
-  const std::shared_ptr<GroupCore> core_;
-  const std::shared_ptr<PinnedPool> pinned_;
+  const std::shared_ptr<WorkerGroupState> core_;
+  const std::shared_ptr<PinnedConnectionPool> pinned_;
   FetchHandler& handler_;
-  const ConnectionShare share_;
+  const ClientFetchQuota share_;
   FetchInfo info_;
   PhaseClock phase_{info_.phases};
-  Outgoing outgoing_;
-  WatchedAttempt watched_;
+  OutgoingRequest outgoing_;
+  AttemptReporter watched_;
   const std::uint64_t hash_;
   const bool idempotent_;
   const http::Method method_;
-  const bool to_head_;
+  const bool is_head_request_;
   const bool upgrade_;
   const bool takes_trailers_;
-  const std::optional<Call> call_;
+  const std::optional<GrpcCall> call_;
 
-  Choice choice_;
-  bool chosen_ = false;           // choice_ is held: its outcome has to be recorded
-  bool is_lost_ = false;          // the last target could not be reached
-  bool gathers_;                  // the request's body, before any attempt
-  bool awaits_budget_ = false;    // timer_ is armed for that
-  bool headed_ = false;           // on_head() was called
-  bool has_failed_over_ = false;  // a response was dropped for another target's
+  TargetChoice choice_;
+  bool chosen_ = false;            // choice_ is held: its outcome has to be recorded
+  bool last_unreachable_ = false;  // the last target could not be reached
+  bool is_buffering_body_;         // the request's body, before any attempt
+  bool awaits_budget_ = false;     // timer_ is armed for that
+  bool head_delivered_ = false;    // on_head() was called
+  bool has_failed_over_ = false;   // a response was dropped for another target's
   bool paused_ = false;
-  bool asked_to_wait_ = false;
-  bool over_ = false;
+  bool sender_blocked_ = false;
+  bool is_finished_ = false;
   unsigned retries_ = 0;
   unsigned missed_ = 0;  // connections that ended before they took the request
   int status_ = 0;
   std::vector<std::size_t> tried_;
-  Slot slot_;
-  SlotTicket ticket_;
+  ConcurrencySlot slot_;
+  SlotQueueTicket ticket_;
   std::int64_t wait_until_ms_ = 0;  // for a slot
-  ClientPace pace_;
+  SlowClientDetector slow_client_;
   std::unique_ptr<Connector> connector_;
   std::unique_ptr<Operation> awaited_stream_;
   std::unique_ptr<Connection> connection_;  // one of these two carries the exchange
   std::unique_ptr<H2Stream> stream_;
   Timer timer_;  // of the budget, of the queue, of the backoff, or for looking at the client
   Timer total_;
-  StallWatch stall_;
-  Soon failing_;
+  StallDetector stall_;
+  DeferredCall failing_;
   std::optional<Error> failure_;
 };
 

@@ -2,13 +2,13 @@
 
 namespace meridian::upstream {
 
-bool ServerHealth::take(std::string why, std::int64_t now_ms) {
+bool ServerHealth::record_check_result(std::string why, std::int64_t now_ms) {
   const bool is_good = why.empty();
   const State before = state_.load(std::memory_order_relaxed);
   const State seen = is_good ? State::kUp : State::kDown;
-  in_a_row_ = before == seen ? 0 : in_a_row_ + 1;
+  contrary_results_ = before == seen ? 0 : contrary_results_ + 1;
   const unsigned needed = before == State::kUnknown ? 1 : is_good ? options_.rise : options_.fall;
-  const bool has_changed = in_a_row_ >= needed;
+  const bool has_changed = contrary_results_ >= needed;
   const MutexLock lock(mutex_);
   ++probes_;
   if (!is_good) {
@@ -16,14 +16,14 @@ bool ServerHealth::take(std::string why, std::int64_t now_ms) {
     why_ = std::move(why);
   }
   if (!has_changed) return false;
-  in_a_row_ = 0;
+  contrary_results_ = 0;
   since_ms_ = now_ms;
-  if (before == State::kDown) returned_ms_.store(now_ms, std::memory_order_relaxed);
+  if (before == State::kDown) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   state_.store(seen, std::memory_order_relaxed);
   return before == State::kDown || seen == State::kDown;
 }
 
-void ServerHealth::show(TargetState& to, std::int64_t now_ms) const {
+void ServerHealth::copy_health_to(TargetState& to, std::int64_t now_ms) const {
   const MutexLock lock(mutex_);
   to.health = state_.load(std::memory_order_relaxed);
   to.probes = probes_;

@@ -18,38 +18,41 @@ class ServerHealth {
   using State = TargetState::Health;
 
   // `question`: a group of this server alone, by which it is probed.
-  ServerHealth(std::shared_ptr<SharedGroup> question, HealthCheckOptions options)
-      : question_(std::move(question)), options_(std::move(options)) {}
+  ServerHealth(std::shared_ptr<SharedGroup> group, HealthCheckOptions options)
+      : check_group_(std::move(group)), options_(std::move(options)) {}
 
-  const std::shared_ptr<SharedGroup>& question() const { return question_; }
+  const std::shared_ptr<SharedGroup>& check_group() const { return check_group_; }
   const HealthCheckOptions& options() const { return options_; }
 
   static constexpr std::int64_t kNever = INT64_MIN / 2;
   // When the server was last found up again after it had been down.
-  std::int64_t returned_ms() const { return returned_ms_.load(std::memory_order_relaxed); }
+  std::int64_t recovered_at_ms() const { return recovered_at_ms_.load(std::memory_order_relaxed); }
   bool is_down() const { return state_.load(std::memory_order_relaxed) == State::kDown; }
   // A request of a client has failed at the server. That changes nothing by itself, but the next probe comes
   // sooner.
-  void doubt() {
-    if (!is_doubted_.load(std::memory_order_relaxed)) is_doubted_.store(true, std::memory_order_relaxed);
+  void request_early_check() {
+    if (!early_check_requested_.load(std::memory_order_relaxed))
+      early_check_requested_.store(true, std::memory_order_relaxed);
   }
   // Fills in the health fields of a target's state.
-  void show(TargetState& to, std::int64_t now_ms) const EXCLUDES(mutex_);
+  void copy_health_to(TargetState& to, std::int64_t now_ms) const EXCLUDES(mutex_);
 
   // For the loop that probes. Takes the outcome of a probe, `why` empty if the server is well. The first one
   // decides alone, since an edge that has just started must not send requests to a server that has long been
   // down. Returns whether the server went down or came back.
-  bool take(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
+  bool record_check_result(std::string why, std::int64_t now_ms) EXCLUDES(mutex_);
   // Whether the last probe contradicts the state, or a request has failed since the last call.
-  bool is_in_doubt() { return is_doubted_.exchange(false, std::memory_order_relaxed) || in_a_row_ > 0; }
+  bool needs_early_check() {
+    return early_check_requested_.exchange(false, std::memory_order_relaxed) || contrary_results_ > 0;
+  }
 
  private:
-  const std::shared_ptr<SharedGroup> question_;
+  const std::shared_ptr<SharedGroup> check_group_;
   const HealthCheckOptions options_;
   std::atomic<State> state_{State::kUnknown};
-  std::atomic<std::int64_t> returned_ms_{kNever};
-  std::atomic<bool> is_doubted_{false};
-  unsigned in_a_row_ = 0;  // probes that contradict the state; used by the loop that probes
+  std::atomic<std::int64_t> recovered_at_ms_{kNever};
+  std::atomic<bool> early_check_requested_{false};
+  unsigned contrary_results_ = 0;  // probes that contradict the state; used by the loop that probes
   // Guards the status for operators. Held while it is written or copied.
   mutable Mutex mutex_;
   std::string why_ GUARDED_BY(mutex_);  // of the last failure

@@ -10,15 +10,15 @@ namespace meridian::upstream {
 namespace {
 
 // Below this a rate says too little.
-constexpr std::uint64_t kEjectLeastRequests = 20;
+constexpr std::uint64_t kMinRequestsForEjection = 20;
 
-TargetState::Breaker shown(Breaker::State state) {
+TargetState::Breaker to_reported_state(CircuitBreaker::State state) {
   switch (state) {
-    case Breaker::State::kOpen:
+    case CircuitBreaker::State::kOpen:
       return TargetState::Breaker::kOpen;
-    case Breaker::State::kHalfOpen:
+    case CircuitBreaker::State::kHalfOpen:
       return TargetState::Breaker::kHalfOpen;
-    case Breaker::State::kClosed:
+    case CircuitBreaker::State::kClosed:
       break;
   }
   return TargetState::Breaker::kClosed;
@@ -33,17 +33,17 @@ SharedTarget::SharedTarget(const GroupOptions& group, const TargetOptions& optio
       server_name_(group.tls_server_name.empty() ? url_.name : group.tls_server_name),
       seed_(hash_bytes(options.url)),
       breaker_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
-      odd_path_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
-      slots_(std::make_shared<Slots>(group.connections, group.queue)),
+      failing_path_(group.breaker_failures, group.breaker_span_ms, group.breaker_open_ms),
+      slots_(std::make_shared<ConcurrencyLimiter>(group.connections, group.queue)),
       slow_start_ms_(group.slow_start_ms) {
   set_budget_share(1);
 }
 
 void SharedTarget::set_budget_share(double share) {
-  rate_budget_.set(options_.requests_per_s * share);
+  rate_budget_.set_rate(options_.requests_per_s * share);
   if (options_.connections == 0) return;
   const auto most = static_cast<unsigned>(options_.connections * share);
-  slots_->set_most(std::clamp(most, 1U, connections_));
+  slots_->set_limit(std::clamp(most, 1U, connections_));
 }
 
 TargetState SharedTarget::state(std::int64_t now_ms) const {
@@ -52,16 +52,17 @@ TargetState SharedTarget::state(std::int64_t now_ms) const {
   s.url = options_.url;
   s.running = slots_->running();
   s.waiting = slots_->waiting();
-  s.breaker = shown(breaker_.state(now_ms));
+  s.breaker = to_reported_state(breaker_.state(now_ms));
   s.ejected = ejected(now_ms) || reachability_.is_unreachable();
-  s.share = share(now_ms);
-  s.most_per_s = rate_budget_.per_s();
+  s.share = slow_start_share(now_ms);
+  s.max_requests_per_s = rate_budget_.rate_per_s();
   s.counters = counters_;
-  if (health_ != nullptr) health_->show(s, now_ms);
+  if (health_ != nullptr) health_->copy_health_to(s, now_ms);
   return s;
 }
 
-Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& options, HealthBoard* board) {
+Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& options,
+                                                       ServerHealthRegistry* health_registry) {
   if (options.targets.empty()) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "origin group '" + options.name + "' has no target");
@@ -89,10 +90,10 @@ Result<std::shared_ptr<SharedGroup>> SharedGroup::make(const GroupOptions& optio
       group->http1_tls_ = std::exchange(group->tls_, *std::move(both));
     }
   }
-  for (std::size_t i = 0; board != nullptr && options.health_check && i < group->size(); ++i) {
-    auto health = board->find(options, i, group->tls_);
+  for (std::size_t i = 0; health_registry != nullptr && options.health_check && i < group->size(); ++i) {
+    auto health = health_registry->find_or_create(options, i, group->tls_);
     if (!health) return Failure(std::move(health.error()));
-    group->target(i).use(*std::move(health));
+    group->target(i).set_server_health(*std::move(health));
   }
   return group;
 }
@@ -106,7 +107,7 @@ bool SharedGroup::has_usable_backup(const std::vector<std::size_t>& tried, std::
     if (targets_[index]->options().backup) return false;
   }
   return std::any_of(targets_.begin(), targets_.end(), [now_ms](const auto& target) {
-    return target->options().backup && !target->is_down() && target->usable(now_ms);
+    return target->options().backup && !target->is_down() && target->is_usable(now_ms);
   });
 }
 
@@ -116,34 +117,35 @@ void SharedGroup::add_primaries(std::vector<std::size_t>& to) const {
   }
 }
 
-void SharedGroup::record(std::size_t index, Breaker::Pass pass, Outcome outcome, std::uint64_t path,
-                         std::int64_t now_ms) {
+void SharedGroup::record_outcome(std::size_t index, CircuitBreaker::Admission pass, AttemptOutcome outcome,
+                                 std::uint64_t path, std::int64_t now_ms) {
   SharedTarget& target = *targets_[index];
-  if (outcome == Outcome::kUnknown) {
-    target.breaker().abandoned(pass);
+  if (outcome == AttemptOutcome::kUnknown) {
+    target.breaker().record_abandoned(pass);
     return;
   }
-  const bool is_good =
-      outcome == Outcome::kGood || (outcome == Outcome::kServerError && !options_.server_errors_count);
+  const bool is_good = outcome == AttemptOutcome::kGood ||
+                       (outcome == AttemptOutcome::kServerError && !options_.server_errors_count);
   bool counts = !is_good;
-  if (path != 0 && is_good) target.odd_path().succeeded(path);
-  if (path != 0 && !is_good && outcome != Outcome::kUnreachable) {
-    has_odd_path_.store(true, std::memory_order_relaxed);
-    counts = target.odd_path().failed(path, now_ms);
+  if (path != 0 && is_good) target.failing_path().record_success(path);
+  if (path != 0 && !is_good && outcome != AttemptOutcome::kUnreachable) {
+    has_failing_path_.store(true, std::memory_order_relaxed);
+    counts = target.failing_path().record_failure(path, now_ms);
   }
   // A server that answers 5xx is up: that is never the breaker's business.
-  const bool is_server_error = outcome == Outcome::kServerError || outcome == Outcome::kUnavailable;
-  if (outcome == Outcome::kGood || is_server_error) {
-    target.succeeded(pass, now_ms);
-  } else if (counts || pass == Breaker::Pass::kTrial) {
-    target.breaker().failed(pass, now_ms);
+  const bool is_server_error =
+      outcome == AttemptOutcome::kServerError || outcome == AttemptOutcome::kUnavailable;
+  if (outcome == AttemptOutcome::kGood || is_server_error) {
+    target.record_success(pass, now_ms);
+  } else if (counts || pass == CircuitBreaker::Admission::kTrial) {
+    target.breaker().record_failure(pass, now_ms);
   }
-  target.rate().count_all(now_ms);
+  target.failure_window().increment_total(now_ms);
   if (is_good) return;
   target.counters().failures.fetch_add(1, std::memory_order_relaxed);
-  target.doubt();
+  target.request_early_check();
   if (!counts) return;
-  target.rate().count_some(now_ms);
+  target.failure_window().increment_subset(now_ms);
   consider_ejection(target, is_server_error, now_ms);
 }
 
@@ -152,8 +154,8 @@ void SharedGroup::record(std::size_t index, Breaker::Pass pass, Outcome outcome,
 // errors are exempt while a backup can take over, because their breakers never open.
 void SharedGroup::consider_ejection(SharedTarget& target, bool is_server_error, std::int64_t now_ms) {
   if (targets_.size() == 1) return;
-  const RateWindow::Sums sums = target.rate().sums(now_ms);
-  if (sums.all < kEjectLeastRequests) return;
+  const RateWindow::WindowCounts sums = target.failure_window().window_counts(now_ms);
+  if (sums.all < kMinRequestsForEjection) return;
   if (static_cast<double>(sums.some) < options_.eject_error_rate * static_cast<double>(sums.all)) return;
   MutexLock lock(ejection_mutex_);
   if (target.ejected(now_ms)) return;
@@ -166,21 +168,24 @@ void SharedGroup::consider_ejection(SharedTarget& target, bool is_server_error, 
   }
   const bool is_replaced = is_server_error && !target.options().backup && has_usable_backup({}, now_ms);
   if (out * 2 > peers && !is_replaced) return;
-  target.rate().clear();
+  target.failure_window().clear();
   target.eject_until(now_ms + options_.eject_ms);
 }
 
-Result<std::shared_ptr<SharedGroup>> make_shared_group(const GroupOptions& options, HealthBoard* board) {
-  return SharedGroup::make(options, board);
+Result<std::shared_ptr<SharedGroup>> make_shared_group(const GroupOptions& options,
+                                                       ServerHealthRegistry* health_registry) {
+  return SharedGroup::make(options, health_registry);
 }
 
 void set_budget_share(SharedGroup& shared, double share) {
   for (std::size_t i = 0; i < shared.size(); ++i) shared.target(i).set_budget_share(share);
 }
 
-bool take_retry(SharedGroup& shared, std::int64_t now_ms) { return shared.budget().take(now_ms); }
+bool try_consume_retry(SharedGroup& shared, std::int64_t now_ms) {
+  return shared.retry_budget().try_consume(now_ms);
+}
 
-std::vector<TargetState> snapshot(const SharedGroup& shared, std::int64_t now_ms) {
+std::vector<TargetState> snapshot_targets(const SharedGroup& shared, std::int64_t now_ms) {
   std::vector<TargetState> states;
   states.reserve(shared.size());
   for (std::size_t i = 0; i < shared.size(); ++i) states.push_back(shared.target(i).state(now_ms));

@@ -34,18 +34,18 @@ class SharedTarget {
   const OriginUrl& url() const { return url_; }
   const std::string& server_name() const { return server_name_; }  // for SNI and verification
   std::uint64_t seed() const { return seed_; }                     // for consistent hashing
-  Breaker& breaker() { return breaker_; }
-  OddPath& odd_path() { return odd_path_; }
-  Slots& slots() { return *slots_; }
-  const Slots& slots() const { return *slots_; }
-  SlotOffers& slot_offers() { return slot_offers_; }
-  RateWindow& rate() { return rate_; }
-  RateBudget& rate_budget() { return rate_budget_; }
+  CircuitBreaker& breaker() { return breaker_; }
+  FailingPathTracker& failing_path() { return failing_path_; }
+  ConcurrencyLimiter& slots() { return *slots_; }
+  const ConcurrencyLimiter& slots() const { return *slots_; }
+  PreemptibleSlotList& preemptible_slots() { return preemptible_slots_; }
+  RateWindow& failure_window() { return failure_window_; }
+  RequestPacer& rate_budget() { return rate_budget_; }
   void set_budget_share(double share);
-  UnansweredAddresses& unanswered() { return unanswered_; }
+  UnresponsiveAddresses& unanswered_addresses() { return unanswered_addresses_; }
   TargetReachability& reachability() { return reachability_; }
-  void note_reachable(std::int64_t now_ms) {
-    if (reachability_.set_reachable(now_ms)) returned_ms_.store(now_ms, std::memory_order_relaxed);
+  void record_reachable(std::int64_t now_ms) {
+    if (reachability_.set_reachable(now_ms)) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
 
   bool ejected(std::int64_t now_ms) const {
@@ -53,17 +53,17 @@ class SharedTarget {
   }
   void eject_until(std::int64_t ms) {
     ejected_until_ms_.store(ms, std::memory_order_release);
-    returned_ms_.store(ms, std::memory_order_relaxed);
+    recovered_at_ms_.store(ms, std::memory_order_relaxed);
   }
   // Notes a response. A response to a trial or a last-resort request means that the target has recovered.
-  void succeeded(Breaker::Pass pass, std::int64_t now_ms) {
-    breaker_.succeeded(pass);
-    if (pass != Breaker::Pass::kNormal) returned_ms_.store(now_ms, std::memory_order_relaxed);
+  void record_success(CircuitBreaker::Admission pass, std::int64_t now_ms) {
+    breaker_.record_success(pass);
+    if (pass != CircuitBreaker::Admission::kNormal) recovered_at_ms_.store(now_ms, std::memory_order_relaxed);
   }
   // The part of its requests that the target gets: less than 1 for a while after it has come back.
-  double share(std::int64_t now_ms) const {
-    const std::int64_t away_ms = returned_ms_.load(std::memory_order_relaxed);
-    const std::int64_t down_ms = health_ == nullptr ? kNever : health_->returned_ms();
+  double slow_start_share(std::int64_t now_ms) const {
+    const std::int64_t away_ms = recovered_at_ms_.load(std::memory_order_relaxed);
+    const std::int64_t down_ms = health_ == nullptr ? kNever : health_->recovered_at_ms();
     const std::int64_t since_ms = std::max<std::int64_t>(now_ms - std::max(away_ms, down_ms), 0);
     if (since_ms >= slow_start_ms_) return 1;
     return kFirstShare +
@@ -74,15 +74,15 @@ class SharedTarget {
     return reachability_.is_unreachable() || (health_ != nullptr && health_->is_down());
   }
   // Call this before other threads know the target.
-  void use(std::shared_ptr<ServerHealth> health) { health_ = std::move(health); }
+  void set_server_health(std::shared_ptr<ServerHealth> health) { health_ = std::move(health); }
   // A request has failed here.
-  void doubt() {
-    if (health_ != nullptr) health_->doubt();
+  void request_early_check() {
+    if (health_ != nullptr) health_->request_early_check();
   }
   // Whether the breaker allows requests.
-  bool passes(std::int64_t now_ms) const { return breaker_.would_pass(now_ms); }
+  bool breaker_allows(std::int64_t now_ms) const { return breaker_.would_admit(now_ms); }
   // Whether both the breaker and ejection allow requests.
-  bool usable(std::int64_t now_ms) const { return passes(now_ms) && !ejected(now_ms); }
+  bool is_usable(std::int64_t now_ms) const { return breaker_allows(now_ms) && !ejected(now_ms); }
 
   TargetCounters& counters() { return *counters_; }
   TargetState state(std::int64_t now_ms) const;
@@ -93,25 +93,25 @@ class SharedTarget {
   const OriginUrl url_;
   const std::string server_name_;
   const std::uint64_t seed_;
-  Breaker breaker_;
-  OddPath odd_path_;
-  const std::shared_ptr<Slots> slots_;
-  SlotOffers slot_offers_;
-  RateWindow rate_;
-  RateBudget rate_budget_;
-  UnansweredAddresses unanswered_;
+  CircuitBreaker breaker_;
+  FailingPathTracker failing_path_;
+  const std::shared_ptr<ConcurrencyLimiter> slots_;
+  PreemptibleSlotList preemptible_slots_;
+  RateWindow failure_window_;
+  RequestPacer rate_budget_;
+  UnresponsiveAddresses unanswered_addresses_;
   TargetReachability reachability_;
   static constexpr double kFirstShare = 0.1;
   static constexpr std::int64_t kNever = ServerHealth::kNever;
   const std::int64_t slow_start_ms_;
   std::atomic<std::int64_t> ejected_until_ms_{0};
-  std::atomic<std::int64_t> returned_ms_{kNever};  // the end of the last time without requests
-  std::shared_ptr<ServerHealth> health_;           // nullptr: the server is not probed
+  std::atomic<std::int64_t> recovered_at_ms_{kNever};  // the end of the last time without requests
+  std::shared_ptr<ServerHealth> health_;               // nullptr: the server is not probed
   const std::shared_ptr<TargetCounters> counters_ = std::make_shared<TargetCounters>();
 };
 
 // How one attempt at a target ended.
-enum class Outcome : std::uint8_t {
+enum class AttemptOutcome : std::uint8_t {
   kGood,         // a whole response
   kServerError,  // a whole response with a 5xx status
   kUnavailable,  // 502, 503 or 504 from a primary target of a group with backups
@@ -126,13 +126,13 @@ class SharedGroup {
  public:
   // `board`: see make_shared_group().
   [[nodiscard]] static Result<std::shared_ptr<SharedGroup>> make(const GroupOptions& options,
-                                                                 HealthBoard* board);
+                                                                 ServerHealthRegistry* health_registry);
 
   const GroupOptions& options() const { return options_; }
   std::size_t size() const { return targets_.size(); }
   SharedTarget& target(std::size_t index) { return *targets_[index]; }
   const SharedTarget& target(std::size_t index) const { return *targets_[index]; }
-  RetryBudget& budget() { return budget_; }
+  RetryBudget& retry_budget() { return retry_budget_; }
   Reachability& reachability() { return reachability_; }
   const std::shared_ptr<TlsClientContext>& tls() const { return tls_; }  // nullptr: no https target
   // The same that offers HTTP/1.1 alone.
@@ -143,39 +143,41 @@ class SharedGroup {
   // Appends the indices of all primary targets.
   void add_primaries(std::vector<std::size_t>& to) const;
   // The outcome of a whole response.
-  Outcome outcome_of(std::size_t target, int status) const {
-    if (status < 500) return Outcome::kGood;
+  AttemptOutcome classify_response(std::size_t target, int status) const {
+    if (status < 500) return AttemptOutcome::kGood;
     const bool has_backup = has_backups_ && !targets_[target]->options().backup;
-    return has_backup && status >= 502 && status <= 504 ? Outcome::kUnavailable : Outcome::kServerError;
+    return has_backup && status >= 502 && status <= 504 ? AttemptOutcome::kUnavailable
+                                                        : AttemptOutcome::kServerError;
   }
   // Whether probes find every server down. Then all of them are asked as if there were no probes.
   bool is_all_down() const;
 
   // Whether choose() and record() need to know the path (Outgoing::path_hash()): there is another target, and
   // a failure that may be the fault of one path.
-  bool judges_path(Outcome outcome) const {
-    return size() > 1 && (outcome == Outcome::kFailed || outcome == Outcome::kUnavailable ||
-                          has_odd_path_.load(std::memory_order_relaxed) ||
-                          (outcome == Outcome::kServerError && options_.server_errors_count));
+  bool needs_path_hash(AttemptOutcome outcome) const {
+    return size() > 1 && (outcome == AttemptOutcome::kFailed || outcome == AttemptOutcome::kUnavailable ||
+                          has_failing_path_.load(std::memory_order_relaxed) ||
+                          (outcome == AttemptOutcome::kServerError && options_.server_errors_count));
   }
   // Counts an attempt's end, moves the breaker, and ejects a target whose rate of failures is too high.
   // `path`: 0 where it is not needed.
-  void record(std::size_t target, Breaker::Pass pass, Outcome outcome, std::uint64_t path,
-              std::int64_t now_ms);
+  void record_outcome(std::size_t target, CircuitBreaker::Admission pass, AttemptOutcome outcome,
+                      std::uint64_t path, std::int64_t now_ms);
 
  private:
-  explicit SharedGroup(const GroupOptions& options) : options_(options), budget_(options.retry_budget) {}
+  explicit SharedGroup(const GroupOptions& options)
+      : options_(options), retry_budget_(options.retry_budget) {}
   void consider_ejection(SharedTarget& target, bool is_server_error, std::int64_t now_ms)
       EXCLUDES(ejection_mutex_);
 
   const GroupOptions options_;
   std::vector<std::unique_ptr<SharedTarget>> targets_;
-  RetryBudget budget_;
+  RetryBudget retry_budget_;
   Reachability reachability_;
   std::shared_ptr<TlsClientContext> tls_;
   std::shared_ptr<TlsClientContext> http1_tls_;  // nullptr: tls_ is that
   bool has_backups_ = false;
-  std::atomic<bool> has_odd_path_{false};  // since the first failure at one
+  std::atomic<bool> has_failing_path_{false};  // since the first failure at one
   // Held while one decision to leave a target out is made: several at once could eject too many.
   Mutex ejection_mutex_;
 };

@@ -3,38 +3,38 @@
 namespace meridian::upstream {
 
 // `holder` belongs to the holder's loop; `listed` and `at` to the lock of the SlotOffers.
-struct SlotOffer::Place {
-  Place(SlotOffers& offers_in, EventLoop& loop_in, SlotHolder& holder_in)
+struct PreemptibleSlot::Entry {
+  Entry(PreemptibleSlotList& offers_in, EventLoop& loop_in, PreemptibleRequest& holder_in)
       : offers(offers_in), loop(loop_in), holder(&holder_in) {}
-  SlotOffers& offers;
+  PreemptibleSlotList& offers;
   EventLoop& loop;
-  SlotHolder* holder;
+  PreemptibleRequest* holder;
   bool listed = true;
-  std::list<std::shared_ptr<Place>>::iterator at;
+  std::list<std::shared_ptr<Entry>>::iterator at;
 };
 
-void SlotOffer::withdraw() {
-  const std::shared_ptr<Place> place = std::move(place_);
-  place->holder = nullptr;
-  MutexLock lock(place->offers.mutex_);
-  if (std::exchange(place->listed, false)) place->offers.offers_.erase(place->at);
+void PreemptibleSlot::withdraw() {
+  const std::shared_ptr<Entry> entry = std::move(entry_);
+  entry->holder = nullptr;
+  MutexLock lock(entry->offers.mutex_);
+  if (std::exchange(entry->listed, false)) entry->offers.offers_.erase(entry->at);
 }
 
-SlotOffer SlotOffers::make(EventLoop& loop, SlotHolder& holder) {
-  auto place = std::make_shared<Place>(*this, loop, holder);
+PreemptibleSlot PreemptibleSlotList::mark_preemptible(EventLoop& loop, PreemptibleRequest& holder) {
+  auto entry = std::make_shared<Entry>(*this, loop, holder);
   MutexLock lock(mutex_);
-  place->at = offers_.insert(offers_.end(), place);
-  return SlotOffer(std::move(place));
+  entry->at = offers_.insert(offers_.end(), entry);
+  return PreemptibleSlot(std::move(entry));
 }
 
-void SlotOffers::take_one() {
+void PreemptibleSlotList::preempt_oldest() {
   MutexLock lock(mutex_);
   if (offers_.empty()) return;
-  const std::shared_ptr<Place> place = std::move(offers_.front());
+  const std::shared_ptr<Entry> entry = std::move(offers_.front());
   offers_.pop_front();
-  place->listed = false;
-  place->loop.post([place] {
-    if (SlotHolder* const holder = std::exchange(place->holder, nullptr)) holder->on_slot_wanted();
+  entry->listed = false;
+  entry->loop.post([entry] {
+    if (PreemptibleRequest* const holder = std::exchange(entry->holder, nullptr)) holder->on_slot_preempted();
   });
 }
 

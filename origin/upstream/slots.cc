@@ -3,37 +3,37 @@
 namespace meridian::upstream {
 
 // `waiter` belongs to the waiter's loop; `queued` and `at` to the lock of the Slots.
-struct SlotTicket::Place {
-  Place(Slots& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in, Lane lane_in)
+struct SlotQueueTicket::QueueEntry {
+  QueueEntry(ConcurrencyLimiter& slots_in, EventLoop& loop_in, SlotWaiter& waiter_in, QueueClass lane_in)
       : slots(slots_in), loop(loop_in), waiter(&waiter_in), lane(lane_in) {}
-  Slots& slots;
+  ConcurrencyLimiter& slots;
   EventLoop& loop;
   SlotWaiter* waiter;
-  const Lane lane;
+  const QueueClass lane;
   bool queued = true;
-  std::list<std::shared_ptr<Place>>::iterator at;
+  std::list<std::shared_ptr<QueueEntry>>::iterator at;
 };
 
 // A slot that is being handed to a waiter's loop. If the loop never runs the call, or the waiter no longer
 // wants the slot, the destructor gives it back.
-struct Slots::Grant {
-  std::shared_ptr<Slots> slots;
-  std::shared_ptr<Place> place;
-  Slot slot;
+struct ConcurrencyLimiter::Grant {
+  std::shared_ptr<ConcurrencyLimiter> slots;
+  std::shared_ptr<QueueEntry> place;
+  ConcurrencySlot slot;
 };
 
-void Slot::reset() {
+void ConcurrencySlot::reset() {
   if (slots_ != nullptr) std::exchange(slots_, nullptr)->release(lane_);
 }
 
-void SlotTicket::leave() {
-  if (!place_) return;
-  place_->waiter = nullptr;
-  place_->slots.leave(*place_);
-  place_.reset();
+void SlotQueueTicket::leave_queue() {
+  if (!entry_) return;
+  entry_->waiter = nullptr;
+  entry_->slots.remove_waiter(*entry_);
+  entry_.reset();
 }
 
-bool Slots::take() {
+bool ConcurrencyLimiter::try_increment_running() {
   unsigned now = running_.load(std::memory_order_seq_cst);
   while (now < running_max_.load(std::memory_order_relaxed)) {
     if (running_.compare_exchange_weak(now, now + 1, std::memory_order_seq_cst)) return true;
@@ -41,73 +41,76 @@ bool Slots::take() {
   return false;
 }
 
-bool Slots::side_has_room() const {
+bool ConcurrencyLimiter::side_queue_has_capacity() const {
   const unsigned most = running_max_.load(std::memory_order_relaxed);
   return running_in_side_ < most - most / 4;
 }
 
-Slot Slots::try_acquire(Lane lane) {
+ConcurrencySlot ConcurrencyLimiter::try_acquire(QueueClass lane) {
   if (waiting_.load(std::memory_order_seq_cst) != 0) return {};
-  if (lane == Lane::kMain) return take() ? Slot(this, lane) : Slot();
+  if (lane == QueueClass::kMain)
+    return try_increment_running() ? ConcurrencySlot(this, lane) : ConcurrencySlot();
   MutexLock lock(mutex_);
-  if (!side_has_room() || !take()) return {};
+  if (!side_queue_has_capacity() || !try_increment_running()) return {};
   ++running_in_side_;
-  return Slot(this, lane);
+  return ConcurrencySlot(this, lane);
 }
 
-SlotTicket Slots::wait(EventLoop& loop, SlotWaiter& waiter, Lane lane) {
+SlotQueueTicket ConcurrencyLimiter::enqueue_waiter(EventLoop& loop, SlotWaiter& waiter, QueueClass lane) {
   MutexLock lock(mutex_);
   Queue& queue = queue_of(lane);
   if (queue.size() >= waiting_max_) return {};
-  auto place = std::make_shared<Place>(*this, loop, waiter, lane);
-  place->at = queue.insert(queue.end(), place);
+  auto entry = std::make_shared<QueueEntry>(*this, loop, waiter, lane);
+  entry->at = queue.insert(queue.end(), entry);
   waiting_.fetch_add(1, std::memory_order_seq_cst);
   // A slot that was freed before the count increased had no waiter to go to.
-  grant();
-  return SlotTicket(std::move(place));
+  grant_free_slots();
+  return SlotQueueTicket(std::move(entry));
 }
 
-void Slots::set_most(unsigned running_max) {
+void ConcurrencyLimiter::set_limit(unsigned running_max) {
   if (running_max_.exchange(running_max, std::memory_order_seq_cst) >= running_max) return;
   MutexLock lock(mutex_);
-  grant();
+  grant_free_slots();
 }
 
-void Slots::release(Lane lane) {
+void ConcurrencyLimiter::release(QueueClass lane) {
   running_.fetch_sub(1, std::memory_order_seq_cst);
-  if (lane == Lane::kMain && waiting_.load(std::memory_order_seq_cst) == 0) return;
+  if (lane == QueueClass::kMain && waiting_.load(std::memory_order_seq_cst) == 0) return;
   MutexLock lock(mutex_);
-  if (lane == Lane::kSide) --running_in_side_;
-  grant();
+  if (lane == QueueClass::kSide) --running_in_side_;
+  grant_free_slots();
 }
 
-void Slots::grant() {
+void ConcurrencyLimiter::grant_free_slots() {
   for (;;) {
-    const bool main_waits = !queue_of(Lane::kMain).empty();
-    const bool side_waits = !queue_of(Lane::kSide).empty() && side_has_room();
-    if (!(main_waits || side_waits) || !take()) return;
-    const Lane lane = side_waits && (!main_waits || last_granted_ == Lane::kMain) ? Lane::kSide : Lane::kMain;
+    const bool main_waits = !queue_of(QueueClass::kMain).empty();
+    const bool side_waits = !queue_of(QueueClass::kSide).empty() && side_queue_has_capacity();
+    if (!(main_waits || side_waits) || !try_increment_running()) return;
+    const QueueClass lane = side_waits && (!main_waits || last_granted_ == QueueClass::kMain)
+                                ? QueueClass::kSide
+                                : QueueClass::kMain;
     last_granted_ = lane;
-    if (lane == Lane::kSide) ++running_in_side_;
+    if (lane == QueueClass::kSide) ++running_in_side_;
     Queue& queue = queue_of(lane);
-    auto granted =
-        std::make_shared<Grant>(Grant{shared_from_this(), std::move(queue.front()), Slot(this, lane)});
+    auto granted = std::make_shared<Grant>(
+        Grant{shared_from_this(), std::move(queue.front()), ConcurrencySlot(this, lane)});
     queue.pop_front();
     waiting_.fetch_sub(1, std::memory_order_seq_cst);
     granted->place->queued = false;
     granted->place->loop.post([granted] {
       SlotWaiter* waiter = std::exchange(granted->place->waiter, nullptr);
-      if (waiter != nullptr) waiter->on_slot(std::move(granted->slot));
+      if (waiter != nullptr) waiter->on_slot_granted(std::move(granted->slot));
     });
   }
 }
 
-void Slots::leave(Place& place) {
+void ConcurrencyLimiter::remove_waiter(QueueEntry& entry) {
   MutexLock lock(mutex_);
-  if (!place.queued) return;
-  place.queued = false;
+  if (!entry.queued) return;
+  entry.queued = false;
   waiting_.fetch_sub(1, std::memory_order_seq_cst);
-  queue_of(place.lane).erase(place.at);
+  queue_of(entry.lane).erase(entry.at);
 }
 
 }  // namespace meridian::upstream

@@ -10,24 +10,24 @@ namespace meridian::upstream {
 
 // Has the target of an attempt probed while the attempt gets no response, because a connection whose packets
 // are dropped looks like a slow target. Does nothing in a group with one target. On one loop.
-class StallWatch {
+class StallDetector {
  public:
   // `on_unreachable` is called repeatedly while the target is unreachable, until stop(). `core` outlives the
   // watch.
-  StallWatch(GroupCore& core, std::function<void()> on_unreachable);
+  StallDetector(WorkerGroupState& core, std::function<void()> on_unreachable);
 
   void start(std::size_t target);
   void stop() { timer_.cancel(); }
   // A new connection shows that the target is reachable, so that no probe is needed.
-  void note_connected() { has_connected_ = true; }
-  void note_response();
+  void record_connected() { has_connected_ = true; }
+  void record_response();
   // Probes the target now, if another one could replace it.
   void probe();
 
  private:
   void on_stalled();
 
-  GroupCore& core_;
+  WorkerGroupState& core_;
   const std::function<void()> on_unreachable_;
   std::size_t target_ = 0;
   bool has_connected_ = false;

@@ -25,7 +25,8 @@ TargetProber::TargetProber(EventLoop& loop, Resolver& resolver, SharedTarget& ta
 
 void TargetProber::start() {
   TargetReachability& reachability = target_.reachability();
-  if (loop_.now_ms() - reachability.heard_ms() < kTargetProbePauseMs || !reachability.claim_probe()) return;
+  if (loop_.now_ms() - reachability.last_response_ms() < kTargetProbePauseMs || !reachability.claim_probe())
+    return;
   is_running_ = true;
   connect();
 }
@@ -44,8 +45,9 @@ void TargetProber::on_result(const Result<std::unique_ptr<Stream>>& stream) {
   const bool has_tried = connector_->has_tried_address();
   connector_.reset();
   if (stream || (has_tried && stream.error().code == ErrorCode::kRefused)) {
-    target_.note_reachable(loop_.now_ms());
-  } else if (has_tried && is_packet_loss(stream.error()) && target_.reachability().heard_ms() < began_ms_) {
+    target_.record_reachable(loop_.now_ms());
+  } else if (has_tried && is_packet_loss(stream.error()) &&
+             target_.reachability().last_response_ms() < began_ms_) {
     target_.reachability().set_unreachable();
   }
   pause_.arm(kTargetProbePauseMs);

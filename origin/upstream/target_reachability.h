@@ -12,11 +12,11 @@ class TargetReachability {
   void set_unreachable() { is_unreachable_.store(true, std::memory_order_relaxed); }
   // Returns true if the target was unreachable.
   bool set_reachable(std::int64_t now_ms) {
-    if (heard_ms() < now_ms) heard_ms_.store(now_ms, std::memory_order_relaxed);
+    if (last_response_ms() < now_ms) last_response_ms_.store(now_ms, std::memory_order_relaxed);
     return is_unreachable() && is_unreachable_.exchange(false, std::memory_order_relaxed);
   }
   // When the target last began a response or answered a probe.
-  std::int64_t heard_ms() const { return heard_ms_.load(std::memory_order_relaxed); }
+  std::int64_t last_response_ms() const { return last_response_ms_.load(std::memory_order_relaxed); }
 
   // One worker probes at a time.
   bool claim_probe() {
@@ -28,7 +28,7 @@ class TargetReachability {
  private:
   std::atomic<bool> is_unreachable_{false};
   std::atomic<bool> is_probed_{false};
-  std::atomic<std::int64_t> heard_ms_{INT64_MIN / 2};
+  std::atomic<std::int64_t> last_response_ms_{INT64_MIN / 2};
 };
 
 }  // namespace meridian::upstream

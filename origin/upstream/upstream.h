@@ -71,7 +71,7 @@ struct GroupOptions {
   std::int64_t queue_timeout_ms = 5000;
   // A request's body of at most this announced size is whole before the request takes a slot. 0: none is
   // waited for.
-  std::uint64_t gather_bytes = 0;
+  std::uint64_t max_buffered_body_bytes = 0;
   // The minimum rate of a body, in bytes per second. A request whose client moves less gives its slot up when
   // others wait for one. 0: none does.
   std::uint64_t slow_client_bytes = 0;
@@ -93,7 +93,7 @@ struct GroupOptions {
   std::string tls_server_name = {};                    // empty: the url's host
   // The addresses that may be used; checked for each connection, after the name has been resolved. nullptr:
   // all.
-  std::shared_ptr<const AddressRules> reach = {};
+  std::shared_ptr<const OutboundAddressRules> allowed_addresses = {};
   SocketAddress source = {};        // to connect from; not valid: whatever the kernel chooses
   unsigned interim_responses = 32;  // 1xx that one answer may have before it
   // Over TLS the target chooses between HTTP/2 and HTTP/1.1; without TLS it must speak HTTP/2. Requests with
@@ -110,20 +110,20 @@ struct GroupOptions {
 // Atomics inside.
 class SharedGroup;
 // `board`: where the health of servers is looked up, for groups with `health_check`; nullptr: none is probed.
-class HealthBoard;
-[[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(const GroupOptions& options,
-                                                                     HealthBoard* board = nullptr);
+class ServerHealthRegistry;
+[[nodiscard]] Result<std::shared_ptr<SharedGroup>> make_shared_group(
+    const GroupOptions& options, ServerHealthRegistry* health_registry = nullptr);
 
-class AttemptWatcher;  // origin/upstream/attempt_watcher.h
-class PinnedPool;      // origin/upstream/pinned_pool.h
+class AttemptTracer;         // origin/upstream/attempt_watcher.h
+class PinnedConnectionPool;  // origin/upstream/pinned_pool.h
 
 // A call of gRPC. Over HTTP/2 it may be silent in both directions for `grpc_idle_timeout_ms`, whatever the
 // other timeouts say.
-struct Call {
+struct GrpcCall {
   // When the client stops waiting, by the time of the loop. The target is told how much time is left.
   std::optional<std::int64_t> deadline_ms = {};
 
-  bool is_due(std::int64_t now_ms) const { return deadline_ms && now_ms >= *deadline_ms; }
+  bool is_past_deadline(std::int64_t now_ms) const { return deadline_ms && now_ms >= *deadline_ms; }
 };
 
 struct Request {
@@ -138,29 +138,29 @@ struct Request {
   bool upgrade = false;                      // send Connection: upgrade and accept a 101
   std::uint64_t hash = 0;                    // for consistent hashing
   // Follows the attempts, and makes the traceparent that each of them sends. nullptr: nobody does.
-  std::shared_ptr<AttemptWatcher> watcher = {};
+  std::shared_ptr<AttemptTracer> watcher = {};
   std::string_view tier = "origin";  // the group's role for the caller, for the watcher; static text
   bool takes_trailers = false;       // over HTTP/2: send "te: trailers"
-  std::optional<Call> call = {};
+  std::optional<GrpcCall> call = {};
   // The same for all requests of one client's connection; 0: the connection has one request at a time.
   std::uint64_t client_connection = 0;
   // Connections of this client alone, used in place of the group's. nullptr: the request shares connections.
-  std::shared_ptr<PinnedPool> pinned = {};
+  std::shared_ptr<PinnedConnectionPool> pinned = {};
 };
 
 // How long the parts of an attempt have taken, in microseconds. 0: there was no such part.
-struct Phases {
+struct PhaseDurations {
   std::int64_t wait_us = 0;        // for a slot, and for the target's budget
   std::int64_t connect_us = 0;     // name and TCP; all of a connection that failed
   std::int64_t tls_us = 0;         // the handshake
   std::int64_t first_byte_us = 0;  // from when the whole request could be sent to the first byte of an answer
 };
 // The histograms that the worker of a group keeps of them, by stats::OriginPhase.
-using PhaseCells = std::array<stats::HistogramCells<stats::buckets::kPhaseDuration>,
-                              stats::LabelTraits<stats::OriginPhase>::kCount>;
+using PhaseHistograms = std::array<stats::HistogramCells<stats::buckets::kPhaseDuration>,
+                                   stats::LabelTraits<stats::OriginPhase>::kCount>;
 
 // A failure that may lie in the network path to the targets.
-enum class PathFault : std::uint8_t {
+enum class NetworkPathFault : std::uint8_t {
   kNone,
   kNoConnection,  // name resolution, TCP or TLS failed
   kNoResponse,    // the connection ended before any byte of a response
@@ -174,10 +174,10 @@ struct FetchInfo {
   bool trial = false;    // a trial request: the target's breaker was open
   bool is_sent = false;  // a connection has taken the request
   // From on_error() on. Other than kNone only if no target has responded and the request may be repeated.
-  PathFault fault = PathFault::kNone;
+  NetworkPathFault fault = NetworkPathFault::kNone;
   bool has_untried = false;   // with `fault`: the retries have ended before all targets were tried
   std::int64_t began_us = 0;  // the last attempt, by the time of the loop
-  Phases phases;              // of that attempt
+  PhaseDurations phases;      // of that attempt
 };
 
 // Receives the events of a fetch, on the loop that started it, never inside start(). After on_done(),
@@ -189,7 +189,7 @@ class FetchHandler {
   // Views are valid for the call only. `length`: of the body, if it was announced. `no_body`: nothing will
   // follow but on_done().
   virtual void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) = 0;
-  virtual void on_body(Slice bytes) = 0;
+  virtual void on_body(SharedBytes bytes) = 0;
   virtual void on_done(const http::FieldList& trailers) = 0;
   // After on_head() it means that the message broke off or broke its framing: the received data must not be
   // stored. By code and source: kUnavailable: every breaker is open, and there is no `last_resort`; kRefused
@@ -200,10 +200,11 @@ class FetchHandler {
   virtual void on_error(const Error& error) = 0;
   virtual void on_request_writable() = 0;
   // After a 101 to a request with `upgrade`; `early` has the bytes that followed the head.
-  virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream, Slice early) = 0;
+  virtual void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> stream,
+                           SharedBytes early) = 0;
   // Called before a target is tried again after a PathFault. Returns true if the fetch should fail instead,
   // because the handler has another path. Must not drop the fetch.
-  virtual bool replaces_retry(const Error&) { return false; }
+  virtual bool has_alternative_path(const Error&) { return false; }
 
  protected:
   ~FetchHandler() = default;
@@ -230,18 +231,18 @@ class Fetch {
 // run, as when a new configuration replaces it: its idle connections close at once, and the fetches go on to
 // their end and close theirs. The loop and the resolver outlive both. To change what workers share of a group
 // (options, breakers), make a new SharedGroup; the old one lives as long as a group or a fetch holds it.
-class Group {
+class UpstreamGroup {
  public:
-  [[nodiscard]] static std::unique_ptr<Group> create(EventLoop& loop, Resolver& resolver,
-                                                     std::shared_ptr<SharedGroup> shared);
-  virtual ~Group() = default;
+  [[nodiscard]] static std::unique_ptr<UpstreamGroup> create(EventLoop& loop, Resolver& resolver,
+                                                             std::shared_ptr<SharedGroup> shared);
+  virtual ~UpstreamGroup() = default;
   // The handler must outlive the fetch or drop it.
   [[nodiscard]] virtual std::unique_ptr<Fetch> start(const Request& request, FetchHandler& handler) = 0;
   virtual const GroupOptions& options() const = 0;
   // Checks in the background whether any target accepts connections; see ConnectProber.
   virtual void probe() = 0;
   // From now on the parts of all attempts are counted here, also those of attempts that end early.
-  virtual void count_phases(std::shared_ptr<PhaseCells> cells) = 0;
+  virtual void set_phase_histograms(std::shared_ptr<PhaseHistograms> cells) = 0;
 };
 
 // The part of its targets' budgets that this program may use; all of it until this is called.
@@ -249,7 +250,7 @@ void set_budget_share(SharedGroup& shared, double share);
 
 // Takes one retry from the group's budget, for code that continues a response that broke off. Returns false
 // if the budget is used up.
-bool take_retry(SharedGroup& shared, std::int64_t now_ms);
+bool try_consume_retry(SharedGroup& shared, std::int64_t now_ms);
 
 // For /metrics and the admin API.
 struct TargetState : TargetCounts {
@@ -258,8 +259,8 @@ struct TargetState : TargetCounts {
   unsigned waiting = 0;
   enum class Breaker : std::uint8_t { kClosed, kOpen, kHalfOpen } breaker = Breaker::kClosed;
   bool ejected = false;
-  double share = 1;       // of the requests that it would get if it had not been away; see slow_start_ms
-  double most_per_s = 0;  // requests that this program may send; 0: no limit
+  double share = 1;  // of the requests that it would get if it had not been away; see slow_start_ms
+  double max_requests_per_s = 0;                        // requests that this program may send; 0: no limit
   std::shared_ptr<const TargetCounters> counters = {};  // where its counts come from
   // By probes. kUnchecked: there are none. kUnknown: the first one has not ended yet.
   enum class Health : std::uint8_t { kUnchecked, kUnknown, kUp, kDown } health = Health::kUnchecked;
@@ -269,6 +270,7 @@ struct TargetState : TargetCounts {
 };
 std::string_view name_of(TargetState::Health health);  // "unchecked", "unknown", "up", "down"
 // `now_ms`: monotonic, by the clock of the workers' loops.
-std::vector<TargetState> snapshot(const SharedGroup& shared, std::int64_t now_ms = system_clock().mono_ms());
+std::vector<TargetState> snapshot_targets(const SharedGroup& shared,
+                                          std::int64_t now_ms = system_clock().mono_ms());
 
 }  // namespace meridian::upstream

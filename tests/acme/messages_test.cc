@@ -20,24 +20,24 @@ TEST(AcmeMessages, TimesAreThoseOfTheCLibrary) {
     std::tm parts{};
     std::string text(32, '\0');
     text.resize(std::strftime(text.data(), text.size(), "%FT%T", gmtime_r(&seconds, &parts)));
-    EXPECT_EQ(parse_time(text + "Z"), seconds * 1000) << text;
-    EXPECT_EQ(parse_time(text + ".123456789-01:30"), (seconds + 5400) * 1000) << text;
-    EXPECT_EQ(parse_time(text.substr(0, random() % text.size()) + "Z"), std::nullopt) << text;
+    EXPECT_EQ(parse_rfc3339_time(text + "Z"), seconds * 1000) << text;
+    EXPECT_EQ(parse_rfc3339_time(text + ".123456789-01:30"), (seconds + 5400) * 1000) << text;
+    EXPECT_EQ(parse_rfc3339_time(text.substr(0, random() % text.size()) + "Z"), std::nullopt) << text;
   }
   for (const char* text :
        {"", "2027-02-30T00:00:00Z", "2027-01-01T24:00:00Z", "2027-01-01T00:00:00", "2027-01-01T00:00:00+1"})
-    EXPECT_EQ(parse_time(text), std::nullopt) << text;
+    EXPECT_EQ(parse_rfc3339_time(text), std::nullopt) << text;
 }
 
 TEST(AcmeMessages, Base64UrlComesBack) {
   std::mt19937_64 random(15);
   for (std::string bytes; bytes.size() < 100; bytes += static_cast<char>(random())) {
-    EXPECT_EQ(read_base64url(to_base64url(bytes)), bytes);
-    EXPECT_EQ(read_base64url(base64(bytes)), bytes);
-    EXPECT_EQ(is_token(to_base64url(bytes)), bytes.size() >= 16);
+    EXPECT_EQ(decode_base64url(to_base64url(bytes)), bytes);
+    EXPECT_EQ(decode_base64url(base64(bytes)), bytes);
+    EXPECT_EQ(is_challenge_token(to_base64url(bytes)), bytes.size() >= 16);
   }
-  EXPECT_EQ(read_base64url("a b"), std::nullopt);
-  EXPECT_FALSE(is_token("<script>alert(1)</script>"));
+  EXPECT_EQ(decode_base64url("a b"), std::nullopt);
+  EXPECT_FALSE(is_challenge_token("<script>alert(1)</script>"));
 }
 
 TEST(AcmeMessages, RetryAfterIsBounded) {
@@ -50,10 +50,10 @@ TEST(AcmeMessages, RetryAfterIsBounded) {
 
 TEST(AcmeMessages, AWindowMustNotEndBeforeItStarts) {
   const auto window = [](const std::string& start, const std::string& end) {
-    return parse_window(
+    return parse_renewal_window(
         *wire::Json::parse(R"({"suggestedWindow":{"start":")" + start + R"(","end":")" + end + R"("}})"));
   };
-  EXPECT_EQ(window("1970-01-01T00:00:01Z", "1970-01-01T00:00:02Z").value_or(Window()).end_ms, 2000);
+  EXPECT_EQ(window("1970-01-01T00:00:01Z", "1970-01-01T00:00:02Z").value_or(RenewalWindow()).end_ms, 2000);
   EXPECT_FALSE(window("1970-01-01T00:00:02Z", "1970-01-01T00:00:02Z"));
   EXPECT_FALSE(window("soon", "1970-01-01T00:00:02Z"));
 }
@@ -61,18 +61,18 @@ TEST(AcmeMessages, AWindowMustNotEndBeforeItStarts) {
 TEST(AcmeMessages, ACertificateFitsItsKeyAlone) {
   const std::string key = make_private_key().value();
   const std::string certificate = make_challenge_certificate(key, "a.test", "token.thumbprint").value();
-  EXPECT_TRUE(is_for_key(certificate, key));
-  EXPECT_FALSE(is_for_key(certificate, make_private_key().value()));
+  EXPECT_TRUE(certificate_matches_key(certificate, key));
+  EXPECT_FALSE(certificate_matches_key(certificate, make_private_key().value()));
   EXPECT_EQ(renewal_id(certificate), "");
-  EXPECT_FALSE(AccountKey::read(certificate));
+  EXPECT_FALSE(AccountKey::from_pem(certificate));
 }
 
 TEST(AcmeMessages, NamesThatCanBeCertified) {
   for (const char* name : {"a.test", "*.a.test", "xn--mnchen-3ya.de", "1.2.example"})
-    EXPECT_TRUE(wire::can_be_certified(name)) << name;
+    EXPECT_TRUE(wire::is_publicly_certifiable(name)) << name;
   for (const char* name : {"", "*", "*.test", "localhost", "a.local", "10.0.0.1", "[::1]", "A.test",
                            "a_b.test", "a..test", "a.test.", "../a.test", "a/b.test", "a.*.test", "-a.test"})
-    EXPECT_FALSE(wire::can_be_certified(name)) << name;
+    EXPECT_FALSE(wire::is_publicly_certifiable(name)) << name;
 }
 
 }  // namespace

@@ -16,14 +16,14 @@ class AcmeSchedule : public testing::Test {
     settings_.retry_ms = 60'000;
     settings_.names = {"a.test"};
   }
-  Attempt next() const { return next_attempt(record_, settings_, kBeginMs); }
-  void fail_with(const Trouble& trouble) {
-    record_ = after_failure(record_, settings_, next().authority->directory, trouble, kBeginMs, 0);
+  OrderAttempt next() const { return next_attempt(record_, settings_, kBeginMs); }
+  void fail_with(const OrderFailure& trouble) {
+    record_ = record_after_failure(record_, settings_, next().authority->directory, trouble, kBeginMs, 0);
   }
   void place() { record_.order = {"url", next().authority->directory, "key", "", 0}; }
   void issue() {
     place();
-    record_ = after_issue(record_, "chain", kBeginMs, kBeginMs + 90 * kDayMs, kBeginMs);
+    record_ = record_after_issuance(record_, "chain", kBeginMs, kBeginMs + 90 * kDayMs, kBeginMs);
   }
 
   Settings settings_;
@@ -66,14 +66,14 @@ TEST_F(AcmeSchedule, AnInterruptedOrderIsContinuedThreeTimes) {
 }
 
 TEST_F(AcmeSchedule, RenewsAfterTwoThirdsAndWarnsAtASixth) {
-  EXPECT_EQ(state_of(record_, kBeginMs), "missing");
+  EXPECT_EQ(certificate_state_name(record_, kBeginMs), "missing");
   issue();
   EXPECT_EQ(next().at_ms, kBeginMs + 60 * kDayMs);
-  EXPECT_EQ(state_of(record_, kBeginMs + 75 * kDayMs), "valid");
+  EXPECT_EQ(certificate_state_name(record_, kBeginMs + 75 * kDayMs), "valid");
   fail_with({"no"});
   EXPECT_EQ(record_.key, "key");
-  EXPECT_EQ(state_of(record_, kBeginMs + 75 * kDayMs), "failing");
-  EXPECT_EQ(state_of(record_, kBeginMs + 75 * kDayMs + 1), "ending");
+  EXPECT_EQ(certificate_state_name(record_, kBeginMs + 75 * kDayMs), "failing");
+  EXPECT_EQ(certificate_state_name(record_, kBeginMs + 75 * kDayMs + 1), "ending");
 }
 
 TEST_F(AcmeSchedule, ACertificateOfAFormerAuthorityIsReplacedAtOnce) {
@@ -85,13 +85,14 @@ TEST_F(AcmeSchedule, ACertificateOfAFormerAuthorityIsReplacedAtOnce) {
 TEST_F(AcmeSchedule, SuggestionsAreFollowedWithinReason) {
   issue();
   const auto day = [this](std::int64_t start, std::int64_t end) {
-    return (renewal_in(record_, {kBeginMs + start * kDayMs, kBeginMs + end * kDayMs}, kDayMs) - kBeginMs) /
+    return (pick_renewal_time(record_, {kBeginMs + start * kDayMs, kBeginMs + end * kDayMs}, kDayMs) -
+            kBeginMs) /
            kDayMs;
   };
   EXPECT_EQ(day(50, 70), 60);
   EXPECT_EQ(day(10, 12), 11);
   EXPECT_EQ(day(100, 200), 72);
-  record_.renew_ms = renewal_in(record_, {0, 1}, 7);
+  record_.renew_ms = pick_renewal_time(record_, {0, 1}, 7);
   EXPECT_EQ(next().at_ms, kBeginMs + 30 * settings_.retry_ms);
 }
 
@@ -99,7 +100,7 @@ TEST_F(AcmeSchedule, AHostThatIsGoneKeepsItsCertificateUntilItExpires) {
   issue();
   EXPECT_FALSE(is_obsolete(record_, settings_, kBeginMs + 200 * kDayMs));
   settings_.names.clear();
-  EXPECT_FALSE(is_wanted(record_, settings_));
+  EXPECT_FALSE(needs_certificate(record_, settings_));
   EXPECT_FALSE(is_obsolete(record_, settings_, kBeginMs + 89 * kDayMs));
   EXPECT_TRUE(is_obsolete(record_, settings_, kBeginMs + 91 * kDayMs));
 }
@@ -107,52 +108,53 @@ TEST_F(AcmeSchedule, AHostThatIsGoneKeepsItsCertificateUntilItExpires) {
 TEST_F(AcmeSchedule, TheAppDecidesAboutAHostThatIsNoLongerNamed) {
   settings_.names.clear();
   settings_.on_demand.emplace();
-  EXPECT_FALSE(is_wanted(record_, settings_));
+  EXPECT_FALSE(needs_certificate(record_, settings_));
   record_.chain = "chain";
-  EXPECT_TRUE(is_wanted(record_, settings_));
+  EXPECT_TRUE(needs_certificate(record_, settings_));
   settings_.excepted.insert(record_.name);
-  EXPECT_FALSE(is_wanted(record_, settings_));
+  EXPECT_FALSE(needs_certificate(record_, settings_));
 }
 
 TEST_F(AcmeSchedule, AClockThatJumpsAheadDropsNoCertificate) {
   issue();
   settings_.names.clear();
-  ExpiryGrace grace;
+  ExpiryGracePeriod grace;
   const auto may_drop = [&](std::int64_t days, std::int64_t steady_ms) {
     return grace.may_drop(record_, settings_, kBeginMs + days * kDayMs, steady_ms);
   };
   EXPECT_FALSE(may_drop(365, 0));
-  EXPECT_FALSE(may_drop(365, ExpiryGrace::kGraceMs - 1));
-  EXPECT_FALSE(may_drop(1, ExpiryGrace::kGraceMs));
+  EXPECT_FALSE(may_drop(365, ExpiryGracePeriod::kGraceMs - 1));
+  EXPECT_FALSE(may_drop(1, ExpiryGracePeriod::kGraceMs));
   EXPECT_FALSE(may_drop(91, 100 * kDayMs));
-  EXPECT_TRUE(may_drop(91, 100 * kDayMs + ExpiryGrace::kGraceMs));
+  EXPECT_TRUE(may_drop(91, 100 * kDayMs + ExpiryGracePeriod::kGraceMs));
 }
 
 TEST_F(AcmeSchedule, PausesOfAClockThatWasAheadDoNotCount) {
   for (const char* authority : {"first", "second"})
-    record_ = after_failure(record_, settings_, authority, {"no", true, kHourMs}, kBeginMs + 365 * kDayMs, 0);
+    record_ = record_after_failure(record_, settings_, authority, {"no", true, kHourMs},
+                                   kBeginMs + 365 * kDayMs, 0);
   EXPECT_LE(next().at_ms, kBeginMs);
 }
 
 TEST_F(AcmeSchedule, TheBudgetIsForAnHour) {
-  DemandCount count(kBeginMs);
+  OnDemandQuota count(kBeginMs);
   count.add(record_);
   count.add(new_record("old.test", true, false, kBeginMs - kHourMs));
-  EXPECT_TRUE(count.has_room({"", 1, 2, 0}));
-  EXPECT_FALSE(count.has_room({"", 1, 1, 0}));
+  EXPECT_TRUE(count.is_within_limits({"", 1, 2, 0}));
+  EXPECT_FALSE(count.is_within_limits({"", 1, 1, 0}));
   count.add(new_record("ahead.test", true, false, kBeginMs + 365 * kDayMs));
-  EXPECT_TRUE(count.has_room({"", 1, 9, 0}));
+  EXPECT_TRUE(count.is_within_limits({"", 1, 9, 0}));
   count.add(new_record("new.test", true, false, kBeginMs - 1));
-  EXPECT_FALSE(count.has_room({"", 1, 9, 0}));
+  EXPECT_FALSE(count.is_within_limits({"", 1, 9, 0}));
 }
 
 TEST_F(AcmeSchedule, ARecordComesBackFromItsText) {
   issue();
   fail_with({"limit", true, kHourMs});
   place();
-  EXPECT_EQ(wire::parse_managed_certificate(*wire::Json::parse(wire::object_of(record_)), false).value(),
+  EXPECT_EQ(wire::parse_managed_certificate(*wire::Json::parse(wire::to_json_object(record_)), false).value(),
             record_);
-  const auto later = wire::Json::parse(wire::object_of(record_).insert(1, R"("new":1,)"));
+  const auto later = wire::Json::parse(wire::to_json_object(record_).insert(1, R"("new":1,)"));
   EXPECT_FALSE(wire::parse_managed_certificate(*later, false));
   EXPECT_TRUE(wire::parse_managed_certificate(*later, true));
 }

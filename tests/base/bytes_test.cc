@@ -75,20 +75,20 @@ TEST(Ref, IsCountedRightlyFromManyThreads) {
 }
 
 TEST(Slice, KeepsItsBytesAlive) {
-  Slice part;
+  SharedBytes part;
   {
-    const Slice whole = Slice::copy_of("hello, world");
-    part = whole.sub(7, 5);
+    const SharedBytes whole = SharedBytes::copy_of("hello, world");
+    part = whole.subrange(7, 5);
   }
   EXPECT_EQ(part.view(), "world");
   EXPECT_TRUE(part.owner->unique());
-  EXPECT_TRUE(Slice::copy_of("").view().empty());
+  EXPECT_TRUE(SharedBytes::copy_of("").view().empty());
 }
 
 TEST(Slice, OfStaticBytesOwnsNothing) {
-  const Slice slice = Slice::of_static("static");
+  const SharedBytes slice = SharedBytes::from_static("static");
   EXPECT_FALSE(slice.owner);
-  EXPECT_EQ(slice.sub(3, 3).view(), "tic");
+  EXPECT_EQ(slice.subrange(3, 3).view(), "tic");
 }
 
 TEST(Block, HasRoomForWhatWasAskedFor) {

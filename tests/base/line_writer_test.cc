@@ -21,7 +21,7 @@ TEST(LineWriter, WritesWhatWaitsBeforeItEnds) {
     EXPECT_TRUE((*log)->write("one\n"));
     EXPECT_TRUE((*log)->write("two\n"));
     EXPECT_FALSE((*log)->write(std::string(5000, 'x')));
-    EXPECT_EQ((*log)->dropped(), 1U);
+    EXPECT_EQ((*log)->dropped_writes(), 1U);
   }
   std::ifstream file(folder.path("access.log"));
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), "one\ntwo\n");

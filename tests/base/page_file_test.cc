@@ -23,8 +23,8 @@ std::string some_bytes(std::mt19937_64& random, std::size_t size) {
 }
 
 // What the kernel would send for this slice.
-std::string read_from_file(const Slice& slice) {
-  const FilePlace place = slice.owner->file_place(slice.data);
+std::string read_from_file(const SharedBytes& slice) {
+  const FileLocation place = slice.owner->file_location(slice.data);
   std::string bytes(slice.size, '\0');
   EXPECT_EQ(::pread(place.fd, bytes.data(), bytes.size(), static_cast<off_t>(place.offset)),
             static_cast<ssize_t>(slice.size));
@@ -47,11 +47,11 @@ class PageFileTest : public ::testing::Test {
 };
 
 TEST_F(PageFileTest, WhatWasAppendedIsReadByAddressAndFromTheFile) {
-  const Ref<PageRun> run = file_->reserve(10'000);
+  const Ref<PageExtent> run = file_->reserve(10'000);
   ASSERT_TRUE(run);
-  EXPECT_EQ(run->left() % file_->page_bytes(), 0U) << "whole pages";
+  EXPECT_EQ(run->remaining_bytes() % file_->page_bytes(), 0U) << "whole pages";
   std::string all;
-  std::vector<Slice> slices;
+  std::vector<SharedBytes> slices;
   for (const std::size_t size : {std::size_t{1}, std::size_t{5000}, std::size_t{4096}, std::size_t{77}}) {
     const std::string bytes = some_bytes(random_, size);
     slices.push_back(run->append(bytes));
@@ -60,23 +60,23 @@ TEST_F(PageFileTest, WhatWasAppendedIsReadByAddressAndFromTheFile) {
     all += bytes;
   }
   EXPECT_EQ(std::string_view(slices.front().data, all.size()), all) << "the slices lie side by side";
-  const Slice middle = slices[1].sub(1000, 500);
+  const SharedBytes middle = slices[1].subrange(1000, 500);
   EXPECT_EQ(read_from_file(middle), all.substr(1001, 500));
 }
 
 TEST_F(PageFileTest, TakesOnlyWhatThereIsRoomFor) {
-  const Ref<PageRun> run = file_->reserve(1);
+  const Ref<PageExtent> run = file_->reserve(1);
   const std::string bytes = some_bytes(random_, file_->page_bytes() + 1);
-  const Slice taken = run->append(bytes);
+  const SharedBytes taken = run->append(bytes);
   EXPECT_EQ(taken.view(), std::string_view(bytes).substr(0, file_->page_bytes()));
-  EXPECT_EQ(run->left(), 0U);
+  EXPECT_EQ(run->remaining_bytes(), 0U);
   EXPECT_EQ(run->append("x").size, 0U);
 }
 
 TEST_F(PageFileTest, MemoryIsTakenByWritingAndGivenBackByTheLastSlice) {
-  Ref<PageRun> run = file_->reserve(PageFile::kRunMaxBytes);
-  Slice slice = run->append(some_bytes(random_, 100'000));
-  const int fd = slice.owner->file_place(slice.data).fd;
+  Ref<PageExtent> run = file_->reserve(PageFile::kRunMaxBytes);
+  SharedBytes slice = run->append(some_bytes(random_, 100'000));
+  const int fd = slice.owner->file_location(slice.data).fd;
   EXPECT_GE(memory_of(fd), 100'000U);
   EXPECT_LT(memory_of(fd), 1'000'000U) << "room that is not written takes no memory";
   EXPECT_GE(run->footprint_bytes(), memory_of(fd));
@@ -104,23 +104,23 @@ std::size_t mapped_bytes() {
 }
 
 TEST_F(PageFileTest, MappingsFollowWhatIsKeptAndNotWhatCame) {
-  std::vector<Slice> kept;
+  std::vector<SharedBytes> kept;
   for (int i = 0; i < 200; ++i) {
     // Room for 16 MiB of which little comes, and a small body that stays.
     for (int j = 0; j < 16; ++j) {
       PageWriter broken(file_, PageFile::kRunMaxBytes);
-      Slice bytes = Slice::copy_of("x");
-      EXPECT_GE(broken.take(bytes).owner->footprint_bytes(), file_->page_bytes());
+      SharedBytes bytes = SharedBytes::copy_of("x");
+      EXPECT_GE(broken.consume_prefix(bytes).owner->footprint_bytes(), file_->page_bytes());
     }
     PageWriter writer(file_, 40'000);
-    Slice bytes = Slice::copy_of(std::string(40'000, 'k'));
-    kept.push_back(writer.take(bytes));
+    SharedBytes bytes = SharedBytes::copy_of(std::string(40'000, 'k'));
+    kept.push_back(writer.consume_prefix(bytes));
   }
   EXPECT_LE(mapped_bytes(), std::size_t{512} << 20U);
 }
 
 TEST_F(PageFileTest, WindowsAreUnmappedWhenNothingIsLeftInThem) {
-  std::vector<Ref<PageRun>> runs;
+  std::vector<Ref<PageExtent>> runs;
   for (int i = 0; i < 80; ++i) runs.push_back(file_->reserve(PageFile::kRunMaxBytes));
   EXPECT_GE(mapped_bytes(), 80 * PageFile::kRunMaxBytes);
   runs.clear();
@@ -132,17 +132,17 @@ TEST_F(PageFileTest, ASocketKeepsThePageThatItWasGiven) {
   int sockets[2];
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, sockets), 0);
   const std::string first = some_bytes(random_, file_->page_bytes());
-  FilePlace place;
+  FileLocation place;
   {
-    const Ref<PageRun> run = file_->reserve(first.size());
-    const Slice slice = run->append(first);
-    place = run->file_place(slice.data);
+    const Ref<PageExtent> run = file_->reserve(first.size());
+    const SharedBytes slice = run->append(first);
+    place = run->file_location(slice.data);
     auto offset = static_cast<off_t>(place.offset);
     ASSERT_EQ(::sendfile(sockets[0], place.fd, &offset, first.size()), static_cast<ssize_t>(first.size()));
   }
-  const Ref<PageRun> next = file_->reserve(first.size());
-  const Slice other = next->append(some_bytes(random_, first.size()));
-  ASSERT_EQ(next->file_place(other.data).offset, place.offset) << "the room was not used again";
+  const Ref<PageExtent> next = file_->reserve(first.size());
+  const SharedBytes other = next->append(some_bytes(random_, first.size()));
+  ASSERT_EQ(next->file_location(other.data).offset, place.offset) << "the room was not used again";
   std::string received(first.size(), '\0');
   ASSERT_EQ(::recv(sockets[1], received.data(), received.size(), MSG_WAITALL),
             static_cast<ssize_t>(first.size()));
@@ -165,12 +165,12 @@ TEST_F(PageFileTest, RunsNeverShareALargePage) {
   constexpr std::size_t kLargeBytes = 65'536;
   const std::shared_ptr<PageFile> file = page_file_with_pages_of("64kB");
   ASSERT_TRUE(file);
-  std::vector<Slice> kept;
+  std::vector<SharedBytes> kept;
   for (int i = 0; i < 20; ++i) {
     PageWriter writer(file, i % 2 == 0 ? 0 : 40'000);
-    Slice bytes = Slice::copy_of(std::string(40'000, 'x'));
-    const Slice& copy = kept.emplace_back(writer.take(bytes));
-    EXPECT_EQ(copy.owner->file_place(copy.data).offset % kLargeBytes, 0U);
+    SharedBytes bytes = SharedBytes::copy_of(std::string(40'000, 'x'));
+    const SharedBytes& copy = kept.emplace_back(writer.consume_prefix(bytes));
+    EXPECT_EQ(copy.owner->file_location(copy.data).offset % kLargeBytes, 0U);
     EXPECT_GE(copy.owner->footprint_bytes(), kLargeBytes);
   }
 }
@@ -180,12 +180,12 @@ TEST_F(PageFileTest, HugePagesDisableTheFile) { EXPECT_FALSE(page_file_with_page
 // Whatever is freed in whatever order, what is left stays as it was, across many windows.
 TEST_F(PageFileTest, LivingSlicesAreUntouchedByThoseThatGo) {
   struct Kept {
-    Slice slice;
+    SharedBytes slice;
     std::string bytes;
   };
   std::vector<Kept> kept;
   for (int i = 0; i < 3000; ++i) {
-    const Ref<PageRun> run = file_->reserve(1 << 20);
+    const Ref<PageExtent> run = file_->reserve(1 << 20);
     ASSERT_TRUE(run);
     std::string bytes = some_bytes(random_, 1 + random_() % 20'000);
     kept.push_back({run->append(bytes), std::move(bytes)});
@@ -205,12 +205,12 @@ TEST_F(PageFileTest, ThreadsReserveAndFreeAtOnce) {
   for (unsigned seed = 1; seed <= 4; ++seed) {
     threads.emplace_back([this, seed] {
       std::mt19937_64 random(seed);
-      std::vector<std::pair<Slice, std::string>> kept;
+      std::vector<std::pair<SharedBytes, std::string>> kept;
       for (int i = 0; i < 300; ++i) {
         std::string bytes = some_bytes(random, 1 + random() % 9000);
-        const Ref<PageRun> run = file_->reserve(8 << 20);
+        const Ref<PageExtent> run = file_->reserve(8 << 20);
         ASSERT_TRUE(run);
-        Slice slice = run->append(bytes);
+        SharedBytes slice = run->append(bytes);
         kept.emplace_back(std::move(slice), std::move(bytes));
         if (kept.size() > 8) kept.erase(kept.begin() + static_cast<std::ptrdiff_t>(random() % kept.size()));
       }
@@ -228,10 +228,10 @@ TEST_F(PageFileTest, AWriterCopiesABodyRunAfterRun) {
     while (all.size() < 1'000'000) {
       const std::string bytes = some_bytes(random_, 1 + random_() % 90'000);
       all += bytes;
-      Slice rest = Slice::copy_of(bytes);
+      SharedBytes rest = SharedBytes::copy_of(bytes);
       while (rest.size > 0) {
-        const Slice piece = writer.take(rest);
-        EXPECT_GE(piece.owner->file_place(piece.data).fd, 0);
+        const SharedBytes piece = writer.consume_prefix(rest);
+        EXPECT_GE(piece.owner->file_location(piece.data).fd, 0);
         copied += piece.view();
       }
     }

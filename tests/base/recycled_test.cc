@@ -8,7 +8,7 @@
 namespace meridian {
 namespace {
 
-struct Large : Recycled<Large> {
+struct Large : FreeListAllocated<Large> {
   std::array<char, 2000> bytes = {};
 };
 struct Larger : Large {

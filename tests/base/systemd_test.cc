@@ -20,19 +20,19 @@ class Systemd : public testing::Test {
 
 TEST_F(Systemd, HearsWhatItIsTold) {
   const test::SystemdSocket systemd;
-  tell_systemd("READY=1");
-  tell_systemd("MAINPID=7\nREADY=1");
+  notify_systemd("READY=1");
+  notify_systemd("MAINPID=7\nREADY=1");
   EXPECT_EQ(systemd.heard(), "READY=1");
   EXPECT_EQ(systemd.heard(), "MAINPID=7\nREADY=1");
   ::unsetenv("NOTIFY_SOCKET");
-  tell_systemd("READY=1");
+  notify_systemd("READY=1");
   EXPECT_EQ(systemd.heard(), "nothing");
 }
 
 TEST_F(Systemd, ADeadOneHurtsNobody) {
   for (const std::string& name : {std::string("/nowhere/at/all"), std::string(300, 'x'), std::string("@")}) {
     ::setenv("NOTIFY_SOCKET", name.c_str(), 1);
-    tell_systemd("READY=1");
+    notify_systemd("READY=1");
   }
 }
 

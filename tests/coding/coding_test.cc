@@ -18,7 +18,7 @@ constexpr Coding kCompressions[] = {Coding::kGzip, Coding::kBrotli, Coding::kZst
 
 http::FieldList fields_in(std::string_view block) {
   http::FieldList fields;
-  http::parse_block(block, fields);
+  http::parse_header_block(block, fields);
   return fields;
 }
 
@@ -29,11 +29,14 @@ std::string random_text(std::mt19937& dice, std::size_t bytes, std::string_view 
 }
 
 TEST(Accepted, GoesByWeightsAndThenBySizeOrSpeed) {
-  const Accepted browser(fields_in("Accept-Encoding: gzip, deflate\r\nAccept-Encoding: br, zstd, dcz\r\n"));
-  EXPECT_EQ(browser.for_stored(), Coding::kBrotli);
-  EXPECT_EQ(browser.for_stream(), Coding::kZstd);
-  EXPECT_TRUE(browser.has(Coding::kDelta));
-  const auto chosen = [](std::string_view block) { return Accepted(fields_in(block)).for_stored(); };
+  const AcceptedCodings browser(
+      fields_in("Accept-Encoding: gzip, deflate\r\nAccept-Encoding: br, zstd, dcz\r\n"));
+  EXPECT_EQ(browser.best_for_storage(), Coding::kBrotli);
+  EXPECT_EQ(browser.best_for_streaming(), Coding::kZstd);
+  EXPECT_TRUE(browser.accepts(Coding::kDelta));
+  const auto chosen = [](std::string_view block) {
+    return AcceptedCodings(fields_in(block)).best_for_storage();
+  };
   EXPECT_EQ(chosen(""), Coding::kPlain);
   EXPECT_EQ(chosen("Accept-Encoding: br;q=0.001, x-gzip ; Q=0.002\r\n"), Coding::kGzip);
   EXPECT_EQ(chosen("Accept-Encoding: *, gzip;q=0.000\r\n"), Coding::kPlain);
@@ -55,32 +58,35 @@ TEST(FormTag, AnyTagOfAnOriginComesBack) {
         (i % 2 == 0 ? "W/\"" : "\"") + random_text(dice, dice() % 9, "a,~\\sw0") + "\"";
     const Coding coding = kCompressions[i % 3];
     std::string form;
-    append_form_tag(origin, coding, i % 5 == 0 ? std::nullopt : std::optional<std::uint64_t>(dice()), form);
+    append_variant_etag(origin, coding, i % 5 == 0 ? std::nullopt : std::optional<std::uint64_t>(dice()),
+                        form);
     const std::string list = "\"other\", " + form;
     std::string back;
-    append_origin_tags(list + ",,*", back);
+    append_origin_etags(list + ",,*", back);
     ASSERT_EQ(back, "\"other\", " + origin + ", *") << form;
-    ASSERT_EQ(find_known_form(list, origin, Accepted(fields_in("Accept-Encoding: br,gzip,zstd\r\n")), coding),
+    ASSERT_EQ(find_matching_variant_etag(
+                  list, origin, AcceptedCodings(fields_in("Accept-Encoding: br,gzip,zstd\r\n")), coding),
               form);
-    ASSERT_EQ(find_known_form(list, origin, Accepted(), coding), "");
+    ASSERT_EQ(find_matching_variant_etag(list, origin, AcceptedCodings(), coding), "");
   }
 }
 
 TEST(FormTag, OfSeveralKnownFormsTheWantedOneIsNamed) {
-  const Accepted accepted(fields_in("Accept-Encoding: gzip, br\r\n"));
-  EXPECT_EQ(find_known_form(R"("a", W/"a~br~s", W/"a~gzip~s")", R"("a")", accepted, Coding::kBrotli),
-            R"(W/"a~br~s")");
+  const AcceptedCodings accepted(fields_in("Accept-Encoding: gzip, br\r\n"));
+  EXPECT_EQ(
+      find_matching_variant_etag(R"("a", W/"a~br~s", W/"a~gzip~s")", R"("a")", accepted, Coding::kBrotli),
+      R"(W/"a~br~s")");
 }
 
 TEST(Coder, DecodesWhatItEncodesAndRepeatsItsBytes) {
   std::mt19937 dice(2);
-  Coder coder;
+  BodyCodec coder;
   for (const std::size_t bytes : {std::size_t{1}, std::size_t{70'000}, std::size_t{1024}}) {
     const std::string plain = random_text(dice, bytes);
     for (const Coding coding : kCompressions) {
-      const std::string coded = coder.encode(coding, Effort::kFast, plain).value();
+      const std::string coded = coder.encode(coding, CompressionEffort::kFast, plain).value();
       EXPECT_EQ(coder.decode(coding, coded, bytes), plain);
-      EXPECT_EQ(Coder().encode(coding, Effort::kFast, plain), coded);
+      EXPECT_EQ(BodyCodec().encode(coding, CompressionEffort::kFast, plain), coded);
       EXPECT_FALSE(coder.decode(coding, coded, bytes + 1));
       EXPECT_FALSE(coder.decode(coding, coded, bytes - 1));
       EXPECT_FALSE(coder.decode(coding, std::string_view(coded).substr(0, coded.size() - 1), bytes));
@@ -91,7 +97,7 @@ TEST(Coder, DecodesWhatItEncodesAndRepeatsItsBytes) {
 TEST(Coder, ADeltaOfALargeBodyFindsItsBeginning) {
   std::mt19937 dice(3);
   const std::string old = random_text(dice, 1'500'000, "0123456789abcdef");
-  const std::string delta = Coder().encode_delta(Effort::kFast, "new" + old, old).value();
+  const std::string delta = BodyCodec().encode_delta(CompressionEffort::kFast, "new" + old, old).value();
   EXPECT_EQ(delta.substr(8, 32), sha256(old));
   EXPECT_LT(delta.size(), 5000U);
 }
@@ -101,7 +107,7 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
   for (const Coding coding : kCompressions) {
     const std::unique_ptr<StreamEncoder> encoder = StreamEncoder::create(coding);
     for (int body = 0; body < 6; ++body) {
-      ASSERT_TRUE(encoder->begin());
+      ASSERT_TRUE(encoder->begin_body());
       std::string plain, coded;
       for (int piece = 0; piece < 8; ++piece) {
         const std::string more = random_text(dice, piece == 3 ? 0 : dice() % 40'000);
@@ -112,7 +118,7 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
       const std::string last = random_text(dice, body == 1 ? 0 : 100'000);
       plain += last;
       ASSERT_TRUE(encoder->write(last, true, coded));
-      EXPECT_TRUE(Coder().decode(coding, coded, plain.size()) == plain) << name_of(coding);
+      EXPECT_TRUE(BodyCodec().decode(coding, coded, plain.size()) == plain) << name_of(coding);
     }
   }
 }
@@ -120,10 +126,10 @@ TEST(StreamEncoder, KeepsNothingOfAnAbandonedBody) {
 TEST(CrossSite, ADeltaIsForPagesThatMayReadTheResponse) {
   const auto cors =
       fields_in("Sec-Fetch-Site: same-site\r\nSec-Fetch-Mode: cors\r\nOrigin: https://a.test\r\n");
-  EXPECT_TRUE(may_get_delta(cors, "*"));
-  EXPECT_TRUE(may_get_delta(cors, "https://a.test"));
-  EXPECT_FALSE(may_get_delta(cors, ""));
-  EXPECT_FALSE(may_get_delta(fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
+  EXPECT_TRUE(may_serve_delta(cors, "*"));
+  EXPECT_TRUE(may_serve_delta(cors, "https://a.test"));
+  EXPECT_FALSE(may_serve_delta(cors, ""));
+  EXPECT_FALSE(may_serve_delta(fields_in("Sec-Fetch-Site: cross-site\r\nSec-Fetch-Mode: no-cors\r\n"), "*"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Origin: null\r\n"), "a.test"));
   EXPECT_TRUE(is_cross_site_subrequest(fields_in("Referer: https://a.test.b.test/\r\n"), "a.test"));
 }

@@ -23,7 +23,7 @@ announce:
 Result<EdgeConfig> edge_with(std::string_view old, std::string_view fresh) {
   std::string text(kEdge);
   text.replace(text.find(old), old.size(), fresh);
-  return load_edge_text(text, "edge.yaml");
+  return parse_edge_config(text, "edge.yaml");
 }
 std::string edge_problem(std::string_view old, std::string_view fresh) {
   const auto config = edge_with(old, fresh);
@@ -40,7 +40,7 @@ TEST(Announced, AnAddressIsAnnouncedAsItsNarrowestNetwork) {
   EXPECT_EQ(announced_network(announce, ip("198.51.100.1")).to_string(), "198.51.100.1/32");
   EXPECT_EQ(announced_network(announce, ip("2001:db8::1")).to_string(), "2001:db8::1/128");
   EXPECT_EQ(announced_networks(announce).size(), 4U);
-  EXPECT_LE(device_of(announce, Preference::kLow).size(), 15U);
+  EXPECT_LE(device_for_preference(announce, RoutePreference::kLow).size(), 15U);
 }
 
 TEST(Announced, AMistakeIsRefused) {
@@ -68,17 +68,17 @@ sites: [ { name: www, hosts: ["*"], origins: [ { url: "http://10.0.0.5" } ] } ]
 std::string fleet_problem(std::string_view old, std::string_view fresh) {
   std::string text(kFleet);
   text.replace(text.find(old), old.size(), fresh);
-  const auto config = load_fleet_text(text, "fleet.yaml");
+  const auto config = parse_fleet_config(text, "fleet.yaml");
   return config ? "" : config.error().context;
 }
 
 TEST(StandIn, OnlyItsRegionGetsTheAddresses) {
-  const auto fleet = load_fleet_text(kFleet, "fleet.yaml");
+  const auto fleet = parse_fleet_config(kFleet, "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
   for (const std::string region : {"eu", "us", "ap"}) {
     EdgeConfig edge;
     edge.region = region;
-    overlay(edge, *fleet, "edge-1", {});
+    merge_fleet_config(edge, *fleet, "edge-1", {});
     EXPECT_EQ(edge.stands_in_for.size(), region == "eu" ? 1U : 0U);
     // Observers must not ask where another region may answer.
     EXPECT_TRUE(edge.region_addresses.contains("eu"));

@@ -11,17 +11,17 @@ constexpr std::string_view kSites = "sites: [ { hosts: [\"*\"], origins: [ { url
 
 // What is said of the file; "" when it is taken.
 std::string refusal_among(std::string_view more, std::string_view sites = kSites) {
-  const auto config = load_edge_text(std::string(kListen).append(more).append(sites), "edge.yaml");
+  const auto config = parse_edge_config(std::string(kListen).append(more).append(sites), "edge.yaml");
   return config ? "" : config.error().context;
 }
 EdgeConfig loaded_among(std::string_view more, std::string_view sites = kSites) {
-  const auto config = load_edge_text(std::string(kListen).append(more).append(sites), "edge.yaml");
+  const auto config = parse_edge_config(std::string(kListen).append(more).append(sites), "edge.yaml");
   EXPECT_TRUE(config) << (config ? "" : config.error().context);
   return config ? *config : EdgeConfig{};
 }
 
 TEST(Values, Servers) {
-  const auto parsed = [](std::string_view text) { return parse_member(Servers{}, text); };
+  const auto parsed = [](std::string_view text) { return parse_list_item(Servers{}, text); };
   EXPECT_EQ(parsed("127.0.0.1:11211"), (WeightedServer{"127.0.0.1", 11211, 1}));
   EXPECT_EQ(parsed("Cache.Test:5/3"), (WeightedServer{"cache.test", 5, 3}));
   EXPECT_EQ(parsed("[::1]:5/1000"), (WeightedServer{"::1", 5, 1000}));

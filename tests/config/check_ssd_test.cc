@@ -20,9 +20,9 @@ class CheckSsd : public testing::Test {
   ~CheckSsd() override { std::filesystem::remove_all(folder_); }
 
   Result<EdgeConfig> load(const std::string& ssd) const {
-    return load_edge_text("listen: [ { address: 127.0.0.1:80 } ]\ncache: { ssd: { " + ssd +
-                              " } }\nsites: [ { hosts: [\"*\"], origins: [ { url: \"http://a\" } ] } ]\n",
-                          folder_ + "/edge.yaml");
+    return parse_edge_config("listen: [ { address: 127.0.0.1:80 } ]\ncache: { ssd: { " + ssd +
+                                 " } }\nsites: [ { hosts: [\"*\"], origins: [ { url: \"http://a\" } ] } ]\n",
+                             folder_ + "/edge.yaml");
   }
   // What is said of it, after the place; "" when it is taken.
   std::string refusal(const std::string& ssd) const {

@@ -26,12 +26,12 @@ sites:
 std::string problem_with(std::string_view old, std::string_view fresh) {
   std::string text(kSteered);
   text.replace(text.find(old), old.size(), fresh);
-  const auto config = load_fleet_text(text, "fleet.yaml");
+  const auto config = parse_fleet_config(text, "fleet.yaml");
   return config ? "" : config.error().context;
 }
 
 TEST(Steering, IsRead) {
-  const auto config = load_fleet_text(kSteered, "fleet.yaml");
+  const auto config = parse_fleet_config(kSteered, "fleet.yaml");
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->regions[0].addresses.size(), 2U);
   EXPECT_EQ(config->regions[1].weight, 50U);
@@ -63,11 +63,11 @@ TEST(Steering, RegionAddressMayBeAHostNameUnlessAZoneIsServed) {
   regions: [ { name: eu, country: IE, addresses: [192.0.2.1, LB.example.test.] } ]
   sites: [ { name: shop, hosts: [shop.test], origins: [ { url: "http://10.0.0.1" } ] } ]
 )";
-  const auto config = load_fleet_text(regions + "  steering: { ttl: 30s }", "fleet.yaml");
+  const auto config = parse_fleet_config(regions + "  steering: { ttl: 30s }", "fleet.yaml");
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->regions[0].addresses.size(), 1U);
   EXPECT_EQ(config->regions[0].host_names, std::vector<std::string>{"lb.example.test"});
-  const auto zoned = load_fleet_text(
+  const auto zoned = parse_fleet_config(
       regions + "  steering: { zone: cdn.test, name_servers: [ { name: ns.example.test } ] }", "fleet.yaml");
   ASSERT_FALSE(zoned);
   EXPECT_THAT(zoned.error().context, HasSubstr("regions[0].addresses[1]: found the host name"));
@@ -84,24 +84,24 @@ TEST(Steering, IsNotForRules) {
 
 TEST(Steering, HasABoundedNumberOfFences) {
   std::string text = "regions:\n", sites;
-  for (std::size_t i = 0; i <= kMostFences; ++i) {
+  for (std::size_t i = 0; i <= kMaxRegionConstraints; ++i) {
     const std::string name = "r" + std::to_string(i);
     text += "  - { name: " + name + " }\n";
     sites += "  - { hosts: [" + name +
              ".test], origins: [ { url: \"http://10.0.0.1\" } ], serve_from: { regions: [" + name + "] } }\n";
   }
-  const auto config = load_fleet_text(text + "sites:\n" + sites, "fleet.yaml");
+  const auto config = parse_fleet_config(text + "sites:\n" + sites, "fleet.yaml");
   ASSERT_FALSE(config);
   EXPECT_THAT(config.error().context, HasSubstr("sites[64].serve_from: exceeds the number"));
 }
 
 TEST(Steering, IsComparedByMeaning) {
-  const auto with = load_fleet_text(kSteered, "fleet.yaml");
+  const auto with = parse_fleet_config(kSteered, "fleet.yaml");
   ASSERT_TRUE(with);
   FleetConfig without = *with;
   without.steering.reset();
-  EXPECT_TRUE(difference(*with, *with).empty());
-  const auto removed = difference(*with, without);
+  EXPECT_TRUE(diff_fleet_configs(*with, *with).empty());
+  const auto removed = diff_fleet_configs(*with, without);
   ASSERT_EQ(removed.size(), 1U);
   EXPECT_EQ(removed[0].part, "steering");
   EXPECT_EQ(removed[0].kind, ChangeKind::kRemoved);

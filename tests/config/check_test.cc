@@ -24,7 +24,7 @@ class CheckTest : public testing::Test {
 
   // What is said of the file, without the folder; "" when it is taken.
   std::string refusal(std::string_view text) {
-    auto config = load_edge_text(text, folder_ + "/edge.yaml");
+    auto config = parse_edge_config(text, folder_ + "/edge.yaml");
     if (config) return "";
     std::string said = config.error().context;
     for (std::size_t at; (at = said.find(folder_ + "/")) != std::string::npos;)
@@ -68,19 +68,19 @@ TEST_F(CheckTest, NamesThatAreNotUtf8) {
                          "e\", hosts: [a.test], origins: [ { url: \"http://a\" } ] }")),
             "");
   // The name of the file itself is shown in the same places.
-  EXPECT_EQ(
-      load_edge_text(site("{ hosts: [a.test], origins: [ { url: \"http://a\" } ] }"), "B\xFCro.yaml")->source,
-      "B?ro.yaml");
+  EXPECT_EQ(parse_edge_config(site("{ hosts: [a.test], origins: [ { url: \"http://a\" } ] }"), "B\xFCro.yaml")
+                ->source,
+            "B?ro.yaml");
 }
 
 // libmemcached gives the smaller one of 1:80 no place on its ring.
 TEST_F(CheckTest, MemcachedServersThatGetNoKeysAreNamed) {
   const auto warning = [&](const std::string& servers) {
     const auto config =
-        load_edge_text("listen: [ { address: 127.0.0.1:80 } ]\ncache: { memcached: { servers: [" + servers +
-                           "] } }\n" + std::string(kSites),
-                       "edge.yaml");
-    return config ? warning_about_weights(*config) : config.error().context;
+        parse_edge_config("listen: [ { address: 127.0.0.1:80 } ]\ncache: { memcached: { servers: [" +
+                              servers + "] } }\n" + std::string(kSites),
+                          "edge.yaml");
+    return config ? memcached_weight_warning(*config) : config.error().context;
   };
   EXPECT_EQ(warning("\"a:1/79\", \"b:1\""), "");
   EXPECT_EQ(
@@ -122,9 +122,9 @@ TEST_F(CheckTest, TlsFilesMustBeReadable) {
 TEST_F(CheckTest, RelativePathsComeOutResolved) {
   write("cert.pem", "x");
   const auto config =
-      load_edge_text("listen: [ { address: \":443\", tls: { certificate: cert.pem, key: cert.pem } } ]\n" +
-                         std::string(kSites),
-                     folder_ + "/edge.yaml");
+      parse_edge_config("listen: [ { address: \":443\", tls: { certificate: cert.pem, key: cert.pem } } ]\n" +
+                            std::string(kSites),
+                        folder_ + "/edge.yaml");
   ASSERT_TRUE(config.has_value());
   EXPECT_EQ(config->listen[0].tls->certificate, folder_ + "/cert.pem");
 }
@@ -200,9 +200,9 @@ TEST_F(CheckTest, FoldersMustBeThere) {
 
 TEST_F(CheckTest, TheAccessLogLiesBesideTheFile) {
   const auto path = [&](std::string_view said) {
-    const auto config = load_edge_text("access_log: { path: " + std::string(said) + " }\n" +
-                                           site("{ hosts: [a], origins: [ { url: \"http://a\" } ] }"),
-                                       folder_ + "/edge.yaml");
+    const auto config = parse_edge_config("access_log: { path: " + std::string(said) + " }\n" +
+                                              site("{ hosts: [a], origins: [ { url: \"http://a\" } ] }"),
+                                          folder_ + "/edge.yaml");
     return config ? config->access_log.path : config.error().context;
   };
   EXPECT_EQ(path("access.log"), folder_ + "/access.log");

@@ -25,7 +25,7 @@ std::string fleet_with_records(std::string_view records, std::string_view zones)
 // Returns the errors, or else the warnings.
 std::string zone_findings(std::string_view records, std::string_view zones = "") {
   Warnings warnings;
-  const auto fleet = load_fleet_text(fleet_with_records(records, zones), "fleet.yaml", warnings);
+  const auto fleet = parse_fleet_config(fleet_with_records(records, zones), "fleet.yaml", warnings);
   if (!fleet) return "error: " + fleet.error().context;
   std::string text;
   for (const std::string& warning : warnings) text += warning + "\n";
@@ -33,8 +33,8 @@ std::string zone_findings(std::string_view records, std::string_view zones = "")
 }
 
 bool last_record_points_to(std::string_view target, std::string_view records, std::string_view zones = "") {
-  const auto fleet = load_fleet_text(fleet_with_records(records, zones), "fleet.yaml");
-  return fleet && dns::target_of(zone_layout(*fleet).records.back()) == dns::Name::parse(target)->wire();
+  const auto fleet = parse_fleet_config(fleet_with_records(records, zones), "fleet.yaml");
+  return fleet && dns::record_target(zone_layout(*fleet).records.back()) == dns::Name::parse(target)->wire();
 }
 
 TEST(CheckZone, ConflictsAreErrorsThatNameThePlace) {

@@ -24,12 +24,12 @@ sites:
 )";
 
 FleetConfig load(std::string_view text) {
-  const auto config = load_fleet_text(text, "fleet.yaml");
+  const auto config = parse_fleet_config(text, "fleet.yaml");
   EXPECT_TRUE(config) << config.error().context;
   return config ? *config : FleetConfig();
 }
 std::string problem(const std::string& text) {
-  const auto config = load_fleet_text(text, "fleet.yaml");
+  const auto config = parse_fleet_config(text, "fleet.yaml");
   return config ? "" : config.error().context;
 }
 std::string with(std::string text, std::string_view old, std::string_view fresh) {
@@ -124,7 +124,7 @@ TEST(EffectiveConfig, PlacesOfTheEdgeComeBehindThoseOfTheFleet) {
   EXPECT_NE(
       problem(with(document, "region: eu }", "region: mars }")).find("places[0].region: found \"mars\""),
       std::string::npos);
-  const auto changes = difference(load(document), load(with(document, "country: NO", "country: SE")));
+  const auto changes = diff_fleet_configs(load(document), load(with(document, "country: NO", "country: SE")));
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].part, "places");
   EXPECT_EQ(changes[0].keys, (std::vector<KeyChange>{{"[10.1.0.0/16].country", "NO", "SE"}}));
@@ -235,13 +235,14 @@ TEST(EffectiveConfig, IsRefusedWithThePlaceInTheDocument) {
 
 TEST(Difference, IsBySiteAndKey) {
   const std::string document(kDocument);
-  EXPECT_TRUE(difference(load(document), load(document)).empty());
+  EXPECT_TRUE(diff_fleet_configs(load(document), load(document)).empty());
   // The same in other words.
-  EXPECT_TRUE(difference(load(document), load(with(with(document, "wait: 1m", "wait: 60s"), "weight: 2",
-                                                   "weight: 2, backup: off")))
+  EXPECT_TRUE(diff_fleet_configs(load(document), load(with(with(document, "wait: 1m", "wait: 60s"),
+                                                           "weight: 2", "weight: 2, backup: off")))
                   .empty());
-  const auto changes = difference(load(document), load(with(with(document, "weight: 2", "weight: 5"),
-                                                            "shield: eu", "cache: { enabled: off }")));
+  const auto changes = diff_fleet_configs(
+      load(document),
+      load(with(with(document, "weight: 2", "weight: 5"), "shield: eu", "cache: { enabled: off }")));
   ASSERT_EQ(changes.size(), 1U);
   EXPECT_EQ(changes[0].part, "site");
   EXPECT_EQ(changes[0].name, "www");
@@ -255,41 +256,43 @@ TEST(Difference, NamesWhatComesAndGoes) {
   const std::string document(kDocument);
   const std::string more =
       document + "  - { name: two, hosts: [two.test], origins: [ { url: \"http://10.0.0.3\" } ] }\n";
-  const auto added = difference(load(document), load(more));
+  const auto added = diff_fleet_configs(load(document), load(more));
   ASSERT_EQ(added.size(), 1U);
   EXPECT_EQ(added[0].name, "two");
   EXPECT_EQ(added[0].kind, ChangeKind::kAdded);
   ASSERT_FALSE(added[0].keys.empty());
   EXPECT_EQ(added[0].keys[0].key, "hosts");
   EXPECT_EQ(added[0].keys[0].after, "[two.test]");
-  EXPECT_EQ(difference(load(more), load(document)).at(0).kind, ChangeKind::kRemoved);
+  EXPECT_EQ(diff_fleet_configs(load(more), load(document)).at(0).kind, ChangeKind::kRemoved);
 }
 
 TEST(Difference, SeesThatRegionsAreToBeObserved) {
   const std::string document(kDocument);
-  const auto on = difference(load(document), load(document + "health: {}\n"));
+  const auto on = diff_fleet_configs(load(document), load(document + "health: {}\n"));
   ASSERT_EQ(on.size(), 1U);
   EXPECT_EQ(on[0].part, "health");
   EXPECT_EQ(on[0].kind, ChangeKind::kAdded);
-  EXPECT_TRUE(touches_region(on, "eu"));
-  EXPECT_EQ(difference(load(document + "health: {}\n"), load(document)).at(0).kind, ChangeKind::kRemoved);
+  EXPECT_TRUE(changes_affect_region(on, "eu"));
+  EXPECT_EQ(diff_fleet_configs(load(document + "health: {}\n"), load(document)).at(0).kind,
+            ChangeKind::kRemoved);
   const auto slower =
-      difference(load(document + "health: {}\n"), load(document + "health: { interval: 5s }\n"));
+      diff_fleet_configs(load(document + "health: {}\n"), load(document + "health: { interval: 5s }\n"));
   EXPECT_EQ(slower.at(0).keys, (std::vector<KeyChange>{{"interval", "1s", "5s"}}));
 }
 
 TEST(Difference, KnowsWhomItTouches) {
   const std::string document(kDocument);
-  const auto only_rollout = difference(load(document), load(with(document, "wait: 1m", "wait: 2m")));
+  const auto only_rollout = diff_fleet_configs(load(document), load(with(document, "wait: 1m", "wait: 2m")));
   EXPECT_EQ(only_rollout.at(0).part, "rollout");
-  EXPECT_FALSE(touches_edges(only_rollout));
-  const auto one_region = difference(load(document), load(with(document, "choices: 3", "choices: 4")));
-  EXPECT_TRUE(touches_edges(one_region));
-  EXPECT_TRUE(touches_region(one_region, "us"));
-  EXPECT_FALSE(touches_region(one_region, "eu"));
-  const auto peers = difference(load(document), load(with(document, "hot_copy: 7s", "hot_copy: 8s")));
+  EXPECT_FALSE(changes_affect_edges(only_rollout));
+  const auto one_region =
+      diff_fleet_configs(load(document), load(with(document, "choices: 3", "choices: 4")));
+  EXPECT_TRUE(changes_affect_edges(one_region));
+  EXPECT_TRUE(changes_affect_region(one_region, "us"));
+  EXPECT_FALSE(changes_affect_region(one_region, "eu"));
+  const auto peers = diff_fleet_configs(load(document), load(with(document, "hot_copy: 7s", "hot_copy: 8s")));
   EXPECT_EQ(peers.at(0).keys.at(0), (KeyChange{"hot_copy", "7s", "8s"}));
-  EXPECT_TRUE(touches_region(peers, "eu"));
+  EXPECT_TRUE(changes_affect_region(peers, "eu"));
 }
 
 TEST(FleetDocument, TheExampleIsValid) {

@@ -6,7 +6,7 @@ namespace meridian::config {
 namespace {
 
 std::string control_problem(std::string_view text) {
-  const auto config = load_control_text(text, "/etc/meridian/control.yaml");
+  const auto config = parse_control_config(text, "/etc/meridian/control.yaml");
   if (!config) return config.error().context;
   const auto checked = check_control(*config);
   return checked ? "" : checked.error().context;
@@ -14,7 +14,7 @@ std::string control_problem(std::string_view text) {
 
 TEST(LoadControl, Minimal) {
   const auto config =
-      load_control_text("{listen: '127.0.0.1:7400', data: data}", "/etc/meridian/control.yaml");
+      parse_control_config("{listen: '127.0.0.1:7400', data: data}", "/etc/meridian/control.yaml");
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_TRUE(check_control(*config));
   EXPECT_EQ(config->data_folder, "/etc/meridian/data");
@@ -23,7 +23,7 @@ TEST(LoadControl, Minimal) {
 }
 
 TEST(LoadControl, Etcd) {
-  const auto config = load_control_text(
+  const auto config = parse_control_config(
       "{listen: '[::1]:0', data: /d, etcd: {endpoints: ['https://a:2379', 'http://b:2379'], ca: ca.pem, "
       "lease: 2s}}",
       "/etc/meridian/control.yaml");

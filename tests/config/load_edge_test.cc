@@ -13,14 +13,14 @@ sites:
 )";
 
 EdgeConfig loaded(std::string_view text) {
-  auto config = load_edge_text(text, "edge.yaml");
+  auto config = parse_edge_config(text, "edge.yaml");
   EXPECT_TRUE(config.has_value()) << (config ? "" : config.error().context);
   return config ? *config : EdgeConfig{};
 }
 
 // What is said of a wrong file; "" when it is taken.
 std::string refusal(std::string_view text) {
-  auto config = load_edge_text(text, "edge.yaml");
+  auto config = parse_edge_config(text, "edge.yaml");
   if (config) return "";
   EXPECT_EQ(config.error().code, ErrorCode::kInvalid);
   EXPECT_EQ(config.error().source, ErrorSource::kOperator);
@@ -101,7 +101,7 @@ sites:
   EXPECT_EQ(site.origins[0].url, "https://app.example.test:8443/Base");
   EXPECT_EQ(site.origins[0].weight, 3U);
   EXPECT_TRUE(site.origins[1].backup);
-  EXPECT_EQ(site.upstream.balance, Balance::kConsistentHash);
+  EXPECT_EQ(site.upstream.balance, LoadBalancingPolicy::kConsistentHash);
   EXPECT_FALSE(site.upstream.tls.verify);
   EXPECT_EQ(site.host_header, HostHeader::kOrigin);
   EXPECT_FALSE(site.upgrade);
@@ -261,14 +261,14 @@ TEST(LoadEdge, TooManyValuesAreRefusedAsTheyCome) {
 }
 
 TEST(LoadEdge, AMissingFileIsNamed) {
-  const auto config = load_edge("/nonexistent/edge.yaml");
+  const auto config = load_edge_config("/nonexistent/edge.yaml");
   ASSERT_FALSE(config.has_value());
   EXPECT_EQ(config.error().code, ErrorCode::kIo);
   EXPECT_NE(config.error().context.find("/nonexistent/edge.yaml"), std::string::npos);
 }
 
 TEST(EdgeFromFlags, OneLineIsEnough) {
-  const auto config = edge_from_flags("127.0.0.1:8080", "http://127.0.0.1:3000");
+  const auto config = edge_config_from_flags("127.0.0.1:8080", "http://127.0.0.1:3000");
   ASSERT_TRUE(config.has_value());
   EXPECT_EQ(config->listen.at(0).address.port(), 8080);
   EXPECT_EQ(config->sites.at(0).origins.at(0).url, "http://127.0.0.1:3000");
@@ -277,7 +277,7 @@ TEST(EdgeFromFlags, OneLineIsEnough) {
 }
 
 TEST(EdgeFromFlags, BothAreChecked) {
-  const auto config = edge_from_flags("8080", "127.0.0.1:3000");
+  const auto config = edge_config_from_flags("8080", "127.0.0.1:3000");
   ASSERT_FALSE(config.has_value());
   EXPECT_NE(config.error().context.find("flags: --listen: found \"8080\", allowed: an address"),
             std::string::npos);

@@ -8,15 +8,15 @@ namespace {
 TEST(MemoryLimit, ACacheThatFitsStaysAsItIs) {
   CacheConfig cache;
   cache.ram_bytes = kGiB;
-  EXPECT_EQ(fit_to_memory(cache, kGiB), "");
-  EXPECT_EQ(fit_to_memory(cache, UINT64_MAX), "");
+  EXPECT_EQ(clamp_cache_to_memory(cache, kGiB), "");
+  EXPECT_EQ(clamp_cache_to_memory(cache, UINT64_MAX), "");
   EXPECT_EQ(cache.ram_bytes, kGiB);
 }
 
 TEST(MemoryLimit, ALargerOneIsMadeSmallerAndSaysSo) {
   CacheConfig cache;
   cache.ram_bytes = 64 * kGiB;
-  EXPECT_EQ(fit_to_memory(cache, 8 * kGiB),
+  EXPECT_EQ(clamp_cache_to_memory(cache, 8 * kGiB),
             "cache.ram is 64GiB, but this machine or its control group has 8GiB of memory: the cache gets "
             "6GiB");
   EXPECT_EQ(cache.ram_bytes, 6 * kGiB);

@@ -11,7 +11,7 @@ EdgeConfig local(std::string_view listen, std::string_view more = "") {
   const std::string text = "listen: [{address: " + std::string(listen) +
                            "}]\nadmin: {address: 127.0.0.1:9180}\n" + std::string(more) +
                            "\nsites: [{hosts: [\"*\"], origins: [{url: \"http://127.0.0.1:1\"}]}]\n";
-  const auto config = load_edge_text(text, "edge.yaml");
+  const auto config = parse_edge_config(text, "edge.yaml");
   EXPECT_TRUE(config) << (config ? "" : config.error().context);
   return config ? *config : EdgeConfig();
 }
@@ -21,13 +21,13 @@ std::string said(const EdgeConfig& own, const std::string& url) {
   const std::string document = "sites: [{hosts: [\"*\"], origins: [{url: \"" + url + "\"}]}]\n";
   const auto config = effective_config(own, document, "version 1", "edge-1", {});
   if (config) {
-    EXPECT_TRUE(config->has_foreign_sites);
+    EXPECT_TRUE(config->has_fleet_sites);
     return {};
   }
   return config.error().context;
 }
 
-TEST(OriginAddresses, AnEdgesOwnFileIsNotLimited) { EXPECT_FALSE(local("0.0.0.0:8080").has_foreign_sites); }
+TEST(OriginAddresses, AnEdgesOwnFileIsNotLimited) { EXPECT_FALSE(local("0.0.0.0:8080").has_fleet_sites); }
 
 TEST(OriginAddresses, ADocumentMayNotPointAtWhatOnlyTheEdgeReaches) {
   const EdgeConfig own = local("0.0.0.0:8080");

@@ -12,7 +12,7 @@ namespace {
 // The keys stand in line 5, from column 11 on.
 Warnings warnings_for_guard(const std::string& keys) {
   Warnings warnings;
-  const auto loaded = load_fleet_text(
+  const auto loaded = parse_fleet_config(
       "sites:\n  - hosts: [shop.test]\n    origins: [ { url: \"http://192.0.2.1\" } ]\n    rules:\n      - "
       "{ " +
           keys + ", require: { network: [10.0.0.0/8] } }\n",
@@ -88,7 +88,7 @@ TEST(PatternAdvice, RefusedPathHasTheCorrectFormInItsError) {
   };
   for (const auto& [path, ending] : cases) {
     Warnings warnings;
-    const auto loaded = load_fleet_text(
+    const auto loaded = parse_fleet_config(
         "sites: [ { hosts: [a.test], origins: [ { url: 'http://192.0.2.1' } ], rules: [ { deny: 403, path: " +
             path + " } ] } ]",
         "f.yaml", warnings);

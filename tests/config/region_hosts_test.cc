@@ -35,14 +35,14 @@ TEST(RegionHosts, LeadToTheSitesOwnHost) {
   EXPECT_EQ(found("us-dl.test"), "us files.test");
   for (const char* none : {"shop.test", "ap.shop.test", "eu.plain.test", "eu", "", "eu.eu.shop.test"})
     EXPECT_EQ(found(none), "") << none;
-  EXPECT_EQ(hosts.name_of("eu-west", "shop.test"), "eu-west.shop.test");
-  EXPECT_EQ(hosts.name_of("us", "files.test"), "us-dl.test");
-  EXPECT_EQ(hosts.name_of("ap", "shop.test"), "");
-  EXPECT_EQ(hosts.name_of("eu", "plain.test"), "");
-  EXPECT_EQ(hosts.authority_in("eu", "Shop.Test:8443"), "eu.shop.test:8443");
-  EXPECT_EQ(hosts.own_authority("EU.shop.test.:8443"), "shop.test:8443");
-  EXPECT_EQ(hosts.own_authority("shop.test"), "");
-  EXPECT_EQ(hosts.own_authority("eu.shop.test:x"), "");
+  EXPECT_EQ(hosts.regional_name("eu-west", "shop.test"), "eu-west.shop.test");
+  EXPECT_EQ(hosts.regional_name("us", "files.test"), "us-dl.test");
+  EXPECT_EQ(hosts.regional_name("ap", "shop.test"), "");
+  EXPECT_EQ(hosts.regional_name("eu", "plain.test"), "");
+  EXPECT_EQ(hosts.to_regional_authority("eu", "Shop.Test:8443"), "eu.shop.test:8443");
+  EXPECT_EQ(hosts.to_site_authority("EU.shop.test.:8443"), "shop.test:8443");
+  EXPECT_EQ(hosts.to_site_authority("shop.test"), "");
+  EXPECT_EQ(hosts.to_site_authority("eu.shop.test:x"), "");
   EXPECT_TRUE(RegionHosts({site_with_names("", {exact_host("plain.test")})}, {"eu"}).empty());
 }
 
@@ -51,8 +51,8 @@ TEST(RegionHosts, NeverLeadToAnotherHost) {
       {site_with_names("{region}-{host}", {exact_host("shop.test"), exact_host("west-shop.test")})},
       {"eu", "eu-west"});
   EXPECT_EQ(hosts.find("eu-west-shop.test")->host, "shop.test");
-  EXPECT_EQ(hosts.name_of("eu-west", "shop.test"), "eu-west-shop.test");
-  EXPECT_EQ(hosts.name_of("eu", "west-shop.test"), "");
+  EXPECT_EQ(hosts.regional_name("eu-west", "shop.test"), "eu-west-shop.test");
+  EXPECT_EQ(hosts.regional_name("eu", "west-shop.test"), "");
 }
 
 constexpr std::string_view kRedirecting =
@@ -72,7 +72,7 @@ sites:
 std::string redirect_problem_with(std::string_view old, std::string_view fresh) {
   std::string text(kRedirecting);
   text.replace(text.find(old), old.size(), fresh);
-  const auto config = load_fleet_text(text, "fleet.yaml");
+  const auto config = parse_fleet_config(text, "fleet.yaml");
   return config ? "" : config.error().context;
 }
 

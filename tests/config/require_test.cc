@@ -19,7 +19,7 @@ std::string site_with_rule(std::string_view rule) {
 }
 
 Result<EdgeConfig> load_with_rule(std::string_view rule) {
-  return load_edge_text(site_with_rule(rule) + "listen: [ { address: \":80\" } ]\n", "e.yaml");
+  return parse_edge_config(site_with_rule(rule) + "listen: [ { address: \":80\" } ]\n", "e.yaml");
 }
 
 TEST(Require, MistakesAreRefusedWithTheirPlace) {
@@ -61,10 +61,12 @@ TEST(Require, RulesThatMayMatchAndThoseOfTheFirstReleaseLoad) {
 
 TEST(Require, RulesOfTheFirstReleaseThatNeverMatchAreWarnedOf) {
   Warnings warnings;
-  ASSERT_TRUE(load_fleet_text(site_with_rule("{ when: { method: [post] }, deny: 403 }"), "f.yaml", warnings));
+  ASSERT_TRUE(
+      parse_fleet_config(site_with_rule("{ when: { method: [post] }, deny: 403 }"), "f.yaml", warnings));
   EXPECT_THAT(warnings, testing::ElementsAre(testing::StartsWith(
                             "warning: f.yaml:5:28: sites[0].rules[0].when.method[0]: can never match")));
-  ASSERT_TRUE(load_fleet_text(site_with_rule("{ when: { method: [POST] }, deny: 403 }"), "f.yaml", warnings));
+  ASSERT_TRUE(
+      parse_fleet_config(site_with_rule("{ when: { method: [POST] }, deny: 403 }"), "f.yaml", warnings));
   EXPECT_THAT(warnings, testing::IsEmpty());
 }
 
@@ -73,7 +75,7 @@ std::string site_of(const std::string& hosts, const std::string& more = "") {
 }
 
 EdgeConfig edge_with(const std::string& sites) {
-  return load_edge_text("listen: [ { address: \":80\" } ]\nsites:\n" + sites, "e.yaml").value();
+  return parse_edge_config("listen: [ { address: \":80\" } ]\nsites:\n" + sites, "e.yaml").value();
 }
 
 TEST(Require, OfARefusedDocumentGoesToTheSitesThatHaveItsHostsNow) {
@@ -81,8 +83,8 @@ TEST(Require, OfARefusedDocumentGoesToTheSitesThatHaveItsHostsNow) {
   EdgeConfig edge =
       edge_with(site_of("a.test") + site_of("b.x.test, open.test") + site_of("\"*\"") + site_of("d.test"));
   const std::string document = "sites:\n" + site_of("a.test, \"*.x.test\", c.test", login) + site_of("\"*\"");
-  ASSERT_TRUE(add_requirements(document, edge));
-  EXPECT_FALSE(add_requirements(document, edge)) << "a second time";
+  ASSERT_TRUE(add_access_requirements(document, edge));
+  EXPECT_FALSE(add_access_requirements(document, edge)) << "a second time";
   const auto hosts_of_rule = [&](std::size_t site) {
     EXPECT_EQ(edge.sites[site].rules.size(), 1U);
     std::vector<std::string> hosts;
@@ -98,10 +100,10 @@ TEST(Require, OfARefusedDocumentGoesToTheSitesThatHaveItsHostsNow) {
 TEST(Require, OfARefusedDocumentAddsNothingForAnotherFileAndNoUrlToOwnSites) {
   const auto sites = [](const std::string& require) { return site_of("a.test", ", require: " + require); };
   EdgeConfig edge = edge_with(site_of("a.test"));
-  ASSERT_TRUE(add_requirements("sites:\n" + sites("{ login: /users }"), edge));
-  EXPECT_FALSE(add_requirements("sites:\n" + sites("{ login: /other }"), edge));
-  EXPECT_FALSE(add_requirements("sites: 1\n", edge));
-  ASSERT_TRUE(add_requirements(
+  ASSERT_TRUE(add_access_requirements("sites:\n" + sites("{ login: /users }"), edge));
+  EXPECT_FALSE(add_access_requirements("sites:\n" + sites("{ login: /other }"), edge));
+  EXPECT_FALSE(add_access_requirements("sites: 1\n", edge));
+  ASSERT_TRUE(add_access_requirements(
       "sites:\n" + sites("{ jwt: { keys_url: \"http://keys.test/\", issuer: a, audience: b } }"), edge));
   const RequireConfig added = edge.sites[0].rules.at(1).settings->values.require.value_or(RequireConfig());
   EXPECT_FALSE(added.jwt);
@@ -114,17 +116,19 @@ TEST(Require, CountriesNeedSomebodyWhoTellsThem) {
 }
 
 TEST(Require, FilesOfAFleetAreThoseOfEachEdge) {
-  EXPECT_TRUE(load_fleet_text(site_with_rule("{ require: { login: /nowhere/admins } }"), "f.yaml"));
-  EXPECT_THAT(load_fleet_text(site_with_rule("{ require: { login: admins } }"), "f.yaml").error().context,
+  EXPECT_TRUE(parse_fleet_config(site_with_rule("{ require: { login: /nowhere/admins } }"), "f.yaml"));
+  EXPECT_THAT(parse_fleet_config(site_with_rule("{ require: { login: admins } }"), "f.yaml").error().context,
               testing::HasSubstr("an absolute path"));
 }
 
 TEST(Require, LoginAndTokenCannotShareAPath) {
   const std::string api =
       "\n      - { path: /api/*, require: { jwt: { keys: /k, issuer: a, audience: b } } }";
-  EXPECT_THAT(load_fleet_text(site_with_rule("{ require: { login: /u } }" + api), "f.yaml").error().context,
-              testing::HasSubstr("rules[1].require: adds to a wider"));
-  EXPECT_TRUE(load_fleet_text(site_with_rule("{ require: { login: /u, except: /api/* } }" + api), "f.yaml"));
+  EXPECT_THAT(
+      parse_fleet_config(site_with_rule("{ require: { login: /u } }" + api), "f.yaml").error().context,
+      testing::HasSubstr("rules[1].require: adds to a wider"));
+  EXPECT_TRUE(
+      parse_fleet_config(site_with_rule("{ require: { login: /u, except: /api/* } }" + api), "f.yaml"));
 }
 
 TEST(ShortForms, StarsOfARedirectAreThoseOfThePath) {

@@ -10,7 +10,7 @@ namespace meridian::config {
 namespace {
 
 EdgeConfig load_rules(const std::string& rules) {
-  return load_edge_text(
+  return parse_edge_config(
              "listen: [ { address: 127.0.0.1:1 } ]\nsites:\n  - hosts: [a]\n    origins: [ { url: 'http://o' "
              "} ]\n"
              "    cache: { ttl_max: 5m }\n    response_headers: { A: 1, B: 1 }\n    rules:\n" +
@@ -30,12 +30,12 @@ TEST(SiteSettings, OnlyWhatARuleSetsChanges) {
   ASSERT_EQ(site.rules.size(), 2U);
   EXPECT_EQ(site.rules[0].settings->keys, (std::vector<std::string>{"cache.enabled", "response_headers"}));
   const std::vector<RuleConfig> rules = std::exchange(site.rules, {});
-  const SiteConfig first = with_rules(site, {&rules[0]});
+  const SiteConfig first = site_with_rules(site, {&rules[0]});
   EXPECT_FALSE(first.cache.enabled);
   EXPECT_EQ(first.cache.ttl_max_s, 300U);
   EXPECT_EQ(first.origins.size(), 1U);
   EXPECT_EQ(first.response_headers, (HeaderValues::Value{{"A", "1"}, {"b", "2"}, {"C", "2"}}));
-  const SiteConfig both = with_rules(site, {&rules[0], &rules[1]});
+  const SiteConfig both = site_with_rules(site, {&rules[0], &rules[1]});
   EXPECT_TRUE(both.cache.enabled);
   EXPECT_EQ(both.cache.vary_max_variants, 3U);
   EXPECT_EQ(both.cache.ttl_max_s, 300U);
@@ -44,7 +44,7 @@ TEST(SiteSettings, OnlyWhatARuleSetsChanges) {
 }
 
 TEST(SiteSettings, ARuleThatIsNoMappingIsRefused) {
-  const auto wrong = load_edge_text(
+  const auto wrong = parse_edge_config(
       "listen: [ { address: 127.0.0.1:1 } ]\n"
       "sites: [ { hosts: [a], origins: [ { url: 'http://o' } ], rules: [ 1 ] } ]\n",
       "edge.yaml");
@@ -54,7 +54,7 @@ TEST(SiteSettings, ARuleThatIsNoMappingIsRefused) {
 }
 
 TEST(SiteSettings, SitesBeginWithTheDefaults) {
-  const auto config = load_edge_text(R"(
+  const auto config = parse_edge_config(R"(
 listen: [ { address: 127.0.0.1:1 } ]
 site_defaults:
   origins: [ { url: "http://shared" } ]
@@ -64,7 +64,7 @@ sites:
   - hosts: [a]
   - { hosts: [b], origins: [ { url: "http://own" } ], cache: { query: keep }, response_headers: { B: 1 } }
 )",
-                                     "edge.yaml");
+                                        "edge.yaml");
   ASSERT_TRUE(config) << config.error().context;
   const std::vector<SiteConfig>& sites = config->sites;
   EXPECT_EQ(sites[0].origins[0].url, "http://shared");
@@ -74,7 +74,7 @@ sites:
   EXPECT_EQ(sites[1].cache.query, QueryPolicy::kKeep);
   EXPECT_EQ(sites[1].cache.ttl_max_s, 300U);
   EXPECT_EQ(sites[1].response_headers, (HeaderValues::Value{{"B", "1"}}));
-  const auto wrong = load_edge_text("site_defaults: { hosts: [a] }\n", "edge.yaml");
+  const auto wrong = parse_edge_config("site_defaults: { hosts: [a] }\n", "edge.yaml");
   EXPECT_NE(wrong.error().context.find("edge.yaml:1:25: site_defaults.hosts: cannot be set here"),
             std::string::npos)
       << wrong.error().context;

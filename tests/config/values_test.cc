@@ -61,12 +61,12 @@ TEST(Values, Urls) {
 
 TEST(Values, HostPatterns) {
   using Kind = HostPattern::Kind;
-  EXPECT_EQ(parse_member(Hosts{}, "*"), (HostPattern{Kind::kAny, ""}));
-  EXPECT_EQ(parse_member(Hosts{}, "*.Example.Test"), (HostPattern{Kind::kWildcard, "example.test"}));
-  EXPECT_EQ(parse_member(Hosts{}, "localhost"), (HostPattern{Kind::kExact, "localhost"}));
-  EXPECT_EQ(parse_member(Hosts{}, "[::1]"), (HostPattern{Kind::kExact, "[::1]"}));
+  EXPECT_EQ(parse_list_item(Hosts{}, "*"), (HostPattern{Kind::kAny, ""}));
+  EXPECT_EQ(parse_list_item(Hosts{}, "*.Example.Test"), (HostPattern{Kind::kWildcard, "example.test"}));
+  EXPECT_EQ(parse_list_item(Hosts{}, "localhost"), (HostPattern{Kind::kExact, "localhost"}));
+  EXPECT_EQ(parse_list_item(Hosts{}, "[::1]"), (HostPattern{Kind::kExact, "[::1]"}));
   for (std::string_view bad : {"", ".", "a.*", "*a.test", "*.", "**", "a:80", "a/b", "a..b", ".a", "[zz]"}) {
-    EXPECT_EQ(parse_member(Hosts{}, bad), std::nullopt) << bad;
+    EXPECT_EQ(parse_list_item(Hosts{}, bad), std::nullopt) << bad;
   }
 }
 
@@ -78,21 +78,21 @@ TEST(Values, Statuses) {
 }
 
 TEST(Values, TokensAndChoices) {
-  EXPECT_EQ(parse_member(Tokens{}, "X-Device"), "X-Device");
+  EXPECT_EQ(parse_list_item(Tokens{}, "X-Device"), "X-Device");
   for (std::string_view bad : {"", "a b", "a:", "\"a\""})
-    EXPECT_EQ(parse_member(Tokens{}, bad), std::nullopt) << bad;
-  EXPECT_EQ(parse(Choice<Balance>{}, "consistent-hash"), Balance::kConsistentHash);
-  EXPECT_EQ(parse(Choice<Balance>{}, "random"), std::nullopt);
+    EXPECT_EQ(parse_list_item(Tokens{}, bad), std::nullopt) << bad;
+  EXPECT_EQ(parse(Choice<LoadBalancingPolicy>{}, "consistent-hash"), LoadBalancingPolicy::kConsistentHash);
+  EXPECT_EQ(parse(Choice<LoadBalancingPolicy>{}, "random"), std::nullopt);
   EXPECT_EQ(expected(Choice<QueryPolicy>{}), "keep | sort | drop");
 }
 
 TEST(Nearest, ByEditDistance) {
   constexpr std::string_view known[] = {"ram", "max_object_share", "listen", "sites"};
-  EXPECT_EQ(nearest("rma", known), "ram");
-  EXPECT_EQ(nearest("max_objct_share", known), "max_object_share");
-  EXPECT_EQ(nearest("listeners", known), "listen");
-  EXPECT_EQ(nearest("kubernetes", known), "");
-  EXPECT_EQ(nearest(std::string(100'000, 'x'), known), "");
+  EXPECT_EQ(closest_known_key("rma", known), "ram");
+  EXPECT_EQ(closest_known_key("max_objct_share", known), "max_object_share");
+  EXPECT_EQ(closest_known_key("listeners", known), "listen");
+  EXPECT_EQ(closest_known_key("kubernetes", known), "");
+  EXPECT_EQ(closest_known_key(std::string(100'000, 'x'), known), "");
 }
 
 TEST(InQuotes, CutsAndCleans) {

@@ -24,10 +24,10 @@ class QueueExchange final : public origin::FakeExchange {
  public:
   explicit QueueExchange(EventLoop& loop) : FakeExchange(loop, "GET", "/") {}
 
-  void send_body(Slice bytes) override { queue_.append(bytes.view()); }
+  void send_body(SharedBytes bytes) override { queue_.append(bytes.view()); }
   std::size_t queued_bytes() const override { return queue_.size(); }
-  void wait_for_room(std::size_t queued) override { low_water_ = queued; }
-  std::size_t take_back(std::size_t bytes) override {
+  void notify_when_drained_to(std::size_t queued) override { low_water_ = queued; }
+  std::size_t withdraw_body_bytes(std::size_t bytes) override {
     bytes = std::min(bytes, queue_.size());
     queue_.resize(queue_.size() - bytes);
     low_water_ = queue_.size() / 2;
@@ -50,7 +50,7 @@ class QueueExchange final : public origin::FakeExchange {
 // Delivers one body to a client that reads and stalls at random. The writer runs only when it is woken.
 class RandomDelivery final : public BodyListener, public FillReader {
  public:
-  RandomDelivery(EventLoop& loop, stats::Sheet& counters, std::mt19937& random)
+  RandomDelivery(EventLoop& loop, stats::ThreadCounters& counters, std::mt19937& random)
       : exchange(loop), writer(counters), random_(random) {}
 
   void on_body_ready() override { is_woken_ = true; }
@@ -84,17 +84,17 @@ class RandomDelivery final : public BodyListener, public FillReader {
 
   // Selects the whole body, one range or, if `max_parts` allows, several in any order. Returns the output.
   std::string select_at_random(const std::string& body, std::size_t max_parts) {
-    std::vector<BodyPlan::Part> parts(random_() % (max_parts + 1));
+    std::vector<BodyRangeCursor::Part> parts(random_() % (max_parts + 1));
     if (parts.empty()) return body;
     std::string expected;
-    for (BodyPlan::Part& part : parts) {
+    for (BodyRangeCursor::Part& part : parts) {
       part.begin = random_() % body.size();
       part.end = part.begin + 1 + random_() % (body.size() - part.begin);
       if (parts.size() > 1) part.prefix = "<" + std::to_string(part.begin) + ">";
       expected.append(part.prefix).append(body, part.begin, part.end - part.begin);
     }
     const std::string suffix = parts.size() > 1 ? "<end>" : "";
-    writer.plan().select_parts(std::move(parts), suffix);
+    writer.range_cursor().select_parts(std::move(parts), suffix);
     return expected + suffix;
   }
 

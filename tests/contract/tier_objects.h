@@ -41,8 +41,8 @@ inline ObjectMeta meta_of(std::string_view key, std::uint64_t version) {
 }
 
 // A body as a fill would leave it: in blocks of `block_bytes`, the last one partly filled.
-inline std::vector<Slice> slices_of(std::string_view bytes, std::size_t block_bytes = 16 * 1024) {
-  std::vector<Slice> slices;
+inline std::vector<SharedBytes> slices_of(std::string_view bytes, std::size_t block_bytes = 16 * 1024) {
+  std::vector<SharedBytes> slices;
   while (!bytes.empty()) {
     const std::string_view part = bytes.substr(0, block_bytes);
     Ref<Block> block = Block::allocate(block_bytes);

@@ -75,7 +75,7 @@ TEST_F(ApiConfigTest, ARequestIsKnownAgainThatWasNotAnswered) {
     return first_.rollout.baseline_ppm(100).has_value();
   });
   auto again = first_.ask("POST", "/v1/config", admin_.text, body("a"), "k", follows(0));
-  turn_until([&] { return first_.log.waiting() == 1; });
+  turn_until([&] { return first_.log.queue_length() == 1; });
   cluster_.release_appends();
   again = answered(std::move(again));
   EXPECT_EQ(again->status(), 200) << again->text();
@@ -96,7 +96,7 @@ TEST_F(ApiConfigTest, ARequestIsKnownAgainThatIsOnItsWay) {
   std::vector<std::unique_ptr<Client>> clients;
   for (std::size_t i = 1; i <= 2; ++i) {
     clients.push_back(first_.ask("POST", "/v1/config", admin_.text, body("a"), "k", follows(0)));
-    turn_until([&] { return first_.log.waiting() == i; });
+    turn_until([&] { return first_.log.queue_length() == i; });
     first_.edges.clear();
   }
   cluster_.release_appends();
@@ -123,17 +123,17 @@ TEST_F(ApiConfigTest, StagesThatTheLogHasNoRoomForAreRefused) {
     wanted.insert(wanted.find("sites:"), text);
     return apply(wanted, 0)->status();
   };
-  EXPECT_EQ(status(stages(wire::kMostStages, 1)), 422);
-  EXPECT_EQ(status(stages(1, wire::kMostStageTerms + 1)), 422);
-  EXPECT_EQ(status(stages(wire::kMostStages - 1, wire::kMostStageTerms)), 422);
+  EXPECT_EQ(status(stages(wire::kMaxStages, 1)), 422);
+  EXPECT_EQ(status(stages(1, wire::kMaxStageTerms + 1)), 422);
+  EXPECT_EQ(status(stages(wire::kMaxStages - 1, wire::kMaxStageTerms)), 422);
   EXPECT_EQ(status("rollout: { stages: [ { labels: [a=1, a=2] } ] }\\n"), 422);
-  EXPECT_EQ(status(stages(wire::kMostStages - 1, 1)), 201);
+  EXPECT_EQ(status(stages(wire::kMaxStages - 1, 1)), 201);
 }
 
 // A long document takes a second to check: others are answered meanwhile.
 TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
   std::promise<void> gate;
-  first_.thread.ask(
+  first_.thread.submit_job(
       [open = gate.get_future().share()] {
         open.wait();
         return true;
@@ -145,7 +145,7 @@ TEST_F(ApiConfigTest, DocumentsAreCheckedBesideTheLoop) {
   for (int i = 0; i < 8; ++i)
     others.push_back(first_.ask("POST", "/v1/config/plan", viewer_.text, body("a")));
   EXPECT_EQ(answered(first_.ask("POST", "/v1/config/plan", viewer_.text, body("a")))->status(), 503);
-  EXPECT_EQ(first_.handlers.config().refused_checks(), 1U);
+  EXPECT_EQ(first_.handlers.config_routes().refused_checks(), 1U);
   EXPECT_EQ(plan->status(), 0);
   // Whoever may apply one does not stand behind those who only look.
   auto applied = first_.ask("POST", "/v1/config", admin_.text, body("a"), "", follows(0));

@@ -22,7 +22,7 @@ class Client final : private StreamHandler {
  public:
   Client(std::unique_ptr<Stream> stream, std::string_view request) : stream_(std::move(stream)) {
     stream_->set_handler(this);
-    stream_->want(true, false);
+    stream_->set_interest(true, false);
     const iovec part{const_cast<char*>(request.data()), request.size()};
     EXPECT_EQ(stream_->write(&part, 1).bytes, request.size());
   }
@@ -61,12 +61,12 @@ struct Node {
         log(loop, store, name, ClusterLog::Limits{1000, 1 << 20, 500}),
         leadership(loop, store, log, 1000),
         streams(loop, log, EdgeStreams::Limits()),
-        rates(RateLimits::Limits()),
+        rates(ApiRateLimiter::Limits()),
         rollout(loop, log, leadership, 5000, [this] { return edges; }),
         sessions(Aes256Gcm::Key{1}, false),
         console(loop, log, sessions, {}),
         handlers(parts(registry)),
-        api(loop, log, rates, handlers.by_group(), &sessions),
+        api(loop, log, rates, handlers.table_by_group(), &sessions),
         server(loop, api, limits) {
     log.start();
   }
@@ -78,8 +78,9 @@ struct Node {
     if (!body.empty()) fields += "Content-Length: " + std::to_string(body.size()) + "\r\n";
     return send(method, path, fields, body);
   }
-  RouteHandlers::Parts parts(stats::Registry& registry) {
-    RouteHandlers::Parts parts{loop, store, log, streams, registry, rates, rollout, &thread, &purge_thread};
+  RouteHandlers::Dependencies parts(stats::Registry& registry) {
+    RouteHandlers::Dependencies parts{loop,  store,   log,     streams,      registry,
+                                      rates, rollout, &thread, &purge_thread};
     parts.console = &console;
     parts.say = [this](const std::string& what) { said.push_back(what); };
     return parts;
@@ -100,14 +101,14 @@ struct Node {
   BlockingThread purge_thread;
   MemoryStore store;
   ClusterLog log;
-  Leadership leadership;
+  LeaderElection leadership;
   EdgeStreams streams;
-  RateLimits rates;
+  ApiRateLimiter rates;
   RolloutController rollout;
   ConsoleSessions sessions;
   ConsoleRoutes console;
   RouteHandlers handlers;
-  Api api;
+  ApiDispatcher api;
   ApiServer server;
 };
 
@@ -125,10 +126,10 @@ class ApiTest : public LoopTest {
     turn_until([&] { return second_.log.is_current() && second_.log.state()->tokens().size() == 2; });
   }
   std::uint64_t append(const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "test";
     const auto receipt =
-        wait<Result<Receipt>>([&](auto done) { first_.log.append(std::move(command), done); });
+        wait<Result<AppendReceipt>>([&](auto done) { first_.log.append(std::move(command), done); });
     EXPECT_TRUE(receipt) << receipt.error().context;
     return receipt ? receipt->seq : 0;
   }

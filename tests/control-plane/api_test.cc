@@ -16,10 +16,10 @@ TEST_F(ApiTest, AnEdgeThatIsAMomentAheadIsNotTakenBack) {
   const std::uint64_t seq = purge();
   ASSERT_TRUE(second_.log.is_current());
   ASSERT_LT(second_.log.state()->edge_seq(), seq);
-  const auto edge = second_.ask(
-      "GET",
-      "/v1/stream?after=" + std::to_string(seq) + "&chain=" + wire::chain_text(first_.log.state()->chain()),
-      viewer_.text);
+  const auto edge = second_.ask("GET",
+                                "/v1/stream?after=" + std::to_string(seq) + "&chain=" +
+                                    wire::format_chain_checksum(first_.log.state()->chain_checksum()),
+                                viewer_.text);
   turn_until([&] { return edge->status() != 0; });
   EXPECT_EQ(edge->status(), 200);
   const std::uint64_t next = purge();
@@ -47,8 +47,8 @@ TEST_F(ApiTest, ASnapshotIsNoOlderThanWhoAsksForIt) {
   turn_until([&] { return fresh->count(R"("event":"snapshot")") == 1; });
   const std::uint64_t seq = purge();
   turn_until([&] { return second_.log.state()->edge_seq() == seq; });
-  const std::string at =
-      "/v1/stream?after=" + std::to_string(seq) + "&chain=" + wire::chain_text(first_.log.state()->chain());
+  const std::string at = "/v1/stream?after=" + std::to_string(seq) +
+                         "&chain=" + wire::format_chain_checksum(first_.log.state()->chain_checksum());
   const std::string snapshot =
       R"({"event":"snapshot","epoch":)" + std::to_string(first_.log.state()->epoch()) + R"(,"seq":)";
   const auto lacking = second_.ask("GET", at + "&snapshot=true", viewer_.text);
@@ -64,7 +64,7 @@ TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
   const std::uint64_t seq = purge();
   turn_until([&] { return second_.log.state()->edge_seq() == seq; });
   const std::uint64_t era = first_.log.state()->era();
-  const std::string chain = wire::chain_text(first_.log.state()->chain());
+  const std::string chain = wire::format_chain_checksum(first_.log.state()->chain_checksum());
   const auto place = [](std::uint64_t at, const std::string& sum, std::uint64_t in) {
     return "/v1/stream?after=" + std::to_string(at) + "&chain=" + sum + "&era=" + std::to_string(in);
   };
@@ -95,7 +95,7 @@ TEST_F(ApiTest, WhoKnowsLostEntriesBeginsANewEra) {
 // As in a log that was restored from a backup. An edge would take none of them, and ask again for ever.
 TEST_F(ApiTest, WhoHasHeardOfALaterLeaderGetsNoLinesOfAnOlderOne) {
   const std::uint64_t seq = purge();
-  const std::string chain = wire::chain_text(first_.log.state()->chain());
+  const std::string chain = wire::format_chain_checksum(first_.log.state()->chain_checksum());
   const std::string at = "/v1/stream?after=" + std::to_string(seq) + "&chain=" + chain;
   purge();
   const std::uint64_t epoch = first_.log.state()->epoch();
@@ -118,7 +118,8 @@ TEST_F(ApiTest, WhoComesBackLeavesTheSnapshotToOthers) {
   };
   follow("", R"("event":"snapshot")");
   const std::string seq = std::to_string(purge());
-  follow("?after=" + seq + "&chain=" + wire::chain_text(first_.log.state()->chain()), "HTTP/1.1 200");
+  follow("?after=" + seq + "&chain=" + wire::format_chain_checksum(first_.log.state()->chain_checksum()),
+         "HTTP/1.1 200");
   follow("", R"("event":"delta")");
   EXPECT_EQ(first_.streams.counts().encoded_snapshots, 1U);
   // Nor is there a newer one for who says to be ahead of everything.
@@ -181,7 +182,7 @@ TEST_F(ApiTest, APastStateEndsAtAnEntryThatIsNotKnown) {
   const auto then = first_.ask("GET", "/v1/state?at=2", viewer_.text);
   turn_until([&] { return then->status() != 0; });
   EXPECT_EQ(then->status(), 200);
-  Entry odd = cluster_.entries.back();
+  LogEntry odd = cluster_.entries.back();
   odd.prev = odd.seq++, odd.kind = "novelty", odd.key = "";
   cluster_.add(odd);
   const auto after = first_.ask("GET", "/v1/state?at=4", viewer_.text);
@@ -198,8 +199,8 @@ TEST_F(ApiTest, TheLogIsReadForOneAfterTheOther) {
   bool is_there = true;
   const auto read = [&](char name, const auto& self, int times) -> void {
     reads.read(
-        0, Freshness::kLocal, [&, name] { return name != 'b' || is_there; },
-        [&, name, times](const Result<std::vector<Entry>>& entries) {
+        0, ReadConsistency::kLocal, [&, name] { return name != 'b' || is_there; },
+        [&, name, times](const Result<std::vector<LogEntry>>& entries) {
           order += entries ? name : '-';
           if (times > 1) self(name, self, times - 1);
         });
@@ -217,13 +218,13 @@ TEST_F(ApiTest, TheLogIsReadForOneAfterTheOther) {
 // One at a time; some wait; and nothing is read for who has gone.
 TEST_F(ApiTest, PastStatesAreReadOneAfterTheOther) {
   for (int i = 0; i < 10; ++i) purge();
-  PastStates past(first_.store, nullptr, 8);
+  PastStateReader past(first_.store, nullptr, 8);
   cluster_.holds_reads = true;
   std::vector<Result<std::uint64_t>> ends;
   bool others_are_there = true;
   for (std::uint64_t i = 0; i < 12; ++i) {
     const auto is_wanted = [&, i] { return i == 0 || i == 8 || others_are_there; };
-    past.read(i, is_wanted, [&](const Result<State>& state) {
+    past.read(i, is_wanted, [&](const Result<ClusterState>& state) {
       ends.push_back(state ? Result<std::uint64_t>(state->seq()) : Failure(state.error()));
     });
   }
@@ -234,7 +235,7 @@ TEST_F(ApiTest, PastStatesAreReadOneAfterTheOther) {
   // There is room again, as some have gone.
   others_are_there = false;
   past.read(
-      5, [] { return true; }, [&](const Result<State>& state) { ends.emplace_back(state->seq()); });
+      5, [] { return true; }, [&](const Result<ClusterState>& state) { ends.emplace_back(state->seq()); });
   const std::uint64_t reads = cluster_.reads;
   cluster_.release_reads();
   turn_until([&] { return ends.size() == 6; });
@@ -274,7 +275,7 @@ TEST_F(ApiTest, StrangersLearnNothingOfTheStore) {
   const auto ready = first_.ask("GET", "/readyz", "none");
   turn_until([&] { return ready->status() != 0; });
   EXPECT_EQ(ready->status(), 503);
-  EXPECT_EQ(ready->count(first_.log.why_not()), 0U) << ready->text();
+  EXPECT_EQ(ready->count(first_.log.not_current_reason()), 0U) << ready->text();
 }
 
 // What a store says of itself is for the node's standard error, also when a token is known.
@@ -291,7 +292,7 @@ TEST_F(ApiTest, AnswersDoNotTellWhereTheStoreIs) {
 // Nor is whoever asks to blame for what has become of the log.
 TEST_F(ApiTest, ALogThatIsDamagedIsNobodysMistake) {
   const std::uint64_t at = purge();
-  cluster_.base = Base{1, "half a sta"};
+  cluster_.base = LogSnapshot{1, "half a sta"};
   for (int i = 0; i < 2; ++i) {
     const auto past = answered(first_.ask("GET", "/v1/state?at=" + std::to_string(at), viewer_.text));
     EXPECT_EQ(past->status(), 503);
@@ -355,7 +356,7 @@ TEST_F(ApiTest, LargeBodiesTakeHalfOfTheRoom) {
 
 // Whatever a thread is given next waits for the promise.
 void occupy(BlockingThread& thread, std::promise<void>& turn) {
-  thread.ask(
+  thread.submit_job(
       [turn = turn.get_future().share()] {
         turn.wait();
         return true;

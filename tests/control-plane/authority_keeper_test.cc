@@ -26,9 +26,9 @@ class AuthorityKeeperTest : public testing::Test {
   }
   const Membership& members() const { return log_.state()->members(); }
   void add(const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "a";
-    log_.append(std::move(command), [](const Result<Receipt>& receipt) { ASSERT_TRUE(receipt); });
+    log_.append(std::move(command), [](const Result<AppendReceipt>& receipt) { ASSERT_TRUE(receipt); });
     pass(0);
   }
   void join_until(std::int64_t until_ms) {
@@ -38,7 +38,7 @@ class AuthorityKeeperTest : public testing::Test {
     add("edge-added", edge_added_payload(edge));
     EdgeRecord joined = *members().edge("fra-1");
     joined.serials = {"a1"}, joined.key = std::string(64, 'b'), joined.until_ms = until_ms;
-    add("edge", edge_payload(joined, EdgeStep::kJoin));
+    add("edge", edge_payload(joined, EdgeChangeKind::kJoin));
   }
 
   ManualClock clock_;
@@ -46,33 +46,33 @@ class AuthorityKeeperTest : public testing::Test {
   MemoryCluster cluster_;
   MemoryStore store_{*loop_, cluster_};
   ClusterLog log_{*loop_, store_, "n1", ClusterLog::Limits{1000, 1 << 20, 500}};
-  Leadership leadership_{*loop_, store_, log_, 1000};
-  ClusterAuthority authority_{Aes256Gcm::Key{}};
+  LeaderElection leadership_{*loop_, store_, log_, 1000};
+  ClusterCa authority_{Aes256Gcm::Key{}};
 };
 
 TEST_F(AuthorityKeeperTest, AnOldOneStaysWhileAnEdgeHasALongCertificateOfIt) {
-  const AuthorityKeeper keeper(*loop_, log_, leadership_, authority_, kDayMs);
+  const CaRotationController keeper(*loop_, log_, leadership_, authority_, kDayMs);
   pass(0);
-  ASSERT_EQ(members().signs(), 1U);
+  ASSERT_EQ(members().signing_ca_number(), 1U);
   join_until(clock_.wall_ms() + 30 * kDayMs);
-  add("authority-key", authority_key_payload(authority_.make_next(members(), clock_.wall_ms()).value()));
-  ASSERT_EQ(members().signs(), 2U);
+  add("authority-key", ca_key_payload(authority_.create_next_ca(members(), clock_.wall_ms()).value()));
+  ASSERT_EQ(members().signing_ca_number(), 2U);
   pass(29 * kDayMs);
-  EXPECT_EQ(members().authorities().size(), 2U);
+  EXPECT_EQ(members().cas().size(), 2U);
   // What the state is made of again says so too.
-  EXPECT_EQ(State::parse(log_.state()->to_text())->members().authorities(), members().authorities());
+  EXPECT_EQ(ClusterState::parse(log_.state()->to_text())->members().cas(), members().cas());
   pass(2 * kDayMs);
-  EXPECT_EQ(members().authorities().size(), 1U);
+  EXPECT_EQ(members().cas().size(), 1U);
 }
 
 // As when the store is full from the entry on by which a leader begins.
 class FullFromNowOn final : public LogObserver {
  public:
   explicit FullFromNowOn(MemoryCluster& cluster) : cluster_(cluster) {}
-  void on_entries(const std::shared_ptr<const State>&, std::span<const Entry>) override {
+  void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
     cluster_.is_full = true;
   }
-  void on_reset(const std::shared_ptr<const State>&) override {}
+  void on_reset(const std::shared_ptr<const ClusterState>&) override {}
 
  private:
   MemoryCluster& cluster_;
@@ -80,16 +80,16 @@ class FullFromNowOn final : public LogObserver {
 
 TEST_F(AuthorityKeeperTest, AFailedAppendIsRepeatedAfterAPause) {
   FullFromNowOn filler(cluster_);
-  log_.add(filler);
-  const AuthorityKeeper keeper(*loop_, log_, leadership_, authority_, kDayMs);
+  log_.add_observer(filler);
+  const CaRotationController keeper(*loop_, log_, leadership_, authority_, kDayMs);
   // 80 s, in each of which at most one append begins; it is given up after half a second.
   pass(0);
   EXPECT_GT(log_.counts().expired, 30U);
   EXPECT_LT(log_.counts().expired, 60U);
-  log_.remove(filler);
+  log_.remove_observer(filler);
   cluster_.is_full = false;
   pass(0);
-  EXPECT_EQ(members().signs(), 1U);
+  EXPECT_EQ(members().signing_ca_number(), 1U);
 }
 
 }  // namespace

@@ -23,19 +23,19 @@ std::string request() { return make_certificate_request(make_private_key().value
 class ClusterAuthorityTest : public testing::Test {
  protected:
   void add(const std::string& kind, const std::string& payload) {
-    const Entry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
+    const LogEntry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
     ASSERT_EQ(state_.apply(entry), std::nullopt);
   }
   const Membership& members() const { return state_.members(); }
   // Made, and announced beside those that are trusted.
   void rotate() {
-    std::vector<Authority> trusted = members().authorities();
-    trusted.push_back(authority_.make_next(members(), kNowMs).value());
-    add("authority-key", authority_key_payload(trusted.back()));
-    add("authority", authority_payload(members().authority_seq(), trusted.back().number, trusted));
+    std::vector<CaRecord> trusted = members().cas();
+    trusted.push_back(authority_.create_next_ca(members(), kNowMs).value());
+    add("authority-key", ca_key_payload(trusted.back()));
+    add("authority", ca_announcement_payload(members().ca_list_version(), trusted.back().number, trusted));
   }
-  State state_;
-  ClusterAuthority authority_{cluster_key(1)};
+  ClusterState state_;
+  ClusterCa authority_{cluster_key(1)};
 };
 
 TEST_F(ClusterAuthorityTest, SignsForEdgesAndNodes) {
@@ -46,24 +46,24 @@ TEST_F(ClusterAuthorityTest, SignsForEdgesAndNodes) {
   const auto info = read_certificate(edge->chain);
   EXPECT_EQ(info->common_name, "fra-1");
   EXPECT_EQ(info->names,
-            (std::vector<std::string>{wire::certificate_name("fra-1"), std::string(wire::kAnyEdge)}));
+            (std::vector<std::string>{wire::edge_certificate_name("fra-1"), std::string(wire::kAnyEdge)}));
   EXPECT_EQ(info->serial, edge->serial);
   EXPECT_EQ(info->not_after_ms, edge->until_ms);
   EXPECT_EQ(edge->until_ms, kNowMs + kMsOfDay);
-  EXPECT_TRUE(verify_certificate(edge->chain, "", members().trusted(), kNowMs));
+  EXPECT_TRUE(verify_certificate(edge->chain, "", members().trusted_ca_pem(), kNowMs));
   const auto node =
       authority_.issue_for_node(members(), "n-1", {"control.test", "127.0.0.1"}, request(), kNowMs, kMsOfDay);
   ASSERT_TRUE(node);
   // Whoever knows the authority by its fingerprint finds it in the chain.
-  EXPECT_EQ(split_certificates(node->chain)->back(), members().signing()->certificate);
+  EXPECT_EQ(split_certificates(node->chain)->back(), members().signing_ca()->certificate);
   EXPECT_EQ(read_certificate(node->chain)->common_name, "node n-1");
 }
 
 TEST_F(ClusterAuthorityTest, AnotherNodeWithTheSameKeySignsToo) {
   rotate();
-  ClusterAuthority other(cluster_key(1));
+  ClusterCa other(cluster_key(1));
   EXPECT_TRUE(other.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay));
-  ClusterAuthority stranger(cluster_key(2));
+  ClusterCa stranger(cluster_key(2));
   const auto refused = stranger.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);
@@ -74,23 +74,23 @@ TEST_F(ClusterAuthorityTest, AnotherNodeWithTheSameKeySignsToo) {
 
 TEST_F(ClusterAuthorityTest, AKeyIsBoundToItsCertificate) {
   rotate();
-  Authority forged = authority_.make_next(members(), kNowMs).value();
-  forged.sealed_key = members().signing()->sealed_key;
-  add("authority-key", authority_key_payload(forged));
-  add("authority", authority_payload(members().authority_seq(), 2, {members().authorities()[0], forged}));
+  CaRecord forged = authority_.create_next_ca(members(), kNowMs).value();
+  forged.encrypted_key = members().signing_ca()->encrypted_key;
+  add("authority-key", ca_key_payload(forged));
+  add("authority", ca_announcement_payload(members().ca_list_version(), 2, {members().cas()[0], forged}));
   EXPECT_FALSE(authority_.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay));
 }
 
 TEST_F(ClusterAuthorityTest, AfterARotationBothSidesVerifyWhoeverHasHeardOfIt) {
   rotate();
-  const std::string old_trust = members().trusted();
+  const std::string old_trust = members().trusted_ca_pem();
   const std::string old_edge = authority_.issue_for_edge(members(), "a", request(), kNowMs, kMsOfDay)->chain;
   rotate();
   const std::string new_edge = authority_.issue_for_edge(members(), "b", request(), kNowMs, kMsOfDay)->chain;
   const auto chain = split_certificates(new_edge);
   ASSERT_EQ(chain->size(), 2U) << "the cross signature goes with it";
-  EXPECT_TRUE(verify_certificate(old_edge, "", members().trusted(), kNowMs));
-  EXPECT_TRUE(verify_certificate(new_edge, "", members().trusted(), kNowMs));
+  EXPECT_TRUE(verify_certificate(old_edge, "", members().trusted_ca_pem(), kNowMs));
+  EXPECT_TRUE(verify_certificate(new_edge, "", members().trusted_ca_pem(), kNowMs));
   const auto by_old = verify_certificate(new_edge, (*chain)[1], old_trust, kNowMs);
   EXPECT_TRUE(by_old) << by_old.error().context;
   EXPECT_FALSE(verify_certificate(new_edge, "", old_trust, kNowMs));
@@ -98,7 +98,7 @@ TEST_F(ClusterAuthorityTest, AfterARotationBothSidesVerifyWhoeverHasHeardOfIt) {
 
 TEST_F(ClusterAuthorityTest, WhoWasAwayForSeveralRotationsStillVerifies) {
   rotate();
-  const std::string old_trust = members().trusted();
+  const std::string old_trust = members().trusted_ca_pem();
   for (int i = 0; i < 3; ++i) rotate();
   const std::string chain = authority_.issue_for_edge(members(), "b", request(), kNowMs, kMsOfDay)->chain;
   std::string behind;
@@ -107,8 +107,8 @@ TEST_F(ClusterAuthorityTest, WhoWasAwayForSeveralRotationsStillVerifies) {
   const auto verified = verify_certificate(chain, behind, old_trust, kNowMs);
   EXPECT_TRUE(verified) << verified.error().context;
   // An authority that is not trusted any more leads nowhere.
-  const std::vector<Authority> newest = {members().authorities().back()};
-  add("authority", authority_payload(members().authority_seq(), newest[0].number, newest));
+  const std::vector<CaRecord> newest = {members().cas().back()};
+  add("authority", ca_announcement_payload(members().ca_list_version(), newest[0].number, newest));
   EXPECT_EQ(split_certificates(authority_.issue_for_edge(members(), "c", request(), kNowMs, kMsOfDay)->chain)
                 ->size(),
             1U);
@@ -119,15 +119,15 @@ class EdgesCertificate : public test::TlsTest {
  protected:
   static std::int64_t now_ms() { return system_clock().wall_ms(); }
   void SetUp() override {
-    Authority first = authority_.make_next(state_.members(), now_ms()).value();
+    CaRecord first = authority_.create_next_ca(state_.members(), now_ms()).value();
     for (const auto& [kind, payload] :
-         {std::pair("authority-key", authority_key_payload(first)),
-          std::pair("authority", authority_payload(0, first.number, {first}))}) {
-      const Entry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
+         {std::pair("authority-key", ca_key_payload(first)),
+          std::pair("authority", ca_announcement_payload(0, first.number, {first}))}) {
+      const LogEntry entry{state_.seq() + 1, state_.seq(), 1, 5, "n", "a", "", "", kind, payload};
       ASSERT_EQ(state_.apply(entry), std::nullopt);
     }
     TlsClientOptions trusting;
-    trusting.ca_pem = state_.members().trusted();
+    trusting.ca_pem = state_.members().trusted_ca_pem();
     trust(trusting);
   }
   void show_certificate_of(const std::string& edge) {
@@ -139,18 +139,18 @@ class EdgesCertificate : public test::TlsTest {
         authority_.issue_for_edge(state_.members(), edge, request, now_ms(), kMsOfDay).value().chain;
     listen(options);
   }
-  State state_;
-  ClusterAuthority authority_{cluster_key(1)};
+  ClusterState state_;
+  ClusterCa authority_{cluster_key(1)};
 };
 
 TEST_F(EdgesCertificate, IsGoodForTheEdgeWhateverItIsCalled) {
-  const std::string long_name(wire::kMostEdgeNameBytes, 'a');
+  const std::string long_name(wire::kMaxEdgeNameBytes, 'a');
   for (const std::string& edge : {std::string("fra-1"), std::string("1.2.3.4"), std::string("a..b"),
                                   std::string("a-._-.b"), std::string("7"), long_name}) {
     show_certificate_of(edge);
-    const auto dialled = dial(wire::certificate_name(edge));
+    const auto dialled = dial(wire::edge_certificate_name(edge));
     EXPECT_TRUE(dialled) << edge << ": " << dialled.error().context;
-    EXPECT_FALSE(dial(wire::certificate_name("b"))) << edge;
+    EXPECT_FALSE(dial(wire::edge_certificate_name("b"))) << edge;
   }
 }
 

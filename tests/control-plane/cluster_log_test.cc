@@ -9,12 +9,13 @@ namespace {
 
 class Watcher final : public LogObserver {
  public:
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry> entries) override {
+  void on_entries(const std::shared_ptr<const ClusterState>& state,
+                  std::span<const LogEntry> entries) override {
     EXPECT_EQ(entries.front().prev, seq);
     EXPECT_EQ(entries.back().seq, state->seq());
     seq = state->seq();
   }
-  void on_reset(const std::shared_ptr<const State>& state) override {
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override {
     EXPECT_GT(state->seq(), seq);
     seq = state->seq();
     ++resets;
@@ -27,11 +28,11 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   Watcher watcher;
-  log->add(watcher);
+  log->add_observer(watcher);
   EXPECT_FALSE(log->is_current());
   std::vector<std::uint64_t> seqs;
   for (int i = 0; i < 200; ++i) {
-    log->append(tag_purge(std::to_string(i)), [&](Result<Receipt> receipt) {
+    log->append(tag_purge(std::to_string(i)), [&](Result<AppendReceipt> receipt) {
       ASSERT_TRUE(receipt) << receipt.error().context;
       EXPECT_FALSE(receipt->repeated);
       seqs.push_back(receipt->seq);
@@ -43,23 +44,23 @@ TEST_F(ClusterLogTest, AppendsInOrderAndPublishes) {
   EXPECT_EQ(log->state()->purges().size(), 200U);
   // What waited together went together.
   EXPECT_LE(log->counts().appends, 5U);
-  log->remove(watcher);
+  log->remove_observer(watcher);
 }
 
 TEST_F(ClusterLogTest, AKeyIsUsedOnce) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   EXPECT_EQ(append(*log, tag_purge("a", "k1"))->seq, 1U);
-  const Result<Receipt> again = append(*log, tag_purge("a", "k1"));
+  const Result<AppendReceipt> again = append(*log, tag_purge("a", "k1"));
   EXPECT_EQ(again->seq, 1U);
   EXPECT_TRUE(again->repeated);
   EXPECT_EQ(append(*log, tag_purge("b", "k1")).error().code, ErrorCode::kInvalid);
   EXPECT_EQ(append(*log, tag_purge("b", "k2"))->seq, 2U);
   // Also twice at once.
-  std::vector<Result<Receipt>> receipts;
+  std::vector<Result<AppendReceipt>> receipts;
   for (const char* tag : {"c", "c", "d"})
     log->append(tag_purge(tag, "k3"),
-                [&](Result<Receipt> receipt) { receipts.push_back(std::move(receipt)); });
+                [&](Result<AppendReceipt> receipt) { receipts.push_back(std::move(receipt)); });
   pass_until([&] { return receipts.size() == 3; });
   std::size_t refused = 0;
   for (const auto& receipt : receipts) {
@@ -80,11 +81,11 @@ TEST_F(ClusterLogTest, AFullStoreIsSaidAtOnceAndTheLeaderWaitsForRoom) {
   cluster_.epoch = 1;
   ASSERT_TRUE(append(*log, tag_purge("a")));
   cluster_.is_full = true;
-  std::optional<Result<Receipt>> leaders;
-  Command of_leader = tag_purge("b");
+  std::optional<Result<AppendReceipt>> leaders;
+  LogCommand of_leader = tag_purge("b");
   of_leader.epoch = 1;
-  log->append(of_leader, [&](Result<Receipt> receipt) { leaders.emplace(std::move(receipt)); });
-  const Result<Receipt> refused = append(*log, tag_purge("c"));
+  log->append(of_leader, [&](Result<AppendReceipt> receipt) { leaders.emplace(std::move(receipt)); });
+  const Result<AppendReceipt> refused = append(*log, tag_purge("c"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kTooLarge);
   EXPECT_TRUE(refused.error().retryable);
@@ -102,9 +103,9 @@ TEST_F(ClusterLogTest, OfTwoNodesThatUseAKeyAtOnceOneRepeatsTheOther) {
   const auto first = open(first_store, "n1");
   const auto second = open(second_store, "n2");
   pass_until([&] { return first->is_current() && second->is_current(); });
-  std::vector<Receipt> receipts;
+  std::vector<AppendReceipt> receipts;
   for (ClusterLog* log : {first.get(), second.get()}) {
-    log->append(tag_purge("a", "k"), [&](Result<Receipt> receipt) {
+    log->append(tag_purge("a", "k"), [&](Result<AppendReceipt> receipt) {
       ASSERT_TRUE(receipt) << receipt.error().context;
       receipts.push_back(*receipt);
     });
@@ -122,7 +123,7 @@ TEST_F(ClusterLogTest, NodesThatAppendAtOnceMakeOneHistory) {
   const auto log2 = open(store2, "n2");
   std::size_t answered = 0;
   for (int i = 0; i < 100; ++i) {
-    const auto count = [&](Result<Receipt> receipt) {
+    const auto count = [&](Result<AppendReceipt> receipt) {
       EXPECT_TRUE(receipt);
       ++answered;
     };
@@ -141,7 +142,7 @@ TEST_F(ClusterLogTest, AnAnswerThatWasLostIsFoundAgain) {
   ASSERT_TRUE(append(*log, tag_purge("a")));
   // It is appended, and nobody says so.
   cluster_.lose_answers = 1;
-  const Result<Receipt> receipt = append(*log, tag_purge("b"));
+  const Result<AppendReceipt> receipt = append(*log, tag_purge("b"));
   ASSERT_TRUE(receipt) << receipt.error().context;
   EXPECT_EQ(receipt->seq, 2U);
   EXPECT_FALSE(receipt->repeated);
@@ -161,15 +162,15 @@ TEST_F(ClusterLogTest, WithoutTheStoreCommandsWaitAndAreGivenUp) {
   const auto log = open(store, "n1", limits);
   ASSERT_TRUE(append(*log, tag_purge("a")));
   cluster_.is_down = true;
-  const Result<Receipt> late = append(*log, tag_purge("b", "key-b"));
+  const Result<AppendReceipt> late = append(*log, tag_purge("b", "key-b"));
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, ErrorCode::kUnavailable);
   EXPECT_FALSE(log->is_current());
-  EXPECT_FALSE(log->why_not().empty());
+  EXPECT_FALSE(log->not_current_reason().empty());
   EXPECT_EQ(log->state()->seq(), 1U);
   std::vector<ErrorCode> ends;
   for (int i = 0; i < 4; ++i)
-    log->append(tag_purge("c"), [&](Result<Receipt> receipt) { ends.push_back(receipt.error().code); });
+    log->append(tag_purge("c"), [&](Result<AppendReceipt> receipt) { ends.push_back(receipt.error().code); });
   pass_until([&] { return ends.size() == 4; });
   EXPECT_EQ(std::count(ends.begin(), ends.end(), ErrorCode::kRefused), 1);
   EXPECT_EQ(log->counts().full, 1U);
@@ -186,9 +187,9 @@ TEST_F(ClusterLogTest, ACommandThatIsUnderWayIsGivenUpInTime) {
   const auto log = open(store, "n1", limits);
   pass_until([&] { return log->is_current(); });
   cluster_.holds_appends = true;
-  std::vector<Result<Receipt>> ends;
+  std::vector<Result<AppendReceipt>> ends;
   for (int i = 0; i < 2; ++i)
-    log->append(tag_purge("a"), [&](Result<Receipt> receipt) { ends.push_back(std::move(receipt)); });
+    log->append(tag_purge("a"), [&](Result<AppendReceipt> receipt) { ends.push_back(std::move(receipt)); });
   pass_until([&] { return ends.size() == 2; });
   for (const auto& end : ends) EXPECT_EQ(end.error().code, ErrorCode::kUnavailable);
   EXPECT_EQ(log->counts().expired, 2U);
@@ -202,16 +203,16 @@ TEST_F(ClusterLogTest, ACommandThatIsUnderWayIsGivenUpInTime) {
 // What a node could not read again would stop all of them, for good.
 TEST_F(ClusterLogTest, NothingIsAppendedThatNobodyCanRead) {
   MemoryStore store(*loop_, cluster_);
-  const auto log = open(store, std::string(kMostNameBytes + 1, 'n'));
+  const auto log = open(store, std::string(kMaxNameBytes + 1, 'n'));
   EXPECT_EQ(append(*log, tag_purge("a")).error().code, ErrorCode::kInvalid);
   const auto other = open(store, "n2");
-  Command odd = tag_purge("a");
+  LogCommand odd = tag_purge("a");
   odd.author = "\xFF";
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
   odd = tag_purge("a");
   odd.payload.insert(0, " ");
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
-  odd = tag_purge("a", std::string(kMostKeyBytes + 1, 'k'));
+  odd = tag_purge("a", std::string(kMaxKeyBytes + 1, 'k'));
   EXPECT_EQ(append(*other, odd).error().code, ErrorCode::kInvalid);
   EXPECT_TRUE(cluster_.entries.empty());
   EXPECT_TRUE(append(*other, tag_purge("a")));
@@ -224,7 +225,7 @@ TEST_F(ClusterLogTest, WhoIsBehindACompactionTakesTheBase) {
   MemoryStore store2(*loop_, cluster_);
   const auto log2 = open(store2, "n2");
   Watcher watcher;
-  log2->add(watcher);
+  log2->add_observer(watcher);
   pass_until([&] { return watcher.seq == 10; });
   // It hears nothing for a while.
   store2.is_cut_off = true;
@@ -239,7 +240,7 @@ TEST_F(ClusterLogTest, WhoIsBehindACompactionTakesTheBase) {
   const auto log3 = open(store3, "n3");
   pass_until([&] { return log3->is_current(); });
   EXPECT_EQ(log3->state()->to_text(), log1->state()->to_text());
-  log2->remove(watcher);
+  log2->remove_observer(watcher);
 }
 
 // Watch events and refreshes of others come as fast as they like.
@@ -259,7 +260,7 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
     };
     again();
     for (int i = 0; i < 20; ++i) {
-      const Result<Receipt> receipt = append(*log, tag_purge("a"));
+      const Result<AppendReceipt> receipt = append(*log, tag_purge("a"));
       EXPECT_TRUE(receipt) << receipt.error().context;
     }
     is_over = true;
@@ -272,17 +273,17 @@ TEST_F(ClusterLogTest, WhatHappensInEachLookHoldsUpNoCommand) {
 TEST_F(ClusterLogTest, AStateThatIsStillBeingReadIsNone) {
   MemoryStore writers_store(*loop_, cluster_), store(*loop_, cluster_);
   const auto writer = open(writers_store, "n1");
-  for (int i = 0; i < 300; ++i) writer->append(tag_purge("a"), [](const Result<Receipt>&) {});
+  for (int i = 0; i < 300; ++i) writer->append(tag_purge("a"), [](const Result<AppendReceipt>&) {});
   pass_until([&] { return writer->state()->seq() == 300; });
   const auto log = open(store, "n2");
   struct Reader final : LogObserver {
-    explicit Reader(ClusterLog& of) : log(of) { log.add(*this); }
-    ~Reader() { log.remove(*this); }
-    void on_entries(const std::shared_ptr<const State>&, std::span<const Entry>) override {
+    explicit Reader(ClusterLog& of) : log(of) { log.add_observer(*this); }
+    ~Reader() { log.remove_observer(*this); }
+    void on_entries(const std::shared_ptr<const ClusterState>&, std::span<const LogEntry>) override {
       ++batches;
       EXPECT_FALSE(log.has_state());
     }
-    void on_reset(const std::shared_ptr<const State>&) override { FAIL(); }
+    void on_reset(const std::shared_ptr<const ClusterState>&) override { FAIL(); }
     ClusterLog& log;
     int batches = 0;
   } reader(*log);
@@ -295,19 +296,19 @@ TEST_F(ClusterLogTest, ACommandDoesNotStandBehindTheRevocationOfItsToken) {
   MemoryStore store1(*loop_, cluster_), store2(*loop_, cluster_);
   const auto log1 = open(store1, "n1");
   const auto log2 = open(store2, "n2");
-  const Token token = make_token("ci", Role::kPurger, {}).token;
-  Command making = tag_purge("");
+  const ApiToken token = make_token("ci", Role::kPurger, {}).token;
+  LogCommand making = tag_purge("");
   making.kind = "token", making.payload = serialize(token);
   ASSERT_TRUE(append(*log1, making));
   pass_until([&] { return log2->state()->token(token.id) != nullptr; });
-  Command command = tag_purge("a");
+  LogCommand command = tag_purge("a");
   command.token = token.id;
   EXPECT_TRUE(append(*log2, command));
   // The second node takes a command, and hears of the revocation before it can append.
   store2.is_cut_off = true;
-  std::optional<Result<Receipt>> late;
-  log2->append(command, [&](Result<Receipt> receipt) { late = std::move(receipt); });
-  Command revocation = tag_purge("");
+  std::optional<Result<AppendReceipt>> late;
+  log2->append(command, [&](Result<AppendReceipt> receipt) { late = std::move(receipt); });
+  LogCommand revocation = tag_purge("");
   revocation.kind = "token-revoked", revocation.payload = R"({"id":")" + token.id + R"("})";
   ASSERT_TRUE(append(*log1, revocation));
   store2.is_cut_off = false;
@@ -336,11 +337,11 @@ TEST_F(ClusterLogTest, AnEntryOfALaterVersionStopsItAndIsSaid) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   ASSERT_TRUE(append(*log, tag_purge("a")));
-  Entry odd = cluster_.entries[0];
+  LogEntry odd = cluster_.entries[0];
   odd.seq = 2, odd.prev = 1, odd.kind = "novelty", odd.key = "";
   cluster_.add(odd);
   pass_until([&] { return !log->is_current(); });
-  EXPECT_NE(log->why_not().find("novelty"), std::string::npos);
+  EXPECT_NE(log->not_current_reason().find("novelty"), std::string::npos);
   EXPECT_FALSE(append(*log, tag_purge("b")));
   EXPECT_EQ(log->state()->seq(), 1U);
   EXPECT_EQ(cluster_.entries.size(), 2U);

@@ -12,8 +12,8 @@
 
 namespace meridian::control {
 
-inline Command tag_purge(const std::string& tag, const std::string& key = "") {
-  Command command;
+inline LogCommand tag_purge(const std::string& tag, const std::string& key = "") {
+  LogCommand command;
   command.kind = "purge";
   command.payload = serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, tag, ""}}});
   command.author = "somebody";
@@ -26,15 +26,15 @@ inline Command tag_purge(const std::string& tag, const std::string& key = "") {
 class ClusterLogTest : public SteppedTest {
  protected:
   ClusterLogTest() { cluster_.lease_ms = 8000; }
-  std::unique_ptr<ClusterLog> open(Store& store, const std::string& node = "n1",
+  std::unique_ptr<ClusterLog> open(LogStore& store, const std::string& node = "n1",
                                    const ClusterLog::Limits& limits = {}) {
     auto log = std::make_unique<ClusterLog>(*loop_, store, node, limits);
     log->start();
     return log;
   }
-  Result<Receipt> append(ClusterLog& log, const Command& command) {
-    std::optional<Result<Receipt>> answer;
-    log.append(command, [&](Result<Receipt> receipt) { answer.emplace(std::move(receipt)); });
+  Result<AppendReceipt> append(ClusterLog& log, const LogCommand& command) {
+    std::optional<Result<AppendReceipt>> answer;
+    log.append(command, [&](Result<AppendReceipt> receipt) { answer.emplace(std::move(receipt)); });
     pass_until([&] { return answer.has_value(); });
     return std::move(answer).value();
   }

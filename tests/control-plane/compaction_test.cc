@@ -13,30 +13,31 @@ class CompactionTest : public SteppedTest {
  protected:
   // Each is a node with a log of its own.
   struct Node {
-    Node(EventLoop& loop, MemoryCluster& cluster, const std::string& name, const Leadership::Window& window)
+    Node(EventLoop& loop, MemoryCluster& cluster, const std::string& name,
+         const LeaderElection::RetentionWindow& window)
         : store(loop, cluster), log(loop, store, name, {}), leadership(loop, store, log, window, {}) {
       log.start();
       leadership.start();
     }
     MemoryStore store;
     ClusterLog log;
-    Leadership leadership;
+    LeaderElection leadership;
   };
   void append(Node& node, int count) {
     for (int i = 0; i < count; ++i) {
       bool is_in = false;
-      Command command;
+      LogCommand command;
       command.kind = "purge", command.author = "test";
       command.payload = serialize(
           wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, std::string(1000, 'a'), ""}}});
       node.log.append(std::move(command),
-                      [&](const Result<Receipt>& receipt) { is_in = receipt.has_value(); });
+                      [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
       pass_until([&] { return is_in; });
     }
   }
   std::size_t bytes() const {
     std::size_t sum = 0;
-    for (const Entry& entry : cluster_.entries) sum += entry.payload.size();
+    for (const LogEntry& entry : cluster_.entries) sum += entry.payload.size();
     return sum;
   }
 
@@ -46,7 +47,8 @@ class CompactionTest : public SteppedTest {
 TEST_F(CompactionTest, LargeEntriesAreCompactedSooner) {
   constexpr std::uint64_t kBytes = 20'000;
   constexpr std::uint64_t kMost = 2 * kBytes + 5000;  // the last ones are there before it is compacted
-  auto first = std::make_unique<Node>(*loop_, cluster_, "n1", Leadership::Window{10'000, kBytes});
+  auto first =
+      std::make_unique<Node>(*loop_, cluster_, "n1", LeaderElection::RetentionWindow{10'000, kBytes});
   pass_until([&] { return first->log.state()->leader() == "n1"; });
   for (int i = 0; i < 100; ++i) {
     append(*first, 1);
@@ -92,7 +94,7 @@ TEST_F(CompactionTest, ANewLeaderCompactsWhatIsDue) {
   cluster_.refuses_bases = false;
   cluster_.end_lease();
   pass_until([&] { return cluster_.first > 1; });
-  EXPECT_TRUE(second.leadership.leads());
+  EXPECT_TRUE(second.leadership.is_leader());
 }
 
 }  // namespace

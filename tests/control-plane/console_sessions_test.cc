@@ -26,7 +26,7 @@ std::optional<ConsoleSessions::Session> found(const ConsoleSessions& sessions, c
 
 TEST(ConsoleSessions, HoldUntilTheirEndAtEveryNodeWithTheKey) {
   const ConsoleSessions here(kKey, true), there(kKey, true), stranger({9}, true);
-  const std::string field = here.begin_field({"0123", kNow + 1000});
+  const std::string field = here.session_cookie_header({"0123", kNow + 1000});
   for (const std::string_view part :
        {"__Host-", "; HttpOnly", "; SameSite=Strict", "; Secure", "; Path=/", "; Max-Age="})
     EXPECT_NE(field.find(part), std::string::npos) << part;
@@ -38,13 +38,13 @@ TEST(ConsoleSessions, HoldUntilTheirEndAtEveryNodeWithTheKey) {
   EXPECT_FALSE(found(here, cookie, kNow + 1000));
   EXPECT_FALSE(found(stranger, cookie));
   // Also under the name that the stranger looks for.
-  const std::string name = cookie_of(stranger.begin_field({"0123", 1}));
+  const std::string name = cookie_of(stranger.session_cookie_header({"0123", 1}));
   EXPECT_FALSE(found(stranger, name.substr(0, name.find('=')) + cookie.substr(cookie.find('='))));
 }
 
 TEST(ConsoleSessions, NoChangedByteIsTaken) {
   const ConsoleSessions sessions(kKey, false);
-  const std::string cookie = cookie_of(sessions.begin_field({"0123", kNow + 1000}));
+  const std::string cookie = cookie_of(sessions.session_cookie_header({"0123", kNow + 1000}));
   ASSERT_TRUE(found(sessions, cookie));
   for (std::size_t i = cookie.find('=') + 1; i < cookie.size(); ++i) {
     std::string changed = cookie;
@@ -56,7 +56,7 @@ TEST(ConsoleSessions, NoChangedByteIsTaken) {
 
 TEST(ConsoleSessions, OtherSitesHaveNone) {
   const ConsoleSessions sessions(kKey, false);
-  const std::string cookie = cookie_of(sessions.begin_field({"0123", kNow + 1000}));
+  const std::string cookie = cookie_of(sessions.session_cookie_header({"0123", kNow + 1000}));
   for (const std::string_view site : {"cross-site", "same-site", "none"})
     EXPECT_FALSE(found(sessions, cookie, kNow, site)) << site;
   http::FieldList form;
@@ -66,29 +66,30 @@ TEST(ConsoleSessions, OtherSitesHaveNone) {
 
 TEST(ConsoleSessions, ALinkWorksOnceAndNotForLong) {
   ConsoleSessions sessions(kKey, false);
-  const std::string code = sessions.make_link("0123", 1000);
-  EXPECT_FALSE(sessions.use_link("", 1000));
-  EXPECT_FALSE(sessions.use_link("0123", 1000));
-  EXPECT_FALSE(sessions.use_link(code + "0", 1000));
-  EXPECT_EQ(sessions.use_link(code, 1000), "0123");
-  EXPECT_FALSE(sessions.use_link(code, 1000));
-  const std::string late = sessions.make_link("0123", 1000);
-  EXPECT_FALSE(sessions.use_link(late, 1000 + ConsoleSessions::kLinkLifeMs));
-  const std::string older = sessions.make_link("0123", 1000), newer = sessions.make_link("0123", 1000);
-  EXPECT_FALSE(sessions.use_link(older, 1000));
-  EXPECT_TRUE(sessions.use_link(newer, 1000));
+  const std::string code = sessions.create_sign_in_code("0123", 1000);
+  EXPECT_FALSE(sessions.redeem_sign_in_code("", 1000));
+  EXPECT_FALSE(sessions.redeem_sign_in_code("0123", 1000));
+  EXPECT_FALSE(sessions.redeem_sign_in_code(code + "0", 1000));
+  EXPECT_EQ(sessions.redeem_sign_in_code(code, 1000), "0123");
+  EXPECT_FALSE(sessions.redeem_sign_in_code(code, 1000));
+  const std::string late = sessions.create_sign_in_code("0123", 1000);
+  EXPECT_FALSE(sessions.redeem_sign_in_code(late, 1000 + ConsoleSessions::kLinkLifeMs));
+  const std::string older = sessions.create_sign_in_code("0123", 1000),
+                    newer = sessions.create_sign_in_code("0123", 1000);
+  EXPECT_FALSE(sessions.redeem_sign_in_code(older, 1000));
+  EXPECT_TRUE(sessions.redeem_sign_in_code(newer, 1000));
 }
 
 TEST(ConsoleSessions, WhatWasEndedIsTakenNoMore) {
   ConsoleSessions sessions(kKey, false);
-  const std::string cookie = cookie_of(sessions.begin_field({"0123", kNow + 1000}));
-  const std::string other = cookie_of(sessions.begin_field({"0123", kNow + 2000}));
+  const std::string cookie = cookie_of(sessions.session_cookie_header({"0123", kNow + 1000}));
+  const std::string other = cookie_of(sessions.session_cookie_header({"0123", kNow + 2000}));
   const auto session = found(sessions, cookie);
   ASSERT_TRUE(session);
-  EXPECT_TRUE(sessions.goes_on(*session, kNow));
-  EXPECT_FALSE(sessions.goes_on(*session, kNow + 1000));
-  sessions.end(*session, kNow);
-  EXPECT_FALSE(sessions.goes_on(*session, kNow));
+  EXPECT_TRUE(sessions.is_active(*session, kNow));
+  EXPECT_FALSE(sessions.is_active(*session, kNow + 1000));
+  sessions.sign_out(*session, kNow);
+  EXPECT_FALSE(sessions.is_active(*session, kNow));
   EXPECT_FALSE(found(sessions, cookie));
   EXPECT_TRUE(found(sessions, other)) << "another browser's";
 }
@@ -172,7 +173,7 @@ TEST_F(ConsoleTest, GuessingCostsWhatItCostsAtTheApi) {
   EXPECT_TRUE(is_counted("POST", "/v1/session", "Authorization: Bearer mer_wrong\r\n", ""));
   EXPECT_TRUE(is_counted("GET", "/v1/session", forged, ""));
   EXPECT_TRUE(is_counted("POST", "/v1/session/from-link", kOwn, link));
-  EXPECT_EQ(first_.rates.addresses().callers(), 1U);
+  EXPECT_EQ(first_.rates.addresses().caller_count(), 1U);
 }
 
 TEST_F(ConsoleTest, ThePageAllowsNothingButItself) {

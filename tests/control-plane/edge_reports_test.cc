@@ -7,11 +7,11 @@
 namespace meridian::control {
 namespace {
 
-using Presence = EdgeReports::Presence;
+using Presence = EdgeReports::Liveness;
 constexpr std::int64_t kWall = 1'800'000'000'000;
 
-wire::Report report(const std::string& edge, std::uint64_t applied, std::uint64_t requests = 0) {
-  wire::Report report;
+wire::EdgeStatusReport report(const std::string& edge, std::uint64_t applied, std::uint64_t requests = 0) {
+  wire::EdgeStatusReport report;
   report.edge = edge;
   report.started_ms = 1;
   report.applied_seq = applied;
@@ -27,7 +27,7 @@ EdgeRecord joined(const std::string& name) {
 
 class EdgeReportsTest : public testing::Test, protected ReportObserver {
  protected:
-  void say(const wire::Report& report) { reports_.add(report, "192.0.2.1", now_, kWall + now_); }
+  void say(const wire::EdgeStatusReport& report) { reports_.add(report, "192.0.2.1", now_, kWall + now_); }
   void on_report(const std::string& edge) override { told_.push_back(edge); }
   EdgeReports reports_{{5000, 2000}};
   std::int64_t now_ = 1'000'000;
@@ -36,50 +36,50 @@ class EdgeReportsTest : public testing::Test, protected ReportObserver {
 
 TEST_F(EdgeReportsTest, WhereAnEdgeIs) {
   const EdgeRecord edge = joined("a");
-  EXPECT_EQ(reports_.presence(EdgeRecord(), now_), Presence::kNotJoined);
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kUnreachable);
-  reports_.on_log(10, now_);
+  EXPECT_EQ(reports_.edge_liveness(EdgeRecord(), now_), Presence::kNotJoined);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
+  reports_.on_log_advanced(10, now_);
   say(report("a", 10));
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kUp);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUp);
   // A moment behind is nobody's fault.
-  reports_.on_log(11, now_ + 100);
+  reports_.on_log_advanced(11, now_ + 100);
   now_ += 2000;
   say(report("a", 10));
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kUp);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUp);
   now_ += 100;
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kLate);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kLate);
   say(report("a", 11));
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kUp);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUp);
   EdgeRecord drained = edge;
   drained.draining = true;
-  EXPECT_EQ(reports_.presence(drained, now_), Presence::kDraining);
+  EXPECT_EQ(reports_.edge_liveness(drained, now_), Presence::kDraining);
   now_ += 5001;
-  EXPECT_EQ(reports_.presence(edge, now_), Presence::kUnreachable);
+  EXPECT_EQ(reports_.edge_liveness(edge, now_), Presence::kUnreachable);
 }
 
 TEST_F(EdgeReportsTest, WhenAnEntryWasApplied) {
   say(report("a", 10));
-  const EdgeReports::Known& known = *reports_.find("a");
+  const EdgeReports::EdgeStatus& known = *reports_.find("a");
   EXPECT_TRUE(known.has_applied(10));
-  EXPECT_EQ(known.applied_ms(10), std::nullopt) << "it may have had that for long";
+  EXPECT_EQ(known.applied_at_ms(10), std::nullopt) << "it may have had that for long";
   now_ += 50;
   say(report("a", 12));
-  EXPECT_EQ(known.applied_ms(11), kWall + 1'000'050);
-  EXPECT_EQ(known.applied_ms(12), kWall + 1'000'050);
-  EXPECT_EQ(known.applied_ms(13), std::nullopt);
+  EXPECT_EQ(known.applied_at_ms(11), kWall + 1'000'050);
+  EXPECT_EQ(known.applied_at_ms(12), kWall + 1'000'050);
+  EXPECT_EQ(known.applied_at_ms(13), std::nullopt);
   now_ += 50;
   say(report("a", 12));
-  EXPECT_EQ(known.applied_ms(12), kWall + 1'000'050);
+  EXPECT_EQ(known.applied_at_ms(12), kWall + 1'000'050);
   // What is too old to be remembered is not made up.
-  for (std::uint64_t seq = 13; seq < 13 + EdgeReports::kMostSteps; ++seq) say(report("a", seq));
-  EXPECT_EQ(known.applied_ms(12), std::nullopt);
-  EXPECT_EQ(known.steps.size(), EdgeReports::kMostSteps);
+  for (std::uint64_t seq = 13; seq < 13 + EdgeReports::kMaxSteps; ++seq) say(report("a", seq));
+  EXPECT_EQ(known.applied_at_ms(12), std::nullopt);
+  EXPECT_EQ(known.steps.size(), EdgeReports::kMaxSteps);
   // An edge whose disk was an older one has gone back.
-  wire::Report back = report("a", 5);
+  wire::EdgeStatusReport back = report("a", 5);
   back.started_ms = 2;
   say(back);
   EXPECT_FALSE(known.has_applied(12));
-  EXPECT_EQ(known.applied_ms(5), std::nullopt);
+  EXPECT_EQ(known.applied_at_ms(5), std::nullopt);
 }
 
 TEST_F(EdgeReportsTest, AReportThatWasOvertakenSaysNothing) {
@@ -89,50 +89,50 @@ TEST_F(EdgeReportsTest, AReportThatWasOvertakenSaysNothing) {
 }
 
 TEST_F(EdgeReportsTest, HitsAddUpAndAreBounded) {
-  wire::Report first = report("a", 10);
+  wire::EdgeStatusReport first = report("a", 10);
   first.purge_hits = {{9, 3}, {10, 1}};
   say(first);
-  wire::Report second = report("a", 10);
+  wire::EdgeStatusReport second = report("a", 10);
   second.purge_hits = {{10, 4}};
   say(second);
   EXPECT_EQ(reports_.find("a")->hits.at(9), 3U);
   EXPECT_EQ(reports_.find("a")->hits.at(10), 4U);
-  for (std::uint64_t seq = 100; seq < 100 + EdgeReports::kMostHits; ++seq) {
+  for (std::uint64_t seq = 100; seq < 100 + EdgeReports::kMaxHits; ++seq) {
     second.purge_hits = {{seq, 1}};
     say(second);
   }
-  EXPECT_EQ(reports_.find("a")->hits.size(), EdgeReports::kMostHits);
+  EXPECT_EQ(reports_.find("a")->hits.size(), EdgeReports::kMaxHits);
   EXPECT_FALSE(reports_.find("a")->hits.contains(10));
 }
 
 TEST_F(EdgeReportsTest, RatesAreOfTheLastSeconds) {
   for (int i = 0; i <= 100; ++i, now_ += 1000) {
-    wire::Report said = report("a", 1, 100 * static_cast<std::uint64_t>(i));
+    wire::EdgeStatusReport said = report("a", 1, 100 * static_cast<std::uint64_t>(i));
     said.hits = i < 50 ? 0 : 90 * static_cast<std::uint64_t>(i - 50);
     said.errors = static_cast<std::uint64_t>(i);
     say(said);
   }
-  const EdgeReports::Known& known = *reports_.find("a");
+  const EdgeReports::EdgeStatus& known = *reports_.find("a");
   EXPECT_DOUBLE_EQ(*known.hit_ratio(), 0.9);
   EXPECT_DOUBLE_EQ(known.requests_per_s(), 100);
   EXPECT_DOUBLE_EQ(known.errors_per_s(), 1);
   EXPECT_LE(known.samples.size(), 20U);
   // Counts begin anew with the program.
-  wire::Report anew = report("a", 1, 3);
+  wire::EdgeStatusReport anew = report("a", 1, 3);
   anew.started_ms = 2;
   say(anew);
   EXPECT_EQ(known.hit_ratio(), std::nullopt);
 }
 
 TEST_F(EdgeReportsTest, WhoIsNotOfTheClusterIsForgottenAndObserversAreTold) {
-  reports_.observe(*this);
+  reports_.add_observer(*this);
   say(report("a", 1));
   say(report("b", 1));
   EXPECT_EQ(told_, (std::vector<std::string>{"a", "b"}));
-  reports_.keep_only({{"b", joined("b")}});
+  reports_.erase_unknown_edges({{"b", joined("b")}});
   EXPECT_EQ(reports_.find("a"), nullptr);
   EXPECT_NE(reports_.find("b"), nullptr);
-  reports_.forget(*this);
+  reports_.remove_observer(*this);
   say(report("b", 2));
   EXPECT_EQ(told_.size(), 2U);
 }
@@ -145,8 +145,8 @@ TEST_F(EdgeReportsTest, RegionsAreTheSumOfTheirEdges) {
   };
   add("a", "eu"), add("b", "eu"), add("c", "eu"), add("d", "us");
   edges["d"].serials.clear();
-  reports_.on_log(10, now_);
-  wire::Report busy = report("a", 10);
+  reports_.on_log_advanced(10, now_);
+  wire::EdgeStatusReport busy = report("a", 10);
   busy.load_permille = 700;
   say(busy), say(report("b", 9));
   now_ += 2000;
@@ -154,32 +154,32 @@ TEST_F(EdgeReportsTest, RegionsAreTheSumOfTheirEdges) {
   say(busy), say(report("b", 9, 100));
   const auto sums = sum_by_region(edges, reports_, now_);
   ASSERT_EQ(sums.size(), 2U);
-  const RegionSum& eu = sums.at("eu");
-  const auto count = [](const RegionSum& sum, Presence presence) {
+  const RegionTotals& eu = sums.at("eu");
+  const auto count = [](const RegionTotals& sum, Presence presence) {
     return sum.edges[static_cast<std::size_t>(presence)];
   };
   EXPECT_EQ(count(eu, Presence::kUp), 1U);
   EXPECT_EQ(count(eu, Presence::kLate), 1U);
   EXPECT_EQ(count(eu, Presence::kUnreachable), 1U);
-  EXPECT_EQ(eu.least_applied, 9U);
+  EXPECT_EQ(eu.min_applied_seq, 9U);
   EXPECT_EQ(eu.highest_load_permille, 700U);
   EXPECT_DOUBLE_EQ(eu.requests_per_s, 150);
   EXPECT_DOUBLE_EQ(eu.hits_per_s, 75);
   EXPECT_DOUBLE_EQ(eu.errors_per_s, 1);
   EXPECT_EQ(count(sums.at("us"), Presence::kNotJoined), 1U);
-  EXPECT_FALSE(sums.at("us").least_applied);
+  EXPECT_FALSE(sums.at("us").min_applied_seq);
 }
 
 TEST_F(EdgeReportsTest, ThereAreSoManyRegionsAndNoMore) {
   Membership::Edges edges;
-  for (std::size_t i = 0; i < 2 * kMostRegionSums; ++i) {
+  for (std::size_t i = 0; i < 2 * kMaxRegionSums; ++i) {
     const std::string name = "edge-" + std::to_string(i);
     edges[name] = joined(name);
     edges[name].region = "region-" + std::to_string(i);
   }
   const auto sums = sum_by_region(edges, reports_, now_);
-  EXPECT_EQ(sums.size(), kMostRegionSums + 1);
-  EXPECT_EQ(sums.at("other").edges[static_cast<std::size_t>(Presence::kUnreachable)], kMostRegionSums);
+  EXPECT_EQ(sums.size(), kMaxRegionSums + 1);
+  EXPECT_EQ(sums.at("other").edges[static_cast<std::size_t>(Presence::kUnreachable)], kMaxRegionSums);
 }
 
 }  // namespace

@@ -40,11 +40,11 @@ class EdgeStreamsTest : public SteppedTest {
     for (int i = 0; i < 30; ++i) purge(5);
   }
   void append(const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "test";
     bool is_in = false;
     node_.log.append(std::move(command),
-                     [&](const Result<Receipt>& receipt) { is_in = receipt.has_value(); });
+                     [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
     pass_until([&] { return is_in; });
   }
   void purge(std::size_t urls) {
@@ -92,11 +92,11 @@ TEST_F(EdgeStreamsTest, ANodeWithoutItsStoreSaysSo) {
 // They would believe that they know all there is.
 TEST_F(EdgeStreamsTest, ANodeThatCannotFollowTheLogLetsItsEdgesGo) {
   const auto before = follow(false);
-  pass_until([&] { return node_.streams.followers() == 1; });
-  Entry later = cluster_.entries.back();
+  pass_until([&] { return node_.streams.follower_count() == 1; });
+  LogEntry later = cluster_.entries.back();
   later.prev = later.seq++, later.kind = "verdict-of-the-future", later.payload = "{}", later.key = "";
   cluster_.add(later);
-  pass_until([&] { return node_.log.is_stuck() && node_.streams.followers() == 0; });
+  pass_until([&] { return node_.log.has_fatal_error() && node_.streams.follower_count() == 0; });
   const auto behind = follow(false);
   pass(100);
   behind->take(100'000);
@@ -111,7 +111,7 @@ TEST_F(EdgeStreamsTest, WhoTakesNothingHoldsNoMoreThanAFewSnapshots) {
     followers.push_back(follow(true));
     pass(500);
   }
-  EXPECT_EQ(node_.streams.followers(), 10U);
+  EXPECT_EQ(node_.streams.follower_count(), 10U);
   const EdgeStreams::Counts& counts = node_.streams.counts();
   EXPECT_EQ(counts.encoded_snapshots, 5U);
   // A few bytes a minute keep a connection, and not the snapshot that others wait for.
@@ -142,7 +142,7 @@ TEST_F(EdgeStreamsTest, WhoTakesItsSnapshotMakesRoomForOthers) {
   }
   EXPECT_EQ(node_.streams.counts().encoded_snapshots, 10U);
   EXPECT_EQ(node_.streams.counts().cut_off, 0U);
-  EXPECT_EQ(node_.streams.followers(), 10U);
+  EXPECT_EQ(node_.streams.follower_count(), 10U);
 }
 
 }  // namespace

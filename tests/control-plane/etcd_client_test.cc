@@ -26,7 +26,7 @@ class EtcdClientTest : public StoreTest {
  protected:
   EtcdClientTest() : resolver_(Resolver::create(*loop_, {})) {}
 
-  std::unique_ptr<EtcdClient> open(std::vector<http::ClientServer> servers,
+  std::unique_ptr<EtcdClient> open(std::vector<http::ServerEndpoint> servers,
                                    std::int64_t budget_ms = kPatienceMs) {
     EtcdOptions options;
     options.endpoints = std::move(servers);
@@ -34,7 +34,7 @@ class EtcdClientTest : public StoreTest {
     return std::make_unique<EtcdClient>(*loop_, *resolver_, options);
   }
   Result<wire::Json> ask(EtcdClient& client) {
-    return wait<Result<wire::Json>>([&](auto done) { client.ask("/v3/kv/txn", "{}", done); });
+    return wait<Result<wire::Json>>([&](auto done) { client.send_request("/v3/kv/txn", "{}", done); });
   }
 
   std::unique_ptr<Resolver> resolver_;
@@ -96,7 +96,7 @@ TEST_F(EtcdClientTest, AWatchLeavesThemToo) {
 TEST_F(EtcdClientTest, WhatEtcdCallsTooMuchMayBeInTheLog) {
   const std::string refusal = FixedServer::answer(
       "429 Too Many Requests", R"({"message":"etcdserver: mvcc: database space exceeded"})");
-  const std::vector<Entry> entries = entries_after({}, 1);
+  const std::vector<LogEntry> entries = entries_after({}, 1);
   const auto found = [](const std::string& value) {
     return R"({"response_range":{"kvs":[{"key":"","value":")" + base64(value) + R"("}]}})";
   };
@@ -110,11 +110,11 @@ TEST_F(EtcdClientTest, WhatEtcdCallsTooMuchMayBeInTheLog) {
     EtcdStore store(*loop_, *resolver_, options);
     return append(store, {}, entries);
   };
-  const Appended there = append_to(found("1 0") + "," + nothing + "," + found(serialize(entries[0])));
-  EXPECT_EQ(there.end, AppendEnd::kAppended) << there.why;
+  const AppendResult there = append_to(found("1 0") + "," + nothing + "," + found(serialize(entries[0])));
+  EXPECT_EQ(there.status, AppendStatus::kAppended) << there.why;
   EXPECT_EQ(there.head.seq, 1U);
-  EXPECT_EQ(append_to(nothing + "," + nothing + "," + nothing).end, AppendEnd::kFull);
-  EXPECT_EQ(append_to(found("1 0") + "," + nothing + "," + found("another")).end, AppendEnd::kConflict);
+  EXPECT_EQ(append_to(nothing + "," + nothing + "," + nothing).status, AppendStatus::kFull);
+  EXPECT_EQ(append_to(found("1 0") + "," + nothing + "," + found("another")).status, AppendStatus::kConflict);
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST_F(EtcdCompaction, ALeaderThatWakesLateTakesNothingOfANewerBase) {
   while (head(*new_leader)->first != 5) {
   }
   ASSERT_TRUE(network_.holds());
-  const Base newer{7, "\"" + std::string(1'500'000, 'n') + "\""};
+  const LogSnapshot newer{7, "\"" + std::string(1'500'000, 'n') + "\""};
   ASSERT_TRUE(compact(*new_leader, newer));
   network_.release();
   run_until([&] { return is_over; });

@@ -39,8 +39,8 @@ class EtcdFailures : public StoreTest {
     std::uint64_t leader = 0;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
       EtcdClient client(*loop_, *resolver_, servers_.options("/", {i}));
-      const auto json =
-          wait<Result<wire::Json>>([&](auto done) { client.ask("/v3/maintenance/status", "{}", done); });
+      const auto json = wait<Result<wire::Json>>(
+          [&](auto done) { client.send_request("/v3/maintenance/status", "{}", done); });
       if (!json) continue;
       members[*etcd::parse_number(*json->find("header"), "member_id")] = i;
       leader = *etcd::parse_number(*json, "leader");
@@ -49,14 +49,14 @@ class EtcdFailures : public StoreTest {
     return members[leader];
   }
   // Appends until so many more are acknowledged, whatever happens in between; what was acknowledged.
-  void append_some(Store& store, std::size_t count, const std::string& name) {
+  void append_some(LogStore& store, std::size_t count, const std::string& name) {
     const std::size_t goal = acknowledged_.size() + count;
-    Head at = head(store).value_or(Head());
+    LogHead at = head(store).value_or(LogHead());
     for (int tries = 0; acknowledged_.size() < goal && tries < 200; ++tries) {
-      std::vector<Entry> entry = entries_after(at, 1);
+      std::vector<LogEntry> entry = entries_after(at, 1);
       entry[0].key = name + std::to_string(tries);
-      const Appended appended = append(store, at, entry);
-      if (appended.end == AppendEnd::kAppended) {
+      const AppendResult appended = append(store, at, entry);
+      if (appended.status == AppendStatus::kAppended) {
         acknowledged_.push_back(entry[0]);
         at = appended.head;
       } else {
@@ -67,11 +67,11 @@ class EtcdFailures : public StoreTest {
     EXPECT_EQ(acknowledged_.size(), goal);
   }
   // What was acknowledged is there as it was, in one chain.
-  void expect_all(Store& store) {
+  void expect_all(LogStore& store) {
     const auto all = read(store, 0);
     ASSERT_TRUE(all) << all.error().context;
     for (std::size_t i = 0; i < all->size(); ++i) EXPECT_EQ((*all)[i].seq, i + 1);
-    for (const Entry& entry : acknowledged_) {
+    for (const LogEntry& entry : acknowledged_) {
       ASSERT_LE(entry.seq, all->size());
       EXPECT_EQ((*all)[entry.seq - 1], entry);
     }
@@ -80,7 +80,7 @@ class EtcdFailures : public StoreTest {
 
   std::unique_ptr<Resolver> resolver_;
   EtcdServers servers_;
-  std::vector<Entry> acknowledged_;
+  std::vector<LogEntry> acknowledged_;
   std::size_t failures_ = 0;
 };
 
@@ -119,12 +119,12 @@ TEST_F(EtcdFailures, WithoutAQuorumNothingIsAcknowledgedAndLocalReadsGoOn) {
   for (std::size_t i = 0; i < 3; ++i) {
     if (i != cut_off) servers_.signal(i, SIGSTOP);
   }
-  const Head at{3, 0, 1};
-  std::vector<Entry> lost = entries_after(at, 1);
+  const LogHead at{3, 0, 1};
+  std::vector<LogEntry> lost = entries_after(at, 1);
   lost[0].key = "lost";
-  EXPECT_EQ(append(*alone, at, lost).end, AppendEnd::kUnavailable);
-  EXPECT_FALSE(head(*alone, Freshness::kLatest));
-  const auto local = read(*alone, 0, 10, Freshness::kLocal);
+  EXPECT_EQ(append(*alone, at, lost).status, AppendStatus::kUnavailable);
+  EXPECT_FALSE(head(*alone, ReadConsistency::kLatest));
+  const auto local = read(*alone, 0, 10, ReadConsistency::kLocal);
   ASSERT_TRUE(local) << local.error().context;
   EXPECT_EQ(*local, acknowledged_);
   for (std::size_t i = 0; i < 3; ++i) servers_.signal(i, SIGCONT);
@@ -139,15 +139,15 @@ TEST_F(EtcdFailures, ALeaseThatIsNotKeptPassesOnAndItsEpochIsFenced) {
   EtcdStore new_leader(*loop_, *resolver_, options);
   const Result<Lease> first = acquire(old_leader, "node-1");
   ASSERT_TRUE(first) << first.error().context;
-  const Head at{0, first->epoch, 1};
-  EXPECT_EQ(append(old_leader, at, entries_after(at, 1)).end, AppendEnd::kAppended);
+  const LogHead at{0, first->epoch, 1};
+  EXPECT_EQ(append(old_leader, at, entries_after(at, 1)).status, AppendStatus::kAppended);
   // Nobody keeps it; each refusal takes a round to three servers.
   Result<Lease> second = acquire(new_leader, "node-2");
   for (int i = 0; i < 5000 && !second; ++i) second = acquire(new_leader, "node-2");
   ASSERT_TRUE(second) << second.error().context;
   EXPECT_GT(second->epoch, first->epoch);
-  const Head stale{1, first->epoch, 1};
-  EXPECT_EQ(append(old_leader, stale, entries_after(stale, 1)).end, AppendEnd::kFenced);
+  const LogHead stale{1, first->epoch, 1};
+  EXPECT_EQ(append(old_leader, stale, entries_after(stale, 1)).status, AppendStatus::kFenced);
   EXPECT_EQ(keep(old_leader, *first).error().code, ErrorCode::kRefused);
   EXPECT_TRUE(keep(new_leader, *second));
 }
@@ -157,7 +157,7 @@ TEST_F(EtcdFailures, AWatchOutlivesItsServer) {
   const auto writer = open();
   std::uint64_t seen = 0;
   reader->watch([&] {
-    reader->head(Freshness::kLatest, [&](Result<Head> at) {
+    reader->head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
       if (at) seen = std::max(seen, at->seq);
       loop_->stop();
     });

@@ -12,7 +12,7 @@ class EtcdLearnerTest : public StoreTest {
     std::string body;
     wire::JsonWriter writer(body);
     writer.begin_object().key("peerURLs").begin_array().string(servers_.peer_url(learner_)).end_array();
-    writer.key("isLearner").flag(true).end_object();
+    writer.key("isLearner").boolean(true).end_object();
     const auto added = ask_first("/v3/cluster/member/add", body);
     EXPECT_TRUE(added) << added.error().context;
     if (added) id_ = added->find("member")->find("ID")->text();
@@ -24,7 +24,7 @@ class EtcdLearnerTest : public StoreTest {
     // One attempt: what changes the cluster is not to be repeated.
     options.attempt_ms = options.budget_ms = kPatienceMs;
     EtcdClient client(*loop_, *resolver_, options);
-    return wait<Result<wire::Json>>([&](auto done) { client.ask(path, body, done); });
+    return wait<Result<wire::Json>>([&](auto done) { client.send_request(path, body, done); });
   }
   std::unique_ptr<EtcdStore> open(std::vector<std::size_t> servers) {
     return std::make_unique<EtcdStore>(*loop_, *resolver_, servers_.options("/t/", std::move(servers)));
@@ -39,10 +39,10 @@ class EtcdLearnerTest : public StoreTest {
 TEST_F(EtcdLearnerTest, IsLeftForOthersAndNamedUntilItVotes) {
   const auto alone = open({learner_});
   // Until it runs, nobody is there.
-  Appended refused;
+  AppendResult refused;
   do {
     refused = append(*alone, {}, entries_after({}, 1));
-    ASSERT_EQ(refused.end, AppendEnd::kUnavailable);
+    ASSERT_EQ(refused.status, AppendStatus::kUnavailable);
   } while (refused.why.find("the server is a learner") == std::string::npos);
 
   const auto both = open({learner_, 0});

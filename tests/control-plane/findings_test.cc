@@ -6,52 +6,52 @@
 namespace meridian::control {
 namespace {
 
-using FindingKind = Finding::Kind;
+using FindingKind = FleetProblem::Kind;
 
 class FindingsTest : public SteppedTest {
  protected:
-  static RegionSum region(std::uint64_t gone, std::uint64_t up) {
-    RegionSum sum;
-    sum.edges[static_cast<std::size_t>(EdgeReports::Presence::kUnreachable)] = gone;
-    sum.edges[static_cast<std::size_t>(EdgeReports::Presence::kUp)] = up;
+  static RegionTotals region(std::uint64_t gone, std::uint64_t up) {
+    RegionTotals sum;
+    sum.edges[static_cast<std::size_t>(EdgeReports::Liveness::kUnreachable)] = gone;
+    sum.edges[static_cast<std::size_t>(EdgeReports::Liveness::kUp)] = up;
     return sum;
   }
-  std::vector<Finding> found(const std::map<std::string, RegionSum>& regions, bool is_current = true,
-                             bool has_health = true) const {
-    return findings_of({state_, is_current, has_health, regions, reports_, sites_, loop_->now_ms()});
+  std::vector<FleetProblem> found(const std::map<std::string, RegionTotals>& regions, bool is_current = true,
+                                  bool has_health = true) const {
+    return detect_problems({state_, is_current, has_health, regions, reports_, sites_, loop_->now_ms()});
   }
   // As JSON, without the times.
-  static std::string text(const std::vector<Finding>& found) {
+  static std::string text(const std::vector<FleetProblem>& found) {
     std::string text;
     wire::JsonWriter writer(text);
     writer.begin_array();
-    for (const Finding& finding : found) write(finding, writer);
+    for (const FleetProblem& finding : found) write(finding, writer);
     writer.end_array();
     return text;
   }
 
-  State state_;
+  ClusterState state_;
   EdgeReports reports_{{5000, 2000}};
   SiteHistory sites_{*loop_, reports_};
 };
 
 TEST_F(FindingsTest, AWellFleetHasNone) {
-  RegionSum busy = region(0, 3);
+  RegionTotals busy = region(0, 3);
   busy.requests_per_s = 100, busy.errors_per_s = 0.5, busy.highest_load_permille = 800;
-  EXPECT_TRUE(found({{"eu", busy}, {"us", RegionSum()}}).empty());
+  EXPECT_TRUE(found({{"eu", busy}, {"us", RegionTotals()}}).empty());
 }
 
 TEST_F(FindingsTest, TheWorstComesFirst) {
-  RegionSum ill = region(0, 3);
+  RegionTotals ill = region(0, 3);
   ill.requests_per_s = 100, ill.errors_per_s = 30, ill.highest_load_permille = 950;
-  const std::vector<Finding> findings =
+  const std::vector<FleetProblem> findings =
       found({{"eu", region(1, 3)}, {"us", region(2, 0)}, {"ap", ill}}, false);
   std::vector<std::pair<FindingKind, std::string>> kinds;
-  for (const Finding& finding : findings) kinds.emplace_back(finding.kind, finding.subject);
-  EXPECT_EQ(kinds, (std::vector<std::pair<FindingKind, std::string>>{{FindingKind::kEdgesGone, "us"},
+  for (const FleetProblem& finding : findings) kinds.emplace_back(finding.kind, finding.subject);
+  EXPECT_EQ(kinds, (std::vector<std::pair<FindingKind, std::string>>{{FindingKind::kEdgesUnreachable, "us"},
                                                                      {FindingKind::kRegionErrors, "ap"},
                                                                      {FindingKind::kNoCommands, ""},
-                                                                     {FindingKind::kEdgesGone, "eu"},
+                                                                     {FindingKind::kEdgesUnreachable, "eu"},
                                                                      {FindingKind::kEdgeBusy, "ap"}}));
   EXPECT_EQ(
       text({findings[0]}),
@@ -60,17 +60,17 @@ TEST_F(FindingsTest, TheWorstComesFirst) {
 }
 
 TEST_F(FindingsTest, AVerdictCountsWhileTheRegionIsObserved) {
-  Entry entry;
+  LogEntry entry;
   entry.seq = 1, entry.kind = "verdict";
   entry.payload = serialize(wire::Verdict{"eu", wire::RegionState::kDead, {}, 0, {}});
   ASSERT_EQ(state_.apply(entry), std::nullopt);
-  const std::vector<Finding> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
+  const std::vector<FleetProblem> findings = found({{"eu", region(0, 3)}, {"us", region(0, 3)}});
   ASSERT_EQ(findings.size(), 1U);
   EXPECT_EQ(findings[0].kind, FindingKind::kRegionDead);
   EXPECT_TRUE(found({{"eu", region(0, 3)}, {"us", region(0, 3)}}, true, false).empty())
       << "the document has no `health` any more";
-  RegionSum left;
-  left.edges[static_cast<std::size_t>(EdgeReports::Presence::kNotJoined)] = 3;
+  RegionTotals left;
+  left.edges[static_cast<std::size_t>(EdgeReports::Liveness::kNotJoined)] = 3;
   EXPECT_TRUE(found({{"eu", left}, {"us", region(0, 3)}}).empty()) << "nobody asks there any more";
 }
 
@@ -82,7 +82,7 @@ TEST_F(FindingsTest, ASiteWithErrorsSaysWhoseTheyAre) {
   counts.origin_errors = 0;
   sites_.add({"blog", 60'000, counts});
   pass(SiteHistory::kLateMs);
-  const std::vector<Finding> findings = found({});
+  const std::vector<FleetProblem> findings = found({});
   ASSERT_EQ(findings.size(), 1U);
   EXPECT_EQ(findings[0].subject, "shop");
   EXPECT_TRUE(findings[0].is_of_origin);
@@ -91,13 +91,13 @@ TEST_F(FindingsTest, ASiteWithErrorsSaysWhoseTheyAre) {
 }
 
 TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
-  FindingTimes times;
-  const auto dated = [&times](std::int64_t now_ms, std::vector<Finding> findings) {
-    times.date(findings, now_ms);
+  ProblemStartTimes times;
+  const auto dated = [&times](std::int64_t now_ms, std::vector<FleetProblem> findings) {
+    times.assign_start_times(findings, now_ms);
     return findings;
   };
-  const Finding old = {.kind = FindingKind::kEdgeBusy, .subject = "eu"},
-                young = {.kind = FindingKind::kEdgeBusy, .subject = "us"};
+  const FleetProblem old = {.kind = FindingKind::kEdgeBusy, .subject = "eu"},
+                     young = {.kind = FindingKind::kEdgeBusy, .subject = "us"};
   EXPECT_TRUE(dated(1000, {old})[0].was_before) << "nobody saw it begin";
   EXPECT_EQ(dated(3000, {old, young})[1].since_ms, 3000);
   const auto later = dated(9000, {old, young});
@@ -113,9 +113,9 @@ TEST(FindingTimes, HoldWhileAFindingLastsAndSoonAfter) {
 }
 
 TEST(FindingTimes, WhatTheLogSaysHolds) {
-  FindingTimes times;
-  std::vector<Finding> findings = {{.kind = FindingKind::kRegionDead, .subject = "eu", .began_ms = 500}};
-  times.date(findings, 1000);
+  ProblemStartTimes times;
+  std::vector<FleetProblem> findings = {{.kind = FindingKind::kRegionDead, .subject = "eu", .began_ms = 500}};
+  times.assign_start_times(findings, 1000);
   EXPECT_EQ(findings[0].since_ms, 500);
   EXPECT_FALSE(findings[0].was_before);
 }

@@ -16,13 +16,13 @@ class FleetHistoryTest : public LoopTest {
   wire::Json written(std::string_view region) {
     std::string text;
     wire::JsonWriter writer(text);
-    history_.write(region, writer);
+    history_.write_json(region, writer);
     const auto json = wire::Json::parse(text);
     EXPECT_TRUE(json) << text;
     return json ? *json : wire::Json();
   }
-  static RegionSum sum(double requests, double errors) {
-    RegionSum made;
+  static RegionTotals sum(double requests, double errors) {
+    RegionTotals made;
     made.requests_per_s = requests, made.errors_per_s = errors;
     return made;
   }
@@ -35,8 +35,8 @@ class FleetHistoryTest : public LoopTest {
 };
 
 TEST_F(FleetHistoryTest, HasEachRegionAndAllTogether) {
-  history_.add({{"eu", sum(10, 1)}, {"us", sum(5, 0)}}, 1000);
-  history_.add({{"us", sum(7.5, 0)}}, 2000);
+  history_.add_sample({{"eu", sum(10, 1)}, {"us", sum(5, 0)}}, 1000);
+  history_.add_sample({{"us", sum(7.5, 0)}}, 2000);
   EXPECT_EQ(written("").find("requests_per_s")->to_text(), "[15.00,7.50]");
   EXPECT_EQ(written("").find("errors_per_s")->to_text(), "[1.00,0.00]");
   EXPECT_EQ(written("eu").find("requests_per_s")->to_text(), "[10.00,0.00]");
@@ -45,11 +45,11 @@ TEST_F(FleetHistoryTest, HasEachRegionAndAllTogether) {
 }
 
 TEST_F(FleetHistoryTest, ForgetsWhatIsOlderThanAnHour) {
-  for (std::size_t i = 0; i < FleetHistory::kMostSteps + 10; ++i)
-    history_.add({{"eu", sum(static_cast<double>(i), 0)}}, static_cast<std::int64_t>(i));
+  for (std::size_t i = 0; i < FleetHistory::kMaxSteps + 10; ++i)
+    history_.add_sample({{"eu", sum(static_cast<double>(i), 0)}}, static_cast<std::int64_t>(i));
   const wire::Json history = written("eu");
   const wire::Json* const requests = history.find("requests_per_s");
-  ASSERT_EQ(requests->items().size(), FleetHistory::kMostSteps);
+  ASSERT_EQ(requests->items().size(), FleetHistory::kMaxSteps);
   EXPECT_EQ(requests->items()[0].to_text(), "10.00");
 }
 

@@ -16,16 +16,17 @@ class FleetSettingsTest : public SteppedTest {
  protected:
   FleetSettingsTest() { log_.start(); }
   void add(std::string_view kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = std::string(kind), command.payload = payload, command.author = "ops";
     bool is_done = false;
-    log_.append(std::move(command), [&](const Result<Receipt>& receipt) { is_done = receipt.has_value(); });
+    log_.append(std::move(command),
+                [&](const Result<AppendReceipt>& receipt) { is_done = receipt.has_value(); });
     pass_until([&] { return is_done; });
   }
   void roll_out(std::uint64_t version, std::string text) {
     wire::ConfigEntry entry;
     entry.version = version, entry.digest = sha256_hex(text), entry.text = std::move(text);
-    entry.plan.stages = {wire::Stage()};
+    entry.plan.stages = {wire::RolloutStage()};
     add("config", serialize(entry));
     wire::RolloutEntry end;
     end.version = version, end.step = wire::RolloutStep::kFinish;
@@ -55,7 +56,7 @@ TEST_F(FleetSettingsTest, ADocumentOfALaterReleaseChangesNothing) {
   roll_out(2, document(", health: {}, next_year: {}"));
   // The thread reads one after the other.
   bool is_read = false;
-  thread_.ask([] { return 0; }, [&](int) { is_read = true; });
+  thread_.submit_job([] { return 0; }, [&](int) { is_read = true; });
   ASSERT_TRUE(test::drive(*loop_, [&] { return is_read; }));
   EXPECT_EQ(changes_, 1U);
   EXPECT_TRUE(settings_.health);

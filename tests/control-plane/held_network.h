@@ -20,7 +20,7 @@ class HeldNetwork final : public Network {
   }
 
   std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, Connected done) override {
+                                     const ConnectOptions& options, ConnectCallback done) override {
     return system_network().connect(loop, address, options,
                                     [this, done = std::move(done)](Result<std::unique_ptr<Stream>> stream) {
                                       if (!stream) return done(std::move(stream));
@@ -35,12 +35,12 @@ class HeldNetwork final : public Network {
     ~Held() override {
       if (network_.held_ == this) network_.held_ = nullptr;
     }
-    void wake() { below_->want(wants_read_, wants_write_); }
+    void wake() { below_->set_interest(wants_read_, wants_write_); }
 
     void set_handler(StreamHandler* handler) override { below_->set_handler(handler); }
-    void want(bool readable, bool writable) override {
+    void set_interest(bool readable, bool writable) override {
       wants_read_ = readable, wants_write_ = writable;
-      below_->want(readable && network_.held_ != this, writable);
+      below_->set_interest(readable && network_.held_ != this, writable);
     }
     IoResult read(char* to, std::size_t size) override {
       if (network_.held_ == this) return {IoResult::Kind::kWouldBlock, 0, 0};
@@ -52,7 +52,7 @@ class HeldNetwork final : public Network {
         if (part.find(network_.awaited_) == std::string_view::npos) continue;
         network_.awaited_.clear();
         network_.held_ = this;
-        below_->want(false, wants_write_);
+        below_->set_interest(false, wants_write_);
       }
       return below_->write(parts, count);
     }

@@ -16,27 +16,27 @@ class LeadershipTest : public ClusterLogTest {};
 TEST_F(LeadershipTest, WhoIsStuckGivesTheLeaseBack) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  Leadership leadership(*loop_, store, *log, 1000);
+  LeaderElection leadership(*loop_, store, *log, 1000);
   leadership.start();
-  pass_until([&] { return leadership.leads() && log->state()->seq() == 1; });
-  Entry later = cluster_.entries.back();
+  pass_until([&] { return leadership.is_leader() && log->state()->seq() == 1; });
+  LogEntry later = cluster_.entries.back();
   later.seq = 2, later.prev = 1, later.kind = "verdict-of-the-future", later.payload = "{}";
   cluster_.add(later);
-  pass_until([&] { return log->is_stuck() && cluster_.holder.empty(); });
-  EXPECT_FALSE(leadership.leads());
+  pass_until([&] { return log->has_fatal_error() && cluster_.holder.empty(); });
+  EXPECT_FALSE(leadership.is_leader());
 }
 
 // Such as one whose disk has stood still. Its store may hold the lease until it is given back.
 TEST_F(LeadershipTest, WhoLeadsNoMoreForSlownessMayLeadAgain) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  Leadership leadership(*loop_, store, *log, 1000);
+  LeaderElection leadership(*loop_, store, *log, 1000);
   leadership.start();
-  pass_until([&] { return leadership.leads(); });
+  pass_until([&] { return leadership.is_leader(); });
   store.is_slow = true;
-  pass_until([&] { return !leadership.leads(); });
+  pass_until([&] { return !leadership.is_leader(); });
   store.is_slow = false;
-  pass_until([&] { return leadership.leads() && leadership.terms() >= 2; });
+  pass_until([&] { return leadership.is_leader() && leadership.term_count() >= 2; });
 }
 
 TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
@@ -44,14 +44,14 @@ TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
   MemoryStore store2(*loop_, cluster_);
   const auto log1 = open(store1, "n1");
   const auto log2 = open(store2, "n2");
-  Leadership first(*loop_, store1, *log1, 1000);
+  LeaderElection first(*loop_, store1, *log1, 1000);
   first.start();
   pass_until([&] { return log2->state()->leader() == "n1"; });
-  EXPECT_TRUE(first.leads());
-  Leadership second(*loop_, store2, *log2, 1000);
+  EXPECT_TRUE(first.is_leader());
+  LeaderElection second(*loop_, store2, *log2, 1000);
   second.start();
   const std::uint64_t old_epoch = first.epoch();
-  Command fenced = tag_purge("a");
+  LogCommand fenced = tag_purge("a");
   fenced.epoch = old_epoch;
   EXPECT_TRUE(append(*log1, fenced));
   // The first one is frozen for longer than its lease lives.
@@ -60,19 +60,19 @@ TEST_F(LeadershipTest, TheLeaderSaysSoAndItsWritesAreFenced) {
   pass_until([&] { return log2->state()->leader() == "n2"; });
   EXPECT_GT(second.epoch(), old_epoch);
   store1.is_cut_off = false;
-  const Result<Receipt> late = append(*log1, fenced);
+  const Result<AppendReceipt> late = append(*log1, fenced);
   ASSERT_FALSE(late);
   EXPECT_EQ(late.error().code, ErrorCode::kRefused);
-  pass_until([&] { return !first.leads(); });
+  pass_until([&] { return !first.is_leader(); });
   EXPECT_TRUE(append(*log1, tag_purge("anybody")));
 }
 
 TEST_F(LeadershipTest, TheLeaderCompacts) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
-  Leadership leader(*loop_, store, *log, 50);
+  LeaderElection leader(*loop_, store, *log, 50);
   leader.start();
-  pass_until([&] { return leader.leads() && log->state()->seq() == 1; });
+  pass_until([&] { return leader.is_leader() && log->state()->seq() == 1; });
   for (int i = 0; i < 400; ++i) {
     ASSERT_TRUE(append(*log, tag_purge(std::to_string(i))));
     ASSERT_LE(cluster_.entries.size(), 110U);
@@ -85,7 +85,7 @@ TEST_F(LeadershipTest, TheLeaderCompacts) {
   bool has_resigned = false;
   leader.resign([&] { has_resigned = true; });
   pass_until([&] { return has_resigned; });
-  EXPECT_FALSE(leader.leads());
+  EXPECT_FALSE(leader.is_leader());
   EXPECT_TRUE(cluster_.holder.empty());
 }
 
@@ -94,14 +94,14 @@ TEST_F(LeadershipTest, ACompactionThatFailsIsCountedAndSaidOnce) {
   const auto log = open(store);
   BlockingThread thread(*loop_);
   std::vector<std::string> said;
-  Leadership leader(*loop_, store, *log, {.entries = 20},
-                    {&thread, [&](const std::string& why) { said.push_back(why); }});
+  LeaderElection leader(*loop_, store, *log, {.entries = 20},
+                        {&thread, [&](const std::string& why) { said.push_back(why); }});
   leader.start();
-  pass_until([&] { return leader.leads() && log->state()->seq() == 1; });
+  pass_until([&] { return leader.is_leader() && log->state()->seq() == 1; });
   cluster_.refuses_bases = true;
   // The thread works in order: it has written every base that was due when it answers this.
   const auto await_thread = [&] {
-    thread.ask([] { return true; }, [&](bool) { loop_->stop(); });
+    thread.submit_job([] { return true; }, [&](bool) { loop_->stop(); });
     loop_->run();
   };
   const auto append_until = [&](const auto& is_so) {
@@ -129,8 +129,8 @@ TEST_F(LeadershipTest, TheFirstAdministratorIsMadeWhenItCanBe) {
   MemoryStore store(*loop_, cluster_);
   const auto log = open(store);
   const Folder folder;
-  Leadership leader(*loop_, store, *log, 1000);
-  Bootstrap bootstrap(*loop_, *log, leader, folder / "later/admin.token");
+  LeaderElection leader(*loop_, store, *log, 1000);
+  AdminTokenBootstrap bootstrap(*loop_, *log, leader, folder / "later/admin.token");
   leader.start();
   pass_until([&] { return log->state()->leader() == "n1"; });
   EXPECT_FALSE(log->state()->has_admin());
@@ -139,7 +139,7 @@ TEST_F(LeadershipTest, TheFirstAdministratorIsMadeWhenItCanBe) {
   std::string text;
   std::ifstream(folder / "later/admin.token") >> text;
   ASSERT_EQ(log->state()->tokens().size(), 1U);
-  EXPECT_TRUE(is_text_of(log->state()->tokens().begin()->second, text));
+  EXPECT_TRUE(verify_token_text(log->state()->tokens().begin()->second, text));
 }
 
 }  // namespace

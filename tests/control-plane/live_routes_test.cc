@@ -13,7 +13,7 @@ class LiveRoutesTest : public SteppedTest {
         node_(*loop_, cluster_, "n1", *registry_),
         live_(*loop_, node_.log, reports_),
         handlers_(parts()),
-        api_(*loop_, node_.log, node_.rates, handlers_.by_group()),
+        api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
         server_(*loop_, api_, {}),
         operator_(make_token("operator", Role::kOperator, {})),
         purger_(make_token("purger", Role::kPurger, {})) {
@@ -22,17 +22,17 @@ class LiveRoutesTest : public SteppedTest {
     join("a", "eu");
     join("b", "us");
   }
-  RouteHandlers::Parts parts() {
-    RouteHandlers::Parts parts = node_.parts(*registry_);
+  RouteHandlers::Dependencies parts() {
+    RouteHandlers::Dependencies parts = node_.parts(*registry_);
     parts.live = &live_;
     return parts;
   }
   void append(const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "test";
     bool is_in = false;
     node_.log.append(std::move(command),
-                     [&](const Result<Receipt>& receipt) { is_in = receipt.has_value(); });
+                     [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
     pass_until([&] { return is_in; });
   }
   void join(const std::string& name, const std::string& region) {
@@ -45,7 +45,7 @@ class LiveRoutesTest : public SteppedTest {
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
-    append("edge", edge_payload(edge, EdgeStep::kJoin));
+    append("edge", edge_payload(edge, EdgeChangeKind::kJoin));
   }
   std::unique_ptr<Client> ask(const std::string& target, const NewToken& token) {
     auto [near, far] = memory_stream_pair(*loop_, 1024 * 1024);
@@ -58,13 +58,13 @@ class LiveRoutesTest : public SteppedTest {
   }
   std::unique_ptr<Client> ask(const std::string& target) { return ask(target, operator_); }
   // The questions that an edge is asked.
-  std::vector<live::ReceivedQuestion> questions(const std::string& edge) const {
-    const std::string text = live_.questions_for(edge);
+  std::vector<live::ReceivedQuery> questions(const std::string& edge) const {
+    const std::string text = live_.queries_for_edge(edge);
     if (text.empty()) return {};
-    return live::parse_questions(text).value();
+    return live::parse_live_queries(text).value();
   }
   void report(const std::string& edge) {
-    wire::Report report;
+    wire::EdgeStatusReport report;
     report.edge = edge;
     reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
   }
@@ -75,48 +75,48 @@ class LiveRoutesTest : public SteppedTest {
   EdgeReports reports_{{5000, 2000}};
   LiveRoutes live_;
   RouteHandlers handlers_;
-  Api api_;
+  ApiDispatcher api_;
   ApiServer server_;
   const NewToken operator_;
   const NewToken purger_;
 };
 
 TEST_F(LiveRoutesTest, AsksEdgesWhileSomebodyLooks) {
-  EXPECT_EQ(live_.questions_for("a"), "");
+  EXPECT_EQ(live_.queries_for_edge("a"), "");
   auto client = ask("/v1/requests?status=5xx&path=%2Fcart%2F*&region=eu&follow=true");
   EXPECT_EQ(client->status(), 200);
   ASSERT_EQ(questions("a").size(), 1U);
-  const live::ReceivedQuestion asked = questions("a")[0];
+  const live::ReceivedQuery asked = questions("a")[0];
   EXPECT_EQ(asked.problem, "");
   EXPECT_EQ(asked.question.filter, (std::vector<live::FilterText>{{"path", "/cart/*"}, {"status", "5xx"}}));
-  EXPECT_EQ(asked.question.most, 100U);
+  EXPECT_EQ(asked.question.limit, 100U);
   EXPECT_TRUE(questions("b").empty());
   EXPECT_TRUE(questions("c").empty());
 
-  live::Answer answer;
+  live::QueryResult answer;
   answer.requests = 3;
   answer.lines = {{R"({"status":502})", 2}, {"{}", 1}};
-  EXPECT_TRUE(live_.take("a", asked.question.id, answer));
-  EXPECT_FALSE(live_.take("b", asked.question.id, answer)) << "nobody has asked this edge";
-  EXPECT_FALSE(live_.take("a", "0000000000000000", answer));
+  EXPECT_TRUE(live_.deliver_result("a", asked.question.id, answer));
+  EXPECT_FALSE(live_.deliver_result("b", asked.question.id, answer)) << "nobody has asked this edge";
+  EXPECT_FALSE(live_.deliver_result("a", "0000000000000000", answer));
   pass_until([&] { return client->count(R"({ "weight":1})") == 1; });
   EXPECT_EQ(client->count(R"({"status":502,"weight":2})"), 1U) << client->text();
   client.reset();
-  pass_until([&] { return live_.questions_for("a").empty(); });
-  EXPECT_FALSE(live_.take("a", asked.question.id, answer));
+  pass_until([&] { return live_.queries_for_edge("a").empty(); });
+  EXPECT_FALSE(live_.deliver_result("a", asked.question.id, answer));
 }
 
 TEST_F(LiveRoutesTest, NamesEdgesThatDoNotAnswer) {
   const auto client = ask("/v1/requests?for_ms=5000");
   const std::string id = questions("a")[0].question.id;
   report("a");
-  EXPECT_TRUE(live_.take("a", id, {}));
+  EXPECT_TRUE(live_.deliver_result("a", id, {}));
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"({"edges":{"asked":2,"answering":1,"silent":["b"],"problems":{}}})"), 1U)
       << client->text();
-  EXPECT_EQ(live_.questions_for("a"), "");
+  EXPECT_EQ(live_.queries_for_edge("a"), "");
   const auto other = ask("/v1/requests?for_ms=1000&edge=b");
-  EXPECT_TRUE(live_.take("b", questions("b")[0].question.id, {.problem = "too old"}));
+  EXPECT_TRUE(live_.deliver_result("b", questions("b")[0].question.id, {.problem = "too old"}));
   pass_until([&] { return other->has_ended(); });
   EXPECT_EQ(other->count(R"("asked":1,"answering":0,"silent":[],"problems":{"b":"too old"})"), 1U)
       << other->text();
@@ -126,8 +126,8 @@ TEST_F(LiveRoutesTest, AnEdgeThatCouldNotAnswerMayDoSoAfterItsUpgrade) {
   const auto client = ask("/v1/requests?for_ms=3000&edge=b");
   const std::string id = questions("b")[0].question.id;
   report("b");
-  EXPECT_TRUE(live_.take("b", id, {.problem = "too old"}));
-  EXPECT_TRUE(live_.take("b", id, {}));
+  EXPECT_TRUE(live_.deliver_result("b", id, {.problem = "too old"}));
+  EXPECT_TRUE(live_.deliver_result("b", id, {}));
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"("asked":1,"answering":1,"silent":[],"problems":{}})"), 1U) << client->text();
 }
@@ -135,10 +135,10 @@ TEST_F(LiveRoutesTest, AnEdgeThatCouldNotAnswerMayDoSoAfterItsUpgrade) {
 TEST_F(LiveRoutesTest, AddsUpTheTopOfAllEdges) {
   const auto client = ask("/v1/top?by=client&limit=2&for_ms=2000");
   const std::string id = questions("a")[0].question.id;
-  live_.take("a", id, {.requests = 5, .top = {{"192.0.2.1", 5}}});
+  live_.deliver_result("a", id, {.requests = 5, .top = {{"192.0.2.1", 5}}});
   // All since the question came, once more.
-  live_.take("a", id, {.requests = 9, .top = {{"192.0.2.1", 6}, {"192.0.2.2", 3}}});
-  live_.take("b", id, {.requests = 6, .top = {{"192.0.2.2", 4}, {"192.0.2.3", 2}}});
+  live_.deliver_result("a", id, {.requests = 9, .top = {{"192.0.2.1", 6}, {"192.0.2.2", 3}}});
+  live_.deliver_result("b", id, {.requests = 6, .top = {{"192.0.2.2", 4}, {"192.0.2.3", 2}}});
   pass_until([&] { return client->has_ended(); });
   EXPECT_EQ(client->count(R"({"by":"client","requests":15,)"), 2U) << client->text();
   EXPECT_EQ(client->count(R"("top":[{"key":"192.0.2.2","count":7},{"key":"192.0.2.1","count":6}]})"), 2U)
@@ -164,7 +164,7 @@ TEST_F(LiveRoutesTest, SaysWhatIsWrongAndWhatIsAllowed) {
     EXPECT_EQ(refused->status(), 400) << target;
     EXPECT_EQ(refused->count(why), 1U) << target << ": " << refused->text();
   }
-  EXPECT_EQ(live_.questions_for("a"), "");
+  EXPECT_EQ(live_.queries_for_edge("a"), "");
 }
 
 TEST_F(LiveRoutesTest, IsForOperators) {
@@ -173,18 +173,18 @@ TEST_F(LiveRoutesTest, IsForOperators) {
   const auto client = ask("/v1/requests?follow=true");
   append("token-revoked", R"({"id":")" + operator_.token.id + R"("})");
   pass_until([&] { return client->has_ended(); });
-  EXPECT_EQ(live_.questions_for("a"), "");
+  EXPECT_EQ(live_.queries_for_edge("a"), "");
 }
 
 TEST_F(LiveRoutesTest, OnlySomeLookAtTheSameTime) {
   std::vector<std::unique_ptr<Client>> clients;
-  while (clients.size() < LiveRoutes::kMostViewers) clients.push_back(ask("/v1/top?follow=true"));
+  while (clients.size() < LiveRoutes::kMaxViewers) clients.push_back(ask("/v1/top?follow=true"));
   EXPECT_EQ(live_.refused_viewers(), 0U);
   EXPECT_EQ(ask("/v1/requests")->status(), 503);
   EXPECT_EQ(live_.refused_viewers(), 1U);
-  EXPECT_EQ(questions("a").size(), LiveRoutes::kMostViewers);
+  EXPECT_EQ(questions("a").size(), LiveRoutes::kMaxViewers);
   clients.pop_back();
-  pass_until([&] { return questions("a").size() < LiveRoutes::kMostViewers; });
+  pass_until([&] { return questions("a").size() < LiveRoutes::kMaxViewers; });
   EXPECT_EQ(ask("/v1/requests")->status(), 200);
 }
 
@@ -200,11 +200,12 @@ TEST_F(LiveRoutesTest, ASlowClientMissesLinesAndNoRequests) {
   const std::string id = questions("a")[0].question.id;
   constexpr std::size_t kLines = 1000;
   const std::string line = R"({"path":")" + std::string(1000, 'x') + R"("})";
-  for (std::size_t i = 0; i < kLines; ++i) live_.take("a", id, {.requests = 1, .lines = {{line, 1}}});
+  for (std::size_t i = 0; i < kLines; ++i)
+    live_.deliver_result("a", id, {.requests = 1, .lines = {{line, 1}}});
   Client client(std::move(near), "");
   pass_until([&] { return client.count("weight") > 200; });
   pass(100);
-  live_.take("a", id, {.requests = 1, .lines = {{R"({"last":1})", 1}}});
+  live_.deliver_result("a", id, {.requests = 1, .lines = {{R"({"last":1})", 1}}});
   pass_until([&] { return client.count("last") == 1; });
   const std::size_t shown = client.count("\"weight\":1}");
   EXPECT_LT(shown, kLines);

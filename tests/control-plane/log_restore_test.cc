@@ -18,21 +18,21 @@ namespace fs = std::filesystem;
 class LogRestoreTest : public testing::Test {
  protected:
   // A node that takes the lease and appends so many purges.
-  std::unique_ptr<SqliteFile> live(std::uint64_t count) {
+  std::unique_ptr<SqliteLogFile> live(std::uint64_t count) {
     auto file = open(path_);
-    EXPECT_TRUE(file->next_epoch());
+    EXPECT_TRUE(file->increment_epoch());
     append(*file, count);
     return file;
   }
-  static std::unique_ptr<SqliteFile> open(const std::string& path) {
-    auto file = SqliteFile::open(path, {.checkpoint_pages = 8});
+  static std::unique_ptr<SqliteLogFile> open(const std::string& path) {
+    auto file = SqliteLogFile::open(path, {.checkpoint_pages = 8});
     EXPECT_TRUE(file) << file.error().context;
     return file ? *std::move(file) : nullptr;
   }
-  static void append(SqliteFile& file, std::uint64_t count) {
+  static void append(SqliteLogFile& file, std::uint64_t count) {
     for (std::uint64_t i = 0; i < count; ++i) {
-      const Head at = *file.head();
-      const Entry entry{
+      const LogHead at = *file.head();
+      const LogEntry entry{
           .seq = at.seq + 1,
           .prev = at.seq,
           .epoch = at.epoch,
@@ -43,11 +43,11 @@ class LogRestoreTest : public testing::Test {
           .key = "k" + std::to_string(at.seq + 1),
           .kind = "purge",
           .payload = R"({"mode":"hard","targets":[{"tag":")" + std::string(1000, 't') + R"("}]})"};
-      ASSERT_EQ(file.append(at, {entry}).end, AppendEnd::kAppended);
+      ASSERT_EQ(file.append(at, {entry}).status, AppendStatus::kAppended);
     }
   }
   // Ends a node as kill -9 does: what lies on the disk at this moment stays.
-  void crash(std::unique_ptr<SqliteFile> file) {
+  void crash(std::unique_ptr<SqliteLogFile> file) {
     const std::string image = folder_ / "image";
     fs::create_directory(image);
     for (const char* const name : {"log.db", "log.db-wal", "log.db-epoch"}) {
@@ -89,7 +89,7 @@ TEST_F(LogRestoreTest, ACopyHasWhatIsAppendedMeanwhile) {
   int steps = 0;
   for (; copy == nullptr; ++steps) {
     append(*file, 1);
-    auto more = (*copying)->go_on(5);
+    auto more = (*copying)->copy_pages(5);
     ASSERT_TRUE(more) << more.error().context;
     copy = *more;
   }
@@ -109,7 +109,7 @@ TEST_F(LogRestoreTest, NoWriteAheadLogIsPlayedOverABackup) {
     auto file = live(5);
     if (is_online) {
       const auto copying = file->begin_copy(folder_ / "copy");
-      save(**(*copying)->go_on(1000), backup_);
+      save(**(*copying)->copy_pages(1000), backup_);
     } else {
       file.reset();
       fs::copy_file(path_, backup_, fs::copy_options::overwrite_existing);
@@ -127,7 +127,7 @@ TEST_F(LogRestoreTest, NoWriteAheadLogIsPlayedOverABackup) {
     file = open(path_);
     EXPECT_EQ(file->head()->seq, 6U);
     ASSERT_TRUE(file->is_replaced());
-    EXPECT_EQ(*begin_era_of_backup(*file, "n", 5000), 7U);
+    EXPECT_EQ(*start_era_after_restore(*file, "n", 5000), 7U);
     crash(std::move(file));
     file = live(2);
     EXPECT_FALSE(file->is_replaced());
@@ -145,7 +145,7 @@ TEST_F(LogRestoreTest, ACrashedLogIsTakenForNoOther) {
     ASSERT_EQ(file->head()->seq, seq) << round;
     // Some end before they lead.
     const bool leads = round % 3 != 0;
-    ASSERT_TRUE(!leads || file->next_epoch());
+    ASSERT_TRUE(!leads || file->increment_epoch());
     append(*file, round % 7);
     seq += round % 7;
     crash(std::move(file));
@@ -174,7 +174,7 @@ TEST_F(LogRestoreTest, TheOldLogIsKeptWhole) {
     const auto restored = restore_backup(backup_, path_);
     ASSERT_TRUE(restored) << restored.error().context;
     EXPECT_EQ(restored->seq, 5U);
-    EXPECT_EQ(restored->kept, path_ + kept);
+    EXPECT_EQ(restored->old_log_path, path_ + kept);
     EXPECT_FALSE(fs::exists(path_ + "-wal"));
   }
   // With what its write-ahead log has.
@@ -192,7 +192,7 @@ TEST_F(LogRestoreTest, WhatIsNoSoundBackupChangesNothing) {
     const auto restored = restore_backup(backup_, path_);
     EXPECT_FALSE(restored);
     EXPECT_EQ(bytes(path_), good);
-    EXPECT_FALSE(fs::exists(fresh_copy(path_)));
+    EXPECT_FALSE(fs::exists(temporary_copy_path(path_)));
     EXPECT_FALSE(fs::exists(path_ + ".old-1"));
     return restored ? "" : restored.error().context;
   };

@@ -9,8 +9,8 @@
 namespace meridian::control {
 namespace {
 
-using steering::Map;
-using steering::Snapshot;
+using steering::SteeringMap;
+using steering::SteeringSnapshot;
 
 constexpr std::int64_t kTtlMs = 2000;
 
@@ -27,32 +27,34 @@ struct LeadingNode {
     leadership.start();
   }
   const std::shared_ptr<const std::string>& text() const { return log.state()->steering().map().text(); }
-  Map map() const { return *meridian::steering::parse_map(*text()); }
+  SteeringMap map() const { return *meridian::steering::parse_map(*text()); }
 
   MemoryStore store;
   ClusterLog log;
-  Leadership leadership;
+  LeaderElection leadership;
   EdgeReports reports{EdgeReports::Limits()};
-  LoadKeeper load;
-  MapController maps;
-  DrainKeeper drains;
+  ClientLoadAggregator load;
+  SteeringMapController maps;
+  DrainExpiryController drains;
 };
 
 class MapControllerTest : public SteppedTest {
  protected:
   MapControllerTest() {
     steering::Dice dice(7);
-    Snapshot fleet = steering::random_fleet(dice, 4, 0.5);
+    SteeringSnapshot fleet = steering::random_fleet(dice, 4, 0.5);
     fleet.ttl_ms = kTtlMs;
-    fleet_ = std::make_shared<const Snapshot>(fleet);
+    fleet_ = std::make_shared<const SteeringSnapshot>(fleet);
   }
-  MapController::Fleet fleet(std::uint64_t version = 1) const { return {version, fleet_, true}; }
+  SteeringMapController::FleetInputs fleet(std::uint64_t version = 1) const {
+    return {version, fleet_, true};
+  }
   void add(LeadingNode& node, std::string_view kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = std::string(kind), command.payload = payload, command.author = "ops";
     bool is_done = false;
     node.log.append(std::move(command),
-                    [&](const Result<Receipt>& receipt) { is_done = receipt.has_value(); });
+                    [&](const Result<AppendReceipt>& receipt) { is_done = receipt.has_value(); });
     pass_until([&] { return is_done; });
   }
   void say(LeadingNode& node, wire::RegionState state) {
@@ -63,15 +65,15 @@ class MapControllerTest : public SteppedTest {
   }
   // Requests/s that the map sends to r1.
   double load(const LeadingNode& node) const {
-    const Map map = node.map();
-    return steering::loads(map, *fleet_)[map.region_named("r1").value()];
+    const SteeringMap map = node.map();
+    return steering::loads(map, *fleet_)[map.find_region_index("r1").value()];
   }
   std::size_t maps_in_log() const {
     return static_cast<std::size_t>(std::count_if(cluster_.entries.begin(), cluster_.entries.end(),
-                                                  [](const Entry& entry) { return entry.kind == "map"; }));
+                                                  [](const LogEntry& entry) { return entry.kind == "map"; }));
   }
 
-  std::shared_ptr<const Snapshot> fleet_;
+  std::shared_ptr<const SteeringSnapshot> fleet_;
   MemoryCluster cluster_;
 };
 
@@ -79,7 +81,7 @@ TEST_F(MapControllerTest, WritesAMapWhenItAnswersDifferently) {
   LeadingNode node(*loop_, cluster_, "n1");
   pass(3000);
   EXPECT_EQ(node.text(), nullptr) << "the document has no `steering`";
-  node.maps.use(fleet());
+  node.maps.set_fleet_inputs(fleet());
   pass_until([&] { return node.text() != nullptr; });
   pass(5 * kTtlMs);
   EXPECT_EQ(maps_in_log(), 1U);
@@ -100,27 +102,27 @@ TEST_F(MapControllerTest, WritesAMapWhenItAnswersDifferently) {
 
 TEST_F(MapControllerTest, WritesOneMapEachSecondAtMost) {
   LeadingNode node(*loop_, cluster_, "n1");
-  node.maps.use(fleet());
+  node.maps.set_fleet_inputs(fleet());
   pass_until([&] { return node.text() != nullptr; });
   const std::int64_t began_ms = clock_.now_ms;
   const std::size_t before = maps_in_log();
   for (int i = 0; i < 20; ++i) say(node, i % 2 == 0 ? wire::RegionState::kDead : wire::RegionState::kUp);
-  pass(MapController::kStepMs);
-  const auto seconds = static_cast<std::size_t>((clock_.now_ms - began_ms) / MapController::kStepMs);
+  pass(SteeringMapController::kStepMs);
+  const auto seconds = static_cast<std::size_t>((clock_.now_ms - began_ms) / SteeringMapController::kStepMs);
   EXPECT_LE(maps_in_log(), before + seconds + 1);
 }
 
 TEST_F(MapControllerTest, TheNextLeaderGoesOnFromTheMapInTheLog) {
   auto first = std::make_unique<LeadingNode>(*loop_, cluster_, "n1");
-  first->maps.use(fleet());
+  first->maps.set_fleet_inputs(fleet());
   pass_until([&] { return first->text() != nullptr; });
   drain(*first, std::nullopt);
   pass_until([&] { return load(*first) == 0; });
   LeadingNode second(*loop_, cluster_, "n2");
-  second.maps.use(fleet());
+  second.maps.set_fleet_inputs(fleet());
   pass(3000);
   const std::size_t written = maps_in_log();
-  EXPECT_EQ(second.maps.written(), 0U) << "another node leads";
+  EXPECT_EQ(second.maps.maps_written(), 0U) << "another node leads";
   bool has_resigned = false;
   first->leadership.resign([&] { has_resigned = true; });
   pass_until([&] { return has_resigned && second.leadership.may_write(); });
@@ -128,7 +130,7 @@ TEST_F(MapControllerTest, TheNextLeaderGoesOnFromTheMapInTheLog) {
   pass(5 * kTtlMs);
   EXPECT_EQ(maps_in_log(), written) << "nobody had to move";
   // A base that replaces the entries has the map too.
-  const Result<State> again = State::parse(second.log.state()->to_text());
+  const Result<ClusterState> again = ClusterState::parse(second.log.state()->to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(*again->steering().map().text(), *second.text());
   EXPECT_TRUE(again->steering().drains().contains("r1"));
@@ -138,7 +140,7 @@ TEST_F(MapControllerTest, AMapIsWrittenAgainWhenTheStoreWasAway) {
   LeadingNode node(*loop_, cluster_, "n1");
   pass_until([&] { return node.leadership.may_write(); });
   cluster_.is_full = true;
-  node.maps.use(fleet());
+  node.maps.set_fleet_inputs(fleet());
   pass(3000);
   EXPECT_EQ(node.text(), nullptr);
   cluster_.is_full = false;
@@ -147,7 +149,7 @@ TEST_F(MapControllerTest, AMapIsWrittenAgainWhenTheStoreWasAway) {
 
 TEST_F(MapControllerTest, ADrainEndsByItself) {
   LeadingNode node(*loop_, cluster_, "n1");
-  node.maps.use(fleet());
+  node.maps.set_fleet_inputs(fleet());
   pass_until([&] { return node.text() != nullptr; });
   const double usual = load(node);
   const std::int64_t until_ms = clock_.wall_ms() + 7 * kTtlMs;
@@ -170,18 +172,18 @@ TEST_F(MapControllerTest, NobodyHearsOfTheEndOfADrainThatWasProlonged) {
   behind.store.is_deaf = true;
   drain(node, until_ms + 1000);
   const auto end = [&](std::int64_t of_ms) {
-    Command command;
+    LogCommand command;
     command.kind = wire::kRegionDrainKind, command.author = "n2";
     command.payload = serialize(wire::RegionDrain{"r1", false, of_ms});
     std::optional<bool> is_taken;
     behind.log.append(std::move(command),
-                      [&](const Result<Receipt>& receipt) { is_taken = receipt.has_value(); });
+                      [&](const Result<AppendReceipt>& receipt) { is_taken = receipt.has_value(); });
     pass_until([&] { return is_taken.has_value(); });
     return *is_taken;
   };
   EXPECT_FALSE(end(until_ms));
   const auto ends = [&] {
-    return std::count_if(cluster_.entries.begin(), cluster_.entries.end(), [](const Entry& entry) {
+    return std::count_if(cluster_.entries.begin(), cluster_.entries.end(), [](const LogEntry& entry) {
       return entry.kind == wire::kRegionDrainKind && entry.payload.find("false") != std::string::npos;
     });
   };
@@ -199,7 +201,7 @@ class ClientLoadTest : public MapControllerTest {
     edge.token = JoinToken{std::string(64, 'a'), 1, ""};
     pass_until([&] { return node_.leadership.may_write(); });
     add(node_, "edge-added", edge_added_payload(edge));
-    node_.maps.use(fleet());
+    node_.maps.set_fleet_inputs(fleet());
     // The edge itself does not say where it is.
     report_.edge = edge.name, report_.started_ms = 1;
   }
@@ -211,7 +213,7 @@ class ClientLoadTest : public MapControllerTest {
   // So long that the node has taken the counts into account. The edge is never silent.
   void pass_minute() {
     constexpr std::int64_t kStepMs = 4000;
-    for (std::int64_t ms = 0; ms <= LoadKeeper::kPassMs; ms += kStepMs) {
+    for (std::int64_t ms = 0; ms <= ClientLoadAggregator::kUpdateIntervalMs; ms += kStepMs) {
       clock_.now_ms += kStepMs;
       pass(10);
       tell();
@@ -219,9 +221,9 @@ class ClientLoadTest : public MapControllerTest {
   }
   double demand() const { return node_.maps.snapshot().classes.front().demand[belgium_]; }
 
-  const geo::AreaId belgium_ = geo::area_named("BE").value();
+  const geo::AreaId belgium_ = geo::find_area("BE").value();
   LeadingNode node_{*loop_, cluster_, "n1"};
-  wire::Report report_;
+  wire::EdgeStatusReport report_;
 };
 
 TEST_F(ClientLoadTest, IsWhatEdgesCount) {
@@ -260,8 +262,8 @@ TEST_F(ClientLoadTest, AWayLeadsToTheRegionThatTheLogSays) {
   pass_minute();
   count(6000, 1000, 20'000'000);
   pass_minute();
-  const std::vector<steering::Latency> ways = node_.maps.snapshot().latencies;
-  EXPECT_TRUE(std::any_of(ways.begin(), ways.end(), [this](const steering::Latency& way) {
+  const std::vector<steering::MeasuredLatency> ways = node_.maps.snapshot().latencies;
+  EXPECT_TRUE(std::any_of(ways.begin(), ways.end(), [this](const steering::MeasuredLatency& way) {
     return way.region == "r1" && way.area == belgium_ && way.ms == 20;
   }));
   const auto again = steering::ClientLoad::parse(node_.maps.load().to_text());
@@ -270,19 +272,19 @@ TEST_F(ClientLoadTest, AWayLeadsToTheRegionThatTheLogSays) {
 
 // So many classes do not fit into one entry.
 TEST_F(MapControllerTest, AMapOfManyClassesFitsIntoTheLog) {
-  Snapshot fleet = *fleet_;
-  for (std::size_t i = 0; i < meridian::steering::kMostClasses; ++i) {
+  SteeringSnapshot fleet = *fleet_;
+  for (std::size_t i = 0; i < meridian::steering::kMaxClasses; ++i) {
     steering::SiteClass& each = fleet.classes.emplace_back(fleet.classes.front());
     for (const steering::Region& region : fleet.regions) each.fence.regions.push_back(region.name);
     each.fence.regions.push_back("elsewhere-" + std::to_string(i));
     for (double& demand : each.demand) demand /= 100;
   }
-  fleet_ = std::make_shared<const Snapshot>(fleet);
+  fleet_ = std::make_shared<const SteeringSnapshot>(fleet);
   LeadingNode node(*loop_, cluster_, "n1");
-  node.maps.use(this->fleet());
+  node.maps.set_fleet_inputs(this->fleet());
   pass_until([&] { return node.text() != nullptr; });
   EXPECT_GT(maps_in_log(), 1U);
-  EXPECT_EQ(node.map().classes().size(), meridian::steering::kMostClasses + 1);
+  EXPECT_EQ(node.map().classes().size(), meridian::steering::kMaxClasses + 1);
   EXPECT_EQ(steering::everybody_is_served(node.map()), "");
 }
 

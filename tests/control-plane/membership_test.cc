@@ -24,17 +24,17 @@ EdgeRecord edge(const std::string& name) {
 // A log of nothing but members.
 class Fold {
  public:
-  std::optional<NotApplied> add(const std::string& kind, const std::string& payload) {
-    Entry entry{.seq = state.seq() + 1,
-                .prev = state.seq(),
-                .epoch = 1,
-                .time_ms = 5,
-                .node = "n",
-                .author = "a",
-                .from = "",
-                .key = "",
-                .kind = kind,
-                .payload = payload};
+  std::optional<ApplyError> add(const std::string& kind, const std::string& payload) {
+    LogEntry entry{.seq = state.seq() + 1,
+                   .prev = state.seq(),
+                   .epoch = 1,
+                   .time_ms = 5,
+                   .node = "n",
+                   .author = "a",
+                   .from = "",
+                   .key = "",
+                   .kind = kind,
+                   .payload = payload};
     return state.apply(entry);
   }
   const Membership& members() const { return state.members(); }
@@ -46,13 +46,13 @@ class Fold {
     changed.until_ms = 99;
     return changed;
   }
-  State state;
+  ClusterState state;
 };
 
 TEST(Membership, WhatWasPublishedStaysAsItWas) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("fra-1"))), std::nullopt);
-  const State published = fold.state;
+  const ClusterState published = fold.state;
   fold.state = published;
   const Membership::Edges* const before = &fold.members().edges();
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("fra-2"))), std::nullopt);
@@ -72,14 +72,14 @@ TEST(Membership, AnEdgeIsDeclaredJoinsChangesAndGoes) {
   EXPECT_FALSE(fold.members().edge("fra-1")->has_joined());
   // Other edges hear of it when it has come.
   EXPECT_EQ(fold.state.edge_seq(), 0U);
-  EXPECT_EQ(fold.state.for_edges().find("fra-1"), std::string::npos);
-  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("fra-1", "ab"), EdgeStep::kJoin)), std::nullopt);
+  EXPECT_EQ(fold.state.snapshot_for_edges().find("fra-1"), std::string::npos);
+  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("fra-1", "ab"), EdgeChangeKind::kJoin)), std::nullopt);
   EXPECT_EQ(fold.state.edge_seq(), 2U);
   const EdgeRecord& known = *fold.members().edge("fra-1");
-  EXPECT_TRUE(known.may_show("ab"));
-  EXPECT_FALSE(known.may_show("a"));
+  EXPECT_TRUE(known.has_certificate_serial("ab"));
+  EXPECT_FALSE(known.has_certificate_serial("a"));
   EXPECT_EQ(known.token->used_key, std::string(64, 'b'));
-  EXPECT_NE(fold.state.for_edges().find(R"("serials":["ab"])"), std::string::npos);
+  EXPECT_NE(fold.state.snapshot_for_edges().find(R"("serials":["ab"])"), std::string::npos);
   EdgeRecord drained = known;
   drained.draining = true;
   ASSERT_EQ(fold.add("edge", edge_payload(drained)), std::nullopt);
@@ -93,12 +93,12 @@ TEST(Membership, AnEdgeIsDeclaredJoinsChangesAndGoes) {
 TEST(Membership, EdgesHearSinceWhenAnEdgeTakesKeys) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("fra-1"))), std::nullopt);
-  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("fra-1", "ab"), EdgeStep::kJoin)), std::nullopt);
-  EXPECT_NE(fold.state.for_edges().find(R"("since_ms":5)"), std::string::npos);
+  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("fra-1", "ab"), EdgeChangeKind::kJoin)), std::nullopt);
+  EXPECT_NE(fold.state.snapshot_for_edges().find(R"("since_ms":5)"), std::string::npos);
   EXPECT_EQ(fold.state.to_text().find("since_ms"), std::string::npos);
   ASSERT_EQ(fold.add("edge", edge_removed_payload(*fold.members().edge("fra-1"))), std::nullopt);
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("fra-1"))), std::nullopt);
-  EXPECT_EQ(fold.state.for_edges().find("since_ms"), std::string::npos);
+  EXPECT_EQ(fold.state.snapshot_for_edges().find("since_ms"), std::string::npos);
 }
 
 TEST(Membership, ARevokedEdgeHasNoTokenLeft) {
@@ -106,11 +106,11 @@ TEST(Membership, ARevokedEdgeHasNoTokenLeft) {
     Fold fold;
     ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), std::nullopt);
     if (has_joined) {
-      ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeStep::kJoin)), std::nullopt);
+      ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeChangeKind::kJoin)), std::nullopt);
     }
     EdgeRecord revoked = *fold.members().edge("a");
     revoked.serials.clear(), revoked.key.clear();
-    ASSERT_EQ(fold.add("edge", edge_payload(revoked, EdgeStep::kRevoke)), std::nullopt);
+    ASSERT_EQ(fold.add("edge", edge_payload(revoked, EdgeChangeKind::kRevoke)), std::nullopt);
     EXPECT_FALSE(fold.members().edge("a")->token);
   }
 }
@@ -118,40 +118,40 @@ TEST(Membership, ARevokedEdgeHasNoTokenLeft) {
 TEST(Membership, WhatWasMadeFromAnOlderVersionDoesNotFollow) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), std::nullopt);
-  EXPECT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), NotApplied::kBroken);
+  EXPECT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), ApplyError::kInvalidPayload);
   // One token, two that use it: each from the same version. The log has room for one.
-  const std::string one = edge_payload(fold.joined("a", "11"), EdgeStep::kJoin);
-  const std::string other = edge_payload(fold.joined("a", "22"), EdgeStep::kJoin);
+  const std::string one = edge_payload(fold.joined("a", "11"), EdgeChangeKind::kJoin);
+  const std::string other = edge_payload(fold.joined("a", "22"), EdgeChangeKind::kJoin);
   ASSERT_EQ(fold.add("edge", one), std::nullopt);
-  EXPECT_EQ(fold.add("edge", other), NotApplied::kBroken);
-  EXPECT_TRUE(fold.members().edge("a")->may_show("11"));
+  EXPECT_EQ(fold.add("edge", other), ApplyError::kInvalidPayload);
+  EXPECT_TRUE(fold.members().edge("a")->has_certificate_serial("11"));
   const EdgeRecord old = *fold.members().edge("a");
   ASSERT_EQ(fold.add("edge-token", edge_token_payload(old, {std::string(64, 'c'), 7, ""})), std::nullopt);
   EXPECT_EQ(fold.members().edge("a")->token->used_key, "");
-  EXPECT_EQ(fold.add("edge", edge_removed_payload(old)), NotApplied::kBroken);
+  EXPECT_EQ(fold.add("edge", edge_removed_payload(old)), ApplyError::kInvalidPayload);
   EXPECT_EQ(fold.add("edge-token", edge_token_payload(old, {std::string(64, 'd'), 7, ""})),
-            NotApplied::kBroken);
-  EXPECT_EQ(fold.add("edge", edge_payload(edge("unknown"))), NotApplied::kBroken);
+            ApplyError::kInvalidPayload);
+  EXPECT_EQ(fold.add("edge", edge_payload(edge("unknown"))), ApplyError::kInvalidPayload);
 }
 
 TEST(Membership, NoSecretGoesToEdgesOrPeople) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), std::nullopt);
-  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeStep::kJoin)), std::nullopt);
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload({1, "PEM", "", "c2VhbGVk"})), std::nullopt);
-  ASSERT_EQ(fold.add("authority", authority_payload(0, 1, {{1, "PEM", "", ""}})), std::nullopt);
-  for (const std::string& text : {fold.state.for_edges(), fold.state.summary()}) {
+  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeChangeKind::kJoin)), std::nullopt);
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload({1, "PEM", "", "c2VhbGVk"})), std::nullopt);
+  ASSERT_EQ(fold.add("authority", ca_announcement_payload(0, 1, {{1, "PEM", "", ""}})), std::nullopt);
+  for (const std::string& text : {fold.state.snapshot_for_edges(), fold.state.summary_json()}) {
     EXPECT_EQ(text.find(std::string(64, 'a')), std::string::npos) << text;
     EXPECT_EQ(text.find("c2VhbGVk"), std::string::npos) << text;
   }
-  EXPECT_FALSE(State::is_for_edges("edge-added"));
-  EXPECT_FALSE(State::is_for_edges("edge-token"));
-  EXPECT_FALSE(State::is_for_edges("authority-key"));
+  EXPECT_FALSE(ClusterState::is_sent_to_edges("edge-added"));
+  EXPECT_FALSE(ClusterState::is_sent_to_edges("edge-token"));
+  EXPECT_FALSE(ClusterState::is_sent_to_edges("authority-key"));
 }
 
 TEST(Membership, NoSecretIsShownInTheLog) {
   const auto shown = [](const std::string& kind, const std::string& payload) {
-    return public_line({2, 1, 1, 5, "n", "a", "", "", kind, payload});
+    return serialize_redacted({2, 1, 1, 5, "n", "a", "", "", kind, payload});
   };
   const std::string added = shown("edge-added", edge_added_payload(edge("a")));
   EXPECT_EQ(added.find(std::string(64, 'a')), std::string::npos) << added;
@@ -159,63 +159,64 @@ TEST(Membership, NoSecretIsShownInTheLog) {
   EXPECT_TRUE(parse_entry(added)) << added;
   const std::string token = shown("edge-token", edge_token_payload(edge("a"), *edge("a").token));
   EXPECT_EQ(token.find(std::string(64, 'a')), std::string::npos) << token;
-  const std::string key = shown("authority-key", authority_key_payload({1, "PEM", "", "c2VhbGVk"}));
+  const std::string key = shown("authority-key", ca_key_payload({1, "PEM", "", "c2VhbGVk"}));
   EXPECT_EQ(key.find("c2VhbGVk"), std::string::npos) << key;
   EXPECT_NE(key.find("PEM"), std::string::npos) << key;
 }
 
 TEST(Membership, AuthoritiesFollowEachOther) {
   Fold fold;
-  const Authority one{1, "ONE", "", "a2V5MQ=="}, two{2, "TWO", "TWO BY ONE", "a2V5Mg=="};
-  EXPECT_EQ(fold.members().signing(), nullptr);
-  EXPECT_EQ(fold.add("authority-key", authority_key_payload(two)), NotApplied::kBroken);
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload(one)), std::nullopt);
-  EXPECT_EQ(fold.members().unannounced()->number, 1U);
-  EXPECT_EQ(fold.members().trusted(), "");
+  const CaRecord one{1, "ONE", "", "a2V5MQ=="}, two{2, "TWO", "TWO BY ONE", "a2V5Mg=="};
+  EXPECT_EQ(fold.members().signing_ca(), nullptr);
+  EXPECT_EQ(fold.add("authority-key", ca_key_payload(two)), ApplyError::kInvalidPayload);
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload(one)), std::nullopt);
+  EXPECT_EQ(fold.members().unannounced_ca()->number, 1U);
+  EXPECT_EQ(fold.members().trusted_ca_pem(), "");
   // One after the other.
-  EXPECT_EQ(fold.add("authority-key", authority_key_payload(two)), NotApplied::kBroken);
-  ASSERT_EQ(fold.add("authority", authority_payload(0, 1, {one})), std::nullopt);
-  EXPECT_EQ(fold.members().signing()->sealed_key, "a2V5MQ==");
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload(two)), std::nullopt);
-  EXPECT_EQ(fold.members().signing()->number, 1U);
-  EXPECT_EQ(fold.add("authority", authority_payload(0, 2, {one, two})), NotApplied::kBroken)
+  EXPECT_EQ(fold.add("authority-key", ca_key_payload(two)), ApplyError::kInvalidPayload);
+  ASSERT_EQ(fold.add("authority", ca_announcement_payload(0, 1, {one})), std::nullopt);
+  EXPECT_EQ(fold.members().signing_ca()->encrypted_key, "a2V5MQ==");
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload(two)), std::nullopt);
+  EXPECT_EQ(fold.members().signing_ca()->number, 1U);
+  EXPECT_EQ(fold.add("authority", ca_announcement_payload(0, 2, {one, two})), ApplyError::kInvalidPayload)
       << "an old version";
-  const std::uint64_t was = fold.members().authority_seq();
-  EXPECT_EQ(fold.add("authority", authority_payload(was, 2, {one})), NotApplied::kBroken);
-  EXPECT_EQ(fold.add("authority", authority_payload(was, 2, {two, one})), NotApplied::kBroken);
-  EXPECT_EQ(fold.add("authority", authority_payload(was, 2, {{1, "FORGED", "", ""}, two})),
-            NotApplied::kBroken);
-  ASSERT_EQ(fold.add("authority", authority_payload(was, 2, {one, two})), std::nullopt);
-  EXPECT_EQ(fold.members().trusted(), "ONETWO");
-  EXPECT_EQ(fold.members().signing()->number, 2U);
+  const std::uint64_t was = fold.members().ca_list_version();
+  EXPECT_EQ(fold.add("authority", ca_announcement_payload(was, 2, {one})), ApplyError::kInvalidPayload);
+  EXPECT_EQ(fold.add("authority", ca_announcement_payload(was, 2, {two, one})), ApplyError::kInvalidPayload);
+  EXPECT_EQ(fold.add("authority", ca_announcement_payload(was, 2, {{1, "FORGED", "", ""}, two})),
+            ApplyError::kInvalidPayload);
+  ASSERT_EQ(fold.add("authority", ca_announcement_payload(was, 2, {one, two})), std::nullopt);
+  EXPECT_EQ(fold.members().trusted_ca_pem(), "ONETWO");
+  EXPECT_EQ(fold.members().signing_ca()->number, 2U);
   // The old one has run out, and its key goes with it; one that is not announced yet stays.
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload({3, "THREE", "X", "a2V5Mw=="})), std::nullopt);
-  ASSERT_EQ(fold.add("authority", authority_payload(fold.members().authority_seq(), 2, {two})), std::nullopt);
-  EXPECT_EQ(fold.members().trusted(), "TWO");
-  EXPECT_EQ(fold.members().unannounced()->number, 3U);
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload({3, "THREE", "X", "a2V5Mw=="})), std::nullopt);
+  ASSERT_EQ(fold.add("authority", ca_announcement_payload(fold.members().ca_list_version(), 2, {two})),
+            std::nullopt);
+  EXPECT_EQ(fold.members().trusted_ca_pem(), "TWO");
+  EXPECT_EQ(fold.members().unannounced_ca()->number, 3U);
   EXPECT_EQ(fold.state.to_text().find("a2V5MQ=="), std::string::npos);
 }
 
 TEST(Membership, TheTextMakesTheSameState) {
   Fold fold;
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("a"))), std::nullopt);
-  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeStep::kJoin)), std::nullopt);
+  ASSERT_EQ(fold.add("edge", edge_payload(fold.joined("a", "11"), EdgeChangeKind::kJoin)), std::nullopt);
   ASSERT_EQ(fold.add("edge-added", edge_added_payload(edge("b"))), std::nullopt);
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload({1, "ONE", "", "a2V5MQ=="})), std::nullopt);
-  ASSERT_EQ(fold.add("authority", authority_payload(0, 1, {{1, "ONE", "", ""}})), std::nullopt);
-  ASSERT_EQ(fold.add("authority-key", authority_key_payload({2, "TWO", "X", "a2V5Mg=="})), std::nullopt);
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload({1, "ONE", "", "a2V5MQ=="})), std::nullopt);
+  ASSERT_EQ(fold.add("authority", ca_announcement_payload(0, 1, {{1, "ONE", "", ""}})), std::nullopt);
+  ASSERT_EQ(fold.add("authority-key", ca_key_payload({2, "TWO", "X", "a2V5Mg=="})), std::nullopt);
   ASSERT_EQ(fold.add("dead-letter", dead_letter_payload({0, 0, 9, "a", "all", "why"})), std::nullopt);
-  const auto again = State::parse(fold.state.to_text());
+  const auto again = ClusterState::parse(fold.state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), fold.state.to_text());
   EXPECT_EQ(again->members().edges(), fold.members().edges());
-  EXPECT_EQ(again->members().authorities(), fold.members().authorities());
-  EXPECT_EQ(*again->members().dead_letters()[0], (DeadLetter{7, 5, 9, "a", "all", "why"}));
-  EXPECT_EQ(again->members().unannounced()->number, 2U);
+  EXPECT_EQ(again->members().cas(), fold.members().cas());
+  EXPECT_EQ(*again->members().dead_letters()[0], (DeadLetterPurge{7, 5, 9, "a", "all", "why"}));
+  EXPECT_EQ(again->members().unannounced_ca()->number, 2U);
 }
 
 TEST(Membership, ABaseOfBeforeThereWereEdgesIsRead) {
-  const auto old = State::parse(
+  const auto old = ClusterState::parse(
       R"({"format":1,"seq":0,"epoch":0,"leader":"","edge_seq":0,"chain":"0000000000000000",)"
       R"("purge_floor":0,"tokens":[],"purges":[[3,{"mode":"hard","targets":[{"all":true}]}]],"keys":[]})");
   ASSERT_TRUE(old) << old.error().context;
@@ -225,18 +226,18 @@ TEST(Membership, ABaseOfBeforeThereWereEdgesIsRead) {
 
 TEST(Membership, OldDeadLettersGo) {
   Fold fold;
-  for (std::uint64_t i = 0; i < Membership::kMostDeadLetters + 3; ++i)
+  for (std::uint64_t i = 0; i < Membership::kMaxDeadLetters + 3; ++i)
     ASSERT_EQ(fold.add("dead-letter", dead_letter_payload({0, 0, i, "a", "all", ""})), std::nullopt);
-  EXPECT_EQ(fold.members().dead_letters().size(), Membership::kMostDeadLetters);
+  EXPECT_EQ(fold.members().dead_letters().size(), Membership::kMaxDeadLetters);
   EXPECT_EQ(fold.members().dead_letters().front()->purge, 3U);
 }
 
 TEST(EdgeRecord, WhatIsWrongIsSaid) {
-  EXPECT_EQ(problem_with(edge("a")), "");
+  EXPECT_EQ(validate_edge_record(edge("a")), "");
   const auto with = [](const std::function<void(EdgeRecord&)>& change) {
     EdgeRecord changed = edge("a");
     change(changed);
-    return problem_with(changed);
+    return validate_edge_record(changed);
   };
   for (const char* name : {"", "A", "self", "a b", "-a"})
     EXPECT_NE(with([&](EdgeRecord& e) { e.name = name; }), "") << name;

@@ -19,8 +19,8 @@ struct MemoryCluster {
   std::uint64_t seq = 0;
   std::uint64_t epoch = 0;
   std::uint64_t first = 1;
-  std::vector<Entry> entries;  // from `first` on
-  std::optional<Base> base;
+  std::vector<LogEntry> entries;  // from `first` on
+  std::optional<LogSnapshot> base;
   std::string holder;
   std::int64_t lease_ms = 100;
   std::vector<MemoryStore*> stores;
@@ -32,8 +32,8 @@ struct MemoryCluster {
   int fail_appends = 0;     // appends that do neither
   std::uint64_t heads = 0;  // how often was asked where it stands
 
-  Head head() const { return {seq, epoch, first}; }
-  void add(const Entry& entry) {
+  LogHead head() const { return {seq, epoch, first}; }
+  void add(const LogEntry& entry) {
     entries.push_back(entry);
     seq = entry.seq;
     tell();
@@ -55,8 +55,8 @@ struct MemoryCluster {
   }
   // Of a log that has never been compacted.
   std::string state_at(std::uint64_t at) const {
-    State state;
-    for (const Entry& entry : entries) {
+    ClusterState state;
+    for (const LogEntry& entry : entries) {
       if (entry.seq <= at) (void)state.apply(entry);
     }
     return state.to_text();
@@ -65,7 +65,7 @@ struct MemoryCluster {
 };
 
 // A log in memory whose failures a test decides. On one loop.
-class MemoryStore final : public Store {
+class MemoryStore final : public LogStore {
  public:
   MemoryStore(EventLoop& loop, MemoryCluster& cluster) : loop_(loop), cluster_(cluster) {
     cluster_.stores.push_back(this);
@@ -78,7 +78,8 @@ class MemoryStore final : public Store {
   bool is_deaf = false;     // this node is not told that something has changed
   bool is_slow = false;     // it does not hear in time that it has kept its lease
 
-  void append(const Head& after, std::vector<Entry> entries, std::function<void(Appended)> done) override {
+  void append(const LogHead& after, std::vector<LogEntry> entries,
+              std::function<void(AppendResult)> done) override {
     if (cluster_.holds_appends) {
       cluster_.held_appends.push_back([this, after, entries = std::move(entries), done = std::move(done)] {
         append(after, entries, done);
@@ -86,32 +87,34 @@ class MemoryStore final : public Store {
       return;
     }
     later([this, after, entries = std::move(entries), done = std::move(done)] {
-      if (is_away()) return done({AppendEnd::kUnavailable, {}, "down"});
-      if (std::exchange(cluster_.fail_appends, 0) > 0) return done({AppendEnd::kUnavailable, {}, "failed"});
-      if (cluster_.is_full) return done({AppendEnd::kFull, {}, "full"});
-      if (after.epoch != cluster_.epoch) return done({AppendEnd::kFenced, cluster_.head(), ""});
-      if (after.seq != cluster_.seq) return done({AppendEnd::kConflict, cluster_.head(), ""});
+      if (is_away()) return done({AppendStatus::kUnavailable, {}, "down"});
+      if (std::exchange(cluster_.fail_appends, 0) > 0)
+        return done({AppendStatus::kUnavailable, {}, "failed"});
+      if (cluster_.is_full) return done({AppendStatus::kFull, {}, "full"});
+      if (after.epoch != cluster_.epoch) return done({AppendStatus::kFenced, cluster_.head(), ""});
+      if (after.seq != cluster_.seq) return done({AppendStatus::kConflict, cluster_.head(), ""});
       cluster_.entries.insert(cluster_.entries.end(), entries.begin(), entries.end());
       cluster_.seq += entries.size();
       const bool is_lost = std::exchange(cluster_.lose_answers, 0) > 0;
-      done(is_lost ? Appended{AppendEnd::kUnavailable, {}, "lost"}
-                   : Appended{AppendEnd::kAppended, cluster_.head(), ""});
+      done(is_lost ? AppendResult{AppendStatus::kUnavailable, {}, "lost"}
+                   : AppendResult{AppendStatus::kAppended, cluster_.head(), ""});
       cluster_.tell();
     });
   }
-  void read(std::uint64_t after, std::size_t most, Freshness, Done<std::vector<Entry>> done) override {
+  void read(std::uint64_t after, std::size_t most, ReadConsistency,
+            Done<std::vector<LogEntry>> done) override {
     later([this, after, most, done = std::move(done)] {
       if (is_away()) return done(away());
       if (after < cluster_.first - 1)
         return done(fail(ErrorCode::kNotFound, ErrorSource::kClient, "compacted"));
-      std::vector<Entry> found;
-      for (const Entry& entry : cluster_.entries) {
-        if (entry.seq > after && found.size() < std::min(most, kMostRead)) found.push_back(entry);
+      std::vector<LogEntry> found;
+      for (const LogEntry& entry : cluster_.entries) {
+        if (entry.seq > after && found.size() < std::min(most, kMaxRead)) found.push_back(entry);
       }
       done(std::move(found));
     });
   }
-  void head(Freshness, Done<Head> done) override {
+  void head(ReadConsistency, Done<LogHead> done) override {
     later([this, done = std::move(done)] {
       ++cluster_.heads;
       if (is_away()) return done(away());
@@ -119,7 +122,7 @@ class MemoryStore final : public Store {
     });
   }
   void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
-  void compact(Base base, Done<void> done) override {
+  void compact(LogSnapshot base, Done<void> done) override {
     later([this, base = std::move(base), done = std::move(done)] {
       if (is_away()) return done(away());
       if (cluster_.refuses_bases)
@@ -127,16 +130,16 @@ class MemoryStore final : public Store {
       if (base.seq >= cluster_.first && base.seq <= cluster_.seq) {
         cluster_.base = base;
         cluster_.first = base.seq + 1;
-        std::erase_if(cluster_.entries, [&](const Entry& entry) { return entry.seq <= base.seq; });
+        std::erase_if(cluster_.entries, [&](const LogEntry& entry) { return entry.seq <= base.seq; });
       }
       done({});
     });
   }
-  void load_base(Freshness freshness, Done<std::optional<Base>> done) override {
+  void load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) override {
     ++cluster_.reads;
     if (cluster_.holds_reads) {
       cluster_.held_reads.push_back(
-          [this, freshness, done = std::move(done)] { load_base(freshness, done); });
+          [this, freshness, done = std::move(done)] { load_snapshot(freshness, done); });
       return;
     }
     later([this, done = std::move(done)] {
@@ -144,10 +147,10 @@ class MemoryStore final : public Store {
       done(cluster_.base);
     });
   }
-  void restore(std::optional<Base> base, std::uint64_t epoch, Done<Head> done) override {
+  void restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) override {
     later([this, base = std::move(base), epoch, done = std::move(done)] {
       if (is_away()) return done(away());
-      if (cluster_.head() != Head())
+      if (cluster_.head() != LogHead())
         return done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "not empty"));
       cluster_.base = base;
       cluster_.seq = base ? base->seq : 0;
@@ -156,7 +159,7 @@ class MemoryStore final : public Store {
       done(cluster_.head());
     });
   }
-  void acquire(std::string node, Done<Lease> done) override {
+  void acquire_lease(std::string node, Done<Lease> done) override {
     later([this, node = std::move(node), done = std::move(done)] {
       if (is_away()) return done(away());
       if (!cluster_.holder.empty()) return done(fail(ErrorCode::kRefused, ErrorSource::kOperator, "held"));
@@ -165,7 +168,7 @@ class MemoryStore final : public Store {
       cluster_.tell();
     });
   }
-  void keep(const Lease& lease, Done<void> done) override {
+  void renew_lease(const Lease& lease, Done<void> done) override {
     if (is_slow) return;
     later([this, lease, done = std::move(done)] {
       if (is_away()) return done(away());
@@ -173,14 +176,14 @@ class MemoryStore final : public Store {
       done({});
     });
   }
-  void release(const Lease& lease, Done<void> done) override {
+  void release_lease(const Lease& lease, Done<void> done) override {
     later([this, lease, done = std::move(done)] {
       if (is_away()) return done(away());
       if (holds(lease)) cluster_.holder.clear();
       done({});
     });
   }
-  std::int64_t lease_ms() const override { return cluster_.lease_ms; }
+  std::int64_t lease_ttl_ms() const override { return cluster_.lease_ms; }
   std::string description() const override { return "memory"; }
   void tell() {
     if (changed_ && !is_away() && !is_deaf) later(changed_);

@@ -17,12 +17,12 @@ constexpr std::int64_t kHourMs = 3'600'000;
 class ShownContext final : public TlsServerContext {
  public:
   Result<void> reload() override { return {}; }
-  Result<void> replace(const TlsServerOptions& options) override {
+  Result<void> replace_options(const TlsServerOptions& options) override {
     const Result<CertificateInfo> info = read_certificate(options.certificate_pem);
     from_ms = info->not_before_ms, until_ms = info->not_after_ms;
     return {};
   }
-  Validity certificate_validity() override { return {from_ms, until_ms}; }
+  ValidityPeriod certificate_validity() override { return {from_ms, until_ms}; }
   ssl_st* new_connection() override { return nullptr; }
   std::int64_t from_ms = 0, until_ms = 0;
 };
@@ -33,10 +33,11 @@ class NodeIdentityTest : public testing::Test {
   NodeIdentityTest() { log_.start(); }
   void begin() {
     identity_.emplace(*loop_, log_, shown_, TlsServerOptions(), folder_ / "ca.pem",
-                      NodeIdentity::Own(authority_, {"control.test"}, 30 * 24 * kHourMs));
-    const Authority first = authority_.make_next(log_.state()->members(), clock_.wall_ms()).value();
-    add("authority-key", authority_key_payload(first));
-    add("authority", authority_payload(log_.state()->members().authority_seq(), first.number, {first}));
+                      NodeTlsIdentity::ClusterCertOptions(authority_, {"control.test"}, 30 * 24 * kHourMs));
+    const CaRecord first = authority_.create_next_ca(log_.state()->members(), clock_.wall_ms()).value();
+    add("authority-key", ca_key_payload(first));
+    add("authority",
+        ca_announcement_payload(log_.state()->members().ca_list_version(), first.number, {first}));
   }
   void add(const std::string& kind, const std::string& payload) {
     cluster_.add({cluster_.seq + 1, cluster_.seq, 0, clock_.wall_ms(), "n1", "a", "", "", kind, payload});
@@ -55,10 +56,10 @@ class NodeIdentityTest : public testing::Test {
   MemoryCluster cluster_;
   MemoryStore store_{*loop_, cluster_};
   ClusterLog log_{*loop_, store_, "n1", ClusterLog::Limits{1000, 1 << 20, 500}};
-  ClusterAuthority authority_{Aes256Gcm::Key{}};
+  ClusterCa authority_{Aes256Gcm::Key{}};
   const Folder folder_;
   const std::shared_ptr<ShownContext> shown_ = std::make_shared<ShownContext>();
-  std::optional<NodeIdentity> identity_;
+  std::optional<NodeTlsIdentity> identity_;
 };
 
 TEST_F(NodeIdentityTest, ItsCertificateIsRenewedThoughTheLogIsQuiet) {

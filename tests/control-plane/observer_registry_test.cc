@@ -9,10 +9,12 @@ namespace {
 
 class ObserverRegistryTest : public testing::Test {
  protected:
-  ObserverRegistryTest() { registry_.allow({endpoint("192.0.2.53:0"), endpoint("[2001:db8::53]:0")}); }
+  ObserverRegistryTest() {
+    registry_.set_allowed_addresses({endpoint("192.0.2.53:0"), endpoint("[2001:db8::53]:0")});
+  }
   static SocketAddress endpoint(std::string_view text) { return *SocketAddress::parse(text); }
   probe::ObserverGroup join(std::string_view peer, std::uint16_t port, std::int64_t now_ms = 0) {
-    return registry_.join(endpoint(peer), port, now_ms);
+    return registry_.register_observer(endpoint(peer), port, now_ms);
   }
 
   const std::string secret_ = std::string(32, 'a');
@@ -40,13 +42,13 @@ TEST_F(ObserverRegistryTest, RegistrationEndsByExpiryOrRemovalFromTheList) {
   const probe::ObserverGroup group = join("[2001:db8::53]:999", 7453, later_ms);
   EXPECT_TRUE(group.is_complete);
   EXPECT_THAT(group.members, testing::ElementsAre(group.self));
-  registry_.allow({endpoint("192.0.2.53:0")});
+  registry_.set_allowed_addresses({endpoint("192.0.2.53:0")});
   EXPECT_TRUE(join("192.0.2.53:999", 0, later_ms).members.empty());
 }
 
 TEST_F(ObserverRegistryTest, OneAddressHasALimitedNumberOfPorts) {
   for (std::uint16_t port = 1; port < 20; ++port) join("192.0.2.53:999", port);
-  EXPECT_EQ(join("192.0.2.53:999", 0).members.size(), ObserverRegistry::kMostPerAddress);
+  EXPECT_EQ(join("192.0.2.53:999", 0).members.size(), ObserverRegistry::kMaxPerAddress);
 }
 
 TEST_F(ObserverRegistryTest, AnswersRoundTripAlsoAfterRandomDamage) {

@@ -6,7 +6,7 @@ namespace meridian::control {
 namespace {
 
 std::string normal(std::string_view url) {
-  const auto found = normal_url(url);
+  const auto found = normalize_purge_url(url);
   return found ? *found : "refused: " + found.error().context;
 }
 
@@ -59,7 +59,7 @@ TEST(PurgeRequest, WhatIsWrongIsNamed) {
   EXPECT_EQ(problem("{\"prefix\":\"http://h/?a=%zz\xC3\xA9\"}"),
             "prefix must not contain spaces or control characters; percent-encode them");
   std::string many = R"({"targets":[{"tag":"x"})";
-  for (std::size_t i = 0; i < wire::kMostPurgeTargets; ++i) many += R"(,{"tag":"x"})";
+  for (std::size_t i = 0; i < wire::kMaxPurgeTargets; ++i) many += R"(,{"tag":"x"})";
   EXPECT_EQ(problem(many + "]}"), "targets must have at most 10000 members");
 }
 
@@ -72,7 +72,7 @@ TEST(PurgeRequest, ATargetThatGrowsBeyondTheBoundIsRefused) {
 
 TEST(PurgeRequest, APurgerMayBeLimitedToSites) {
   const auto refusal = [](Role role, std::vector<std::string> sites, std::string_view body) {
-    return refusal_for(make_token("a", role, std::move(sites)).token, *parse_purge_request(body));
+    return purge_denial_reason(make_token("a", role, std::move(sites)).token, *parse_purge_request(body));
   };
   EXPECT_EQ(refusal(Role::kPurger, {"shop"}, R"({"site":"shop"})"), "");
   EXPECT_EQ(refusal(Role::kPurger, {"shop"}, R"({"tag":"a","site":"shop"})"), "");
@@ -87,12 +87,12 @@ TEST(PurgeRequest, APurgerMayBeLimitedToSites) {
 }
 
 TEST(PurgeRequest, IdempotencyKeysAreOfOneCallerAndOnePart) {
-  const Token one = make_token("a", Role::kAdmin, {}).token;
-  const Token two = make_token("a", Role::kAdmin, {}).token;
-  EXPECT_NE(part_key(one, "k", 0, true), part_key(two, "k", 0, true));
-  EXPECT_NE(part_key(one, "k", 0, true), part_key(one, "k", 1, true));
-  EXPECT_NE(part_key(one, "k", 0, true), part_key(one, "k", 0, false));
-  EXPECT_EQ(part_key(one, "", 0, true), "");
+  const ApiToken one = make_token("a", Role::kAdmin, {}).token;
+  const ApiToken two = make_token("a", Role::kAdmin, {}).token;
+  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(two, "k", 0, true));
+  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(one, "k", 1, true));
+  EXPECT_NE(part_idempotency_key(one, "k", 0, true), part_idempotency_key(one, "k", 0, false));
+  EXPECT_EQ(part_idempotency_key(one, "", 0, true), "");
 }
 
 }  // namespace

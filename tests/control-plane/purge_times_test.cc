@@ -23,14 +23,15 @@ class PurgeTimesTest : public SteppedTest {
       edge.serials = {"ab"};
       edge.key = std::string(64, 'b');
       edge.until_ms = 99;
-      append(log_, "edge", edge_payload(edge, EdgeStep::kJoin));
+      append(log_, "edge", edge_payload(edge, EdgeChangeKind::kJoin));
     }
   }
   void append(ClusterLog& log, const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "test";
     bool is_in = false;
-    log.append(std::move(command), [&](const Result<Receipt>& receipt) { is_in = receipt.has_value(); });
+    log.append(std::move(command),
+               [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
     pass_until([&] { return is_in; });
     pass_until([&] { return log_.state()->seq() == other_.state()->seq(); });
   }
@@ -39,7 +40,7 @@ class PurgeTimesTest : public SteppedTest {
   }
   // All that the log has.
   void report(const std::string& edge) {
-    wire::Report report;
+    wire::EdgeStatusReport report;
     report.edge = edge;
     report.applied_seq = log_.state()->seq();
     reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
@@ -60,8 +61,8 @@ class PurgeTimesTest : public SteppedTest {
   ClusterLog log_{*loop_, store_, "n1", ClusterLog::Limits{1000, 1 << 20, 500}};
   ClusterLog other_{*loop_, other_store_, "n2", ClusterLog::Limits{1000, 1 << 20, 500}};
   EdgeReports reports_{{5000, 2000}};
-  stats::Sheet sheet_;
-  PurgeTimes times_{*loop_, log_, reports_, sheet_};
+  stats::ThreadCounters sheet_;
+  PurgeLatencyTracker times_{*loop_, log_, reports_, sheet_};
 };
 
 TEST_F(PurgeTimesTest, EndWithTheLastEdge) {

@@ -13,7 +13,7 @@ class ReceiptsTest : public SteppedTest {
         node_(*loop_, cluster_, "n1", *registry_),
         receipts_(*loop_, node_.log, reports_),
         handlers_(parts()),
-        api_(*loop_, node_.log, node_.rates, handlers_.by_group()),
+        api_(*loop_, node_.log, node_.rates, handlers_.table_by_group()),
         server_(*loop_, api_, {}),
         viewer_(make_token("viewer", Role::kViewer, {})) {
     append("token", serialize(viewer_.token));
@@ -26,19 +26,19 @@ class ReceiptsTest : public SteppedTest {
     edge.serials = {"ab"};
     edge.key = std::string(64, 'b');
     edge.until_ms = 99;
-    append("edge", edge_payload(edge, EdgeStep::kJoin));
+    append("edge", edge_payload(edge, EdgeChangeKind::kJoin));
   }
-  RouteHandlers::Parts parts() {
-    RouteHandlers::Parts parts = node_.parts(*registry_);
+  RouteHandlers::Dependencies parts() {
+    RouteHandlers::Dependencies parts = node_.parts(*registry_);
     parts.receipts = &receipts_;
     return parts;
   }
   void append(const std::string& kind, const std::string& payload) {
-    Command command;
+    LogCommand command;
     command.kind = kind, command.payload = payload, command.author = "test";
     bool is_in = false;
     node_.log.append(std::move(command),
-                     [&](const Result<Receipt>& receipt) { is_in = receipt.has_value(); });
+                     [&](const Result<AppendReceipt>& receipt) { is_in = receipt.has_value(); });
     pass_until([&] { return is_in; });
   }
   std::unique_ptr<Client> follow(std::uint64_t seq) {
@@ -52,7 +52,7 @@ class ReceiptsTest : public SteppedTest {
     return client;
   }
   void report(std::uint64_t applied) {
-    wire::Report report;
+    wire::EdgeStatusReport report;
     report.edge = "a";
     report.applied_seq = applied;
     reports_.add(report, "192.0.2.1", loop_->now_ms(), loop_->wall_ms());
@@ -62,9 +62,9 @@ class ReceiptsTest : public SteppedTest {
   std::unique_ptr<stats::Registry> registry_;
   Node node_;
   EdgeReports reports_{{5000, 2000}};
-  Receipts receipts_;
+  PurgeReceiptRoutes receipts_;
   RouteHandlers handlers_;
-  Api api_;
+  ApiDispatcher api_;
   ApiServer server_;
   const NewToken viewer_;
 };

@@ -28,7 +28,7 @@ class Fleet {
     std::uint64_t errors_per_tick_old = 0, errors_per_tick_new = 0;
   };
 
-  explicit Fleet(std::vector<wire::Stage> stages, bool has_old = true) {
+  explicit Fleet(std::vector<wire::RolloutStage> stages, bool has_old = true) {
     for (const auto& [name, region] : std::vector<std::pair<std::string, std::string>>{
              {"eu-1", "eu"}, {"eu-2", "eu"}, {"us-1", "us"}, {"us-2", "us"}}) {
       Edge& edge = edges.emplace_back();
@@ -48,12 +48,12 @@ class Fleet {
     }
   }
 
-  wire::ConfigEntry version(std::uint64_t number, std::vector<wire::Stage> stages) const {
+  wire::ConfigEntry version(std::uint64_t number, std::vector<wire::RolloutStage> stages) const {
     wire::ConfigEntry entry;
     entry.version = number, entry.text = "v" + std::to_string(number), entry.digest = sha256_hex(entry.text);
     entry.plan = plan;
     entry.plan.stages = std::move(stages);
-    entry.baseline_ppm = core->baseline_ppm(seen(), plan.least_requests);
+    entry.baseline_ppm = core->baseline_error_ppm(seen(), plan.min_requests);
     return entry;
   }
   void begin() { EXPECT_TRUE(config.apply(version(config.version() + 1, plan.stages))); }
@@ -64,8 +64,8 @@ class Fleet {
       now_ms += kTickMs;
       for (Edge& edge : edges) live(edge);
       const std::vector<ObservedEdge> all = seen();
-      core->observe(now_ms, all);
-      const RolloutDecision decision = core->decide(now_ms, config, all);
+      core->record_reports(now_ms, all);
+      const RolloutDecision decision = core->decide_next_step(now_ms, config, all);
       if (decision.kind != Kind::kNone) return decision;
     }
     return {};
@@ -86,19 +86,20 @@ class Fleet {
     return all;
   }
   std::uint64_t runs(std::size_t i) const { return edges[i].seen.report->config_version; }
-  void become_another_leader() { core = std::make_unique<RolloutCore>(kSilentMs); }
+  void become_another_leader() { core = std::make_unique<RolloutEvaluator>(kSilentMs); }
 
   std::vector<Edge> edges;
   wire::FleetConfig config;
   wire::RolloutPlan plan;
   std::int64_t now_ms = 1'000'000;
-  std::unique_ptr<RolloutCore> core = std::make_unique<RolloutCore>(kSilentMs);
+  std::unique_ptr<RolloutEvaluator> core = std::make_unique<RolloutEvaluator>(kSilentMs);
 
  private:
   void live(Edge& edge) {
     if (edge.is_silent) return;
     ObservedReport& report = *edge.seen.report;
-    const wire::FleetDocument* const wanted = config.wanted(edge.seen.region, edge.seen.labels);
+    const wire::FleetConfigVersion* const wanted =
+        config.version_for_edge(edge.seen.region, edge.seen.labels);
     if (wanted != nullptr && wanted->version != report.config_version) {
       if (edge.refuses) report.refused = wire::RefusedConfig{wanted->version, "no such folder"};
       if (edge.takes && !edge.refuses) report.config_version = wanted->version;
@@ -108,13 +109,13 @@ class Fleet {
     if (crashes) report.started_ms = now_ms, report.after_crash = true, report.requests = report.errors = 0;
     report.requests += edge.requests_per_tick;
     report.errors += report.config_version > 1 ? edge.errors_per_tick_new : edge.errors_per_tick_old;
-    edge.seen.heard_ms = now_ms;
+    edge.seen.last_report_ms = now_ms;
   }
 };
 
-const wire::Stage kCanary{{}, {{"canary", "yes"}}, 10'000};
-const wire::Stage kEurope{{"eu"}, {}, 30'000};
-const wire::Stage kAll{{}, {}, 5'000};
+const wire::RolloutStage kCanary{{}, {{"canary", "yes"}}, 10'000};
+const wire::RolloutStage kEurope{{"eu"}, {}, 30'000};
+const wire::RolloutStage kAll{{}, {}, 5'000};
 
 TEST(RolloutCore, GoesOnStageByStageAndWaits) {
   Fleet fleet({kCanary, kEurope, kAll});
@@ -193,7 +194,7 @@ TEST(RolloutCore, ErrorsThatAreEverywhereAreNoReason) {
 
 TEST(RolloutCore, FewRequestsSayNothing) {
   Fleet fleet({kCanary, kAll});
-  fleet.plan.least_requests = 100'000;
+  fleet.plan.min_requests = 100'000;
   fleet.edges[0].errors_per_tick_new = 10;
   fleet.begin();
   EXPECT_EQ(fleet.pass(600'000).kind, Kind::kStage);
@@ -336,12 +337,12 @@ TEST(RolloutCore, ANodeThatHasHeardOfEverybodyNeedNotListenLonger) {
 }
 
 TEST(ErrorRates, AreNeverMoreThanAll) {
-  EXPECT_EQ((ErrorCounts{0, 5}).ppm(), 0U);
-  EXPECT_EQ((ErrorCounts{10, 5}).ppm(), 500'000U);
-  EXPECT_EQ((ErrorCounts{10, 11}).ppm(), 1'000'000U);
+  EXPECT_EQ((ErrorCounts{0, 5}).error_rate_ppm(), 0U);
+  EXPECT_EQ((ErrorCounts{10, 5}).error_rate_ppm(), 500'000U);
+  EXPECT_EQ((ErrorCounts{10, 11}).error_rate_ppm(), 1'000'000U);
   // Whatever an edge says, the log takes what is made of it.
-  EXPECT_LE((ErrorCounts{UINT64_MAX - 1, UINT64_MAX}).ppm(), 1'000'000U);
-  EXPECT_LE((ErrorCounts{1, UINT64_MAX}).ppm(), 1'000'000U);
+  EXPECT_LE((ErrorCounts{UINT64_MAX - 1, UINT64_MAX}).error_rate_ppm(), 1'000'000U);
+  EXPECT_LE((ErrorCounts{1, UINT64_MAX}).error_rate_ppm(), 1'000'000U);
 }
 
 TEST(ErrorRates, OutliveARestartOfAnEdge) {
@@ -350,23 +351,23 @@ TEST(ErrorRates, OutliveARestartOfAnEdge) {
   edges[0].name = "a";
   ObservedReport& report = edges[0].report.emplace();
   report.started_ms = 1, report.requests = 1000, report.errors = 500;
-  rates.observe(0, edges);
-  EXPECT_EQ(rates.lately("a").requests, 0U);  // what was before is not known to be lately
+  rates.record_reports(0, edges);
+  EXPECT_EQ(rates.recent_counts("a").requests, 0U);  // what was before is not known to be lately
   report.requests = 1100, report.errors = 510;
-  rates.observe(1000, edges);
-  EXPECT_EQ(rates.lately("a").ppm(), 100'000U);
+  rates.record_reports(1000, edges);
+  EXPECT_EQ(rates.recent_counts("a").error_rate_ppm(), 100'000U);
   report.started_ms = 2, report.requests = 50, report.errors = 0, report.config_version = 2;
-  rates.observe(2000, edges);
-  EXPECT_EQ(rates.lately("a").requests, 150U);
-  EXPECT_EQ(rates.of_version("a").requests, 0U);
+  rates.record_reports(2000, edges);
+  EXPECT_EQ(rates.recent_counts("a").requests, 150U);
+  EXPECT_EQ(rates.current_version_counts("a").requests, 0U);
   report.requests = 60, report.errors = 1;
-  rates.observe(3000, edges);
-  EXPECT_EQ(rates.of_version("a").requests, 10U);
-  EXPECT_EQ(rates.of_version("a").errors, 1U);
-  for (std::int64_t now = 4000; now < 200'000; now += 1000) rates.observe(now, edges);
-  EXPECT_EQ(rates.lately("a").requests, 0U);
-  rates.observe(200'000, {});
-  EXPECT_EQ(rates.of_version("a").requests, 0U);
+  rates.record_reports(3000, edges);
+  EXPECT_EQ(rates.current_version_counts("a").requests, 10U);
+  EXPECT_EQ(rates.current_version_counts("a").errors, 1U);
+  for (std::int64_t now = 4000; now < 200'000; now += 1000) rates.record_reports(now, edges);
+  EXPECT_EQ(rates.recent_counts("a").requests, 0U);
+  rates.record_reports(200'000, {});
+  EXPECT_EQ(rates.current_version_counts("a").requests, 0U);
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ TEST(Routes, OnlyHealthMetricsAndWaysInAreOpen) {
   for (const Route& route : all_routes()) {
     const bool is_open =
         !route.path.starts_with("/v1/") || route.path == "/v1/join" || route.path == "/v1/session/from-link";
-    EXPECT_EQ(route.access.is_open(), is_open) << route.path;
+    EXPECT_EQ(route.access.is_public(), is_open) << route.path;
   }
 }
 
@@ -66,11 +66,11 @@ TEST(Query, Values) {
   EXPECT_EQ(query_value("after=12", "afte").value, std::nullopt);
   EXPECT_EQ(query_value("", "a").value, std::nullopt);
   for (const std::string_view broken : {"a=1&a=2", "a=%", "a=%4", "a=%4g"})
-    EXPECT_TRUE(query_value(broken, "a").is_broken) << broken;
+    EXPECT_TRUE(query_value(broken, "a").is_malformed) << broken;
 }
 
 TEST(Problem, IsJson) {
-  const ApiAnswer answer = problem(401, "token", "a \"quoted\" thing");
+  const ApiResponse answer = problem_response(401, "token", "a \"quoted\" thing");
   const auto json = Json::parse(answer.body);
   ASSERT_TRUE(json);
   EXPECT_EQ(json->find("type")->text(), "urn:meridian:problem:token");
@@ -107,13 +107,13 @@ TEST(OpenApi, IsTheRoutingTable) {
     const Json* const operation = path == nullptr ? nullptr : path->find(method);
     ASSERT_NE(operation, nullptr) << route.path;
     EXPECT_EQ(operation->find("summary")->text(), route.summary);
-    EXPECT_EQ(operation->find("x-role")->text(), text_of(route.access)) << route.path;
+    EXPECT_EQ(operation->find("x-role")->text(), describe_access(route.access)) << route.path;
     // Whatever needs no token says so.
     EXPECT_EQ(operation->find("security") != nullptr, !route.access.role.has_value()) << route.path;
     const Json* const responses = operation->find("responses");
     ASSERT_NE(responses, nullptr);
-    EXPECT_EQ(responses->find("413") != nullptr, route.most_body_bytes > 0) << route.path;
-    if (!route.access.is_open()) {
+    EXPECT_EQ(responses->find("413") != nullptr, route.max_body_bytes > 0) << route.path;
+    if (!route.access.is_public()) {
       for (const std::string_view status : {"401", "403", "503"})
         EXPECT_NE(responses->find(status), nullptr) << route.path;
     }

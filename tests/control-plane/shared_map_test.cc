@@ -8,7 +8,7 @@
 namespace meridian::control {
 namespace {
 
-using NumberMap = SharedMap<unsigned, unsigned>;
+using NumberMap = CowMap<unsigned, unsigned>;
 
 std::map<unsigned, unsigned> items_of_map(const NumberMap& map) {
   std::map<unsigned, unsigned> items;
@@ -40,7 +40,7 @@ TEST(SharedMap, DoesWhatAMapDoesAndLeavesItsCopiesAlone) {
         model[key] = step;
       }
       const auto following = model.upper_bound(step);
-      const NumberMap::Item* const after = next.after(step);
+      const NumberMap::Item* const after = next.first_after(step);
       ASSERT_EQ(after == nullptr ? kKeys : after->first, following == model.end() ? kKeys : following->first);
       ASSERT_EQ(next.contains(step), model.contains(step));
       ASSERT_EQ(next.size(), model.size());

@@ -11,7 +11,7 @@ class SiteHistoryTest : public SteppedTest {
   // Reports of an edge that has had so many requests since its last one.
   void serve(std::uint64_t requests, std::int64_t span_ms, std::uint64_t errors = 0) {
     pass(span_ms);
-    wire::Report report;
+    wire::EdgeStatusReport report;
     report.edge = "a";
     report.started_ms = 1;
     wire::SiteCounts counts;
@@ -21,7 +21,7 @@ class SiteHistoryTest : public SteppedTest {
   }
   std::vector<std::uint64_t> requests(std::string_view site) const {
     std::vector<std::uint64_t> requests;
-    for (const wire::SiteCounts& step : history_.steps_of(site)) requests.push_back(step.requests);
+    for (const wire::SiteCounts& step : history_.counts_per_interval(site)) requests.push_back(step.requests);
     return requests;
   }
   static bool has_errors(const wire::SiteCounts& counts) { return counts.origin_errors > 0; }
@@ -47,7 +47,7 @@ TEST_F(SiteHistoryTest, KnowsWhenErrorsBegan) {
   for (int i = 0; i < 12; ++i) serve(100, 10'000);
   const std::int64_t began_ms = loop_->wall_ms();
   for (int i = 0; i < 12; ++i) serve(100, 10'000, 50);
-  const auto since_ms = history_.since_ms("shop", has_errors);
+  const auto since_ms = history_.condition_start_ms("shop", has_errors);
   ASSERT_TRUE(since_ms);
   EXPECT_NEAR(static_cast<double>(*since_ms), static_cast<double>(began_ms), SiteHistory::kStepMs);
   double recent = 0;
@@ -55,15 +55,15 @@ TEST_F(SiteHistoryTest, KnowsWhenErrorsBegan) {
     EXPECT_EQ(site, "shop");
     recent = static_cast<double>(counts.requests);
   });
-  EXPECT_EQ(history_.recent_ms(), 60'000);
+  EXPECT_EQ(history_.recent_window_ms(), 60'000);
   EXPECT_NEAR(recent, 600, 6);
-  EXPECT_FALSE(history_.since_ms("shop", [](const wire::SiteCounts&) { return true; }))
+  EXPECT_FALSE(history_.condition_start_ms("shop", [](const wire::SiteCounts&) { return true; }))
       << "before it listened";
 }
 
 TEST_F(SiteHistoryTest, IsBounded) {
   pass(SiteHistory::kStepMs);
-  for (std::size_t i = 0; i < SiteHistory::kMostSites + 10; ++i) {
+  for (std::size_t i = 0; i < SiteHistory::kMaxSites + 10; ++i) {
     wire::SiteCounts counts;
     counts.requests = 1000;
     history_.add({"site-" + std::to_string(i), 1, counts});
@@ -75,15 +75,15 @@ TEST_F(SiteHistoryTest, IsBounded) {
     ++sites;
     if (site == SiteHistory::kOther) others = counts.requests;
   });
-  EXPECT_LE(sites, SiteHistory::kMostSites + 1);
+  EXPECT_LE(sites, SiteHistory::kMaxSites + 1);
   EXPECT_EQ(others, 10'000U);
 }
 
 TEST(FirstByte, LiesBetweenTheBoundsOfItsBucket) {
-  EXPECT_EQ(first_byte_ms({}, 0.5), std::nullopt);
-  EXPECT_DOUBLE_EQ(*first_byte_ms({10, 0, 0, 0, 0, 0}, 0.5), 2.5);
-  EXPECT_DOUBLE_EQ(*first_byte_ms({50, 50, 0, 0, 0, 0}, 0.99), 5 + 20 * 0.98);
-  EXPECT_DOUBLE_EQ(*first_byte_ms({0, 0, 0, 0, 0, 7}, 0.5), 2500);
+  EXPECT_EQ(ttfb_quantile_ms({}, 0.5), std::nullopt);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({10, 0, 0, 0, 0, 0}, 0.5), 2.5);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({50, 50, 0, 0, 0, 0}, 0.99), 5 + 20 * 0.98);
+  EXPECT_DOUBLE_EQ(*ttfb_quantile_ms({0, 0, 0, 0, 0, 7}, 0.5), 2500);
 }
 
 }  // namespace

@@ -15,7 +15,7 @@
 namespace meridian::control {
 namespace {
 
-Entry numbered_entry(std::uint64_t seq) {
+LogEntry numbered_entry(std::uint64_t seq) {
   return {.seq = seq,
           .prev = seq - 1,
           .epoch = 0,
@@ -30,26 +30,26 @@ Entry numbered_entry(std::uint64_t seq) {
 
 class SqliteFileTest : public testing::Test {
  protected:
-  std::unique_ptr<SqliteFile> open(const std::string& vfs = "") {
-    auto file = SqliteFile::open(path_, {vfs, true, 1000});
+  std::unique_ptr<SqliteLogFile> open(const std::string& vfs = "") {
+    auto file = SqliteLogFile::open(path_, {vfs, true, 1000});
     EXPECT_TRUE(file) << file.error().context;
     return file ? *std::move(file) : nullptr;
   }
   std::string problem() {
-    const auto file = SqliteFile::open(path_);
+    const auto file = SqliteLogFile::open(path_);
     return file ? "" : file.error().context;
   }
   // As many as it takes; how many.
-  static std::uint64_t fill(SqliteFile& file, std::uint64_t count) {
-    Head at = file.head().value_or(Head());
+  static std::uint64_t fill(SqliteLogFile& file, std::uint64_t count) {
+    LogHead at = file.head().value_or(LogHead());
     for (std::uint64_t i = 0; i < count; ++i) {
-      const Appended appended = file.append(at, {numbered_entry(at.seq + 1)});
-      if (appended.end != AppendEnd::kAppended) break;
+      const AppendResult appended = file.append(at, {numbered_entry(at.seq + 1)});
+      if (appended.status != AppendStatus::kAppended) break;
       at = appended.head;
     }
     return at.seq;
   }
-  void expect_entries(SqliteFile& file, std::uint64_t count) {
+  void expect_entries(SqliteLogFile& file, std::uint64_t count) {
     const auto entries = file.read(0, 10'000);
     ASSERT_TRUE(entries) << entries.error().context;
     ASSERT_EQ(entries->size(), count);
@@ -71,7 +71,7 @@ TEST_F(SqliteFileTest, IsForItsOwnerAlone) {
 }
 
 TEST_F(SqliteFileTest, WhatCannotBeALogIsRefused) {
-  EXPECT_NE(SqliteFile::open(folder_ / "no/such/folder/log.db").error().context.find("cannot open"),
+  EXPECT_NE(SqliteLogFile::open(folder_ / "no/such/folder/log.db").error().context.find("cannot open"),
             std::string::npos);
   std::ofstream(path_) << std::string(10'000, 'x');
   EXPECT_NE(problem(), "");
@@ -99,7 +99,7 @@ TEST_F(SqliteFileTest, DamageIsFound) {
     const auto file = open();
     EXPECT_EQ(file->read(7, 100)->size(), 33U);
     EXPECT_NE(file->read(0, 100).error().context.find("the checksum of entry 7 is wrong"), std::string::npos);
-    EXPECT_EQ(file->append(Head{40, 0, 1}, {numbered_entry(41)}).end, AppendEnd::kUnavailable);
+    EXPECT_EQ(file->append(LogHead{40, 0, 1}, {numbered_entry(41)}).status, AppendStatus::kUnavailable);
   }
   damage("DELETE FROM log WHERE seq = 7");
   EXPECT_NE(problem().find("entries are missing"), std::string::npos) << problem();
@@ -125,11 +125,11 @@ TEST_P(FullDiskTest, RefusesAndLosesNothing) {
     const auto file = open(vfs.name());
     acknowledged = fill(*file, 10);
     vfs.fail_from(vfs.operations() + 1, code, error);
-    const Appended refused = file->append(*file->head(), {numbered_entry(11)});
-    EXPECT_EQ(refused.end, AppendEnd::kFull);
+    const AppendResult refused = file->append(*file->head(), {numbered_entry(11)});
+    EXPECT_EQ(refused.status, AppendStatus::kFull);
     EXPECT_NE(refused.why.find(error == EDQUOT ? "quota" : "full"), std::string::npos) << refused.why;
     EXPECT_FALSE(file->compact({5, "{}"}));
-    EXPECT_FALSE(file->next_epoch());
+    EXPECT_FALSE(file->increment_epoch());
     expect_entries(*file, acknowledged);
     // There is room again.
     vfs.heal();
@@ -151,10 +151,10 @@ struct Acknowledged {
 // and a change of the epoch: whatever was acknowledged before is there when the file is opened again, and
 // nothing is acknowledged any more.
 TEST_F(SqliteFileTest, AfterAFailingDiskNothingThatWasAcknowledgedIsLost) {
-  const auto live = [](SqliteFile& file) {
+  const auto live = [](SqliteLogFile& file) {
     Acknowledged said;
     said.seq = fill(file, 6);
-    if (const auto epoch = file.next_epoch()) said.epoch = *epoch;
+    if (const auto epoch = file.increment_epoch()) said.epoch = *epoch;
     if (said.seq >= 4 && file.compact({4, "{}"})) said.base = 4;
     said.all = said.seq == 6 && said.epoch == 1 && said.base == 4;
     if (said.all) said.seq = std::max(said.seq, fill(file, 6));
@@ -170,7 +170,7 @@ TEST_F(SqliteFileTest, AfterAFailingDiskNothingThatWasAcknowledgedIsLost) {
       vfs.fail_from(operation, code);
       Acknowledged said;
       {
-        auto file = SqliteFile::open(path_, {vfs.name(), true, 8});
+        auto file = SqliteLogFile::open(path_, {vfs.name(), true, 8});
         if (file) {
           said = live(**file);
           const bool is_broken = vfs.failures() > 0 && code != SQLITE_FULL;
@@ -178,16 +178,16 @@ TEST_F(SqliteFileTest, AfterAFailingDiskNothingThatWasAcknowledgedIsLost) {
           if (is_broken) {
             EXPECT_FALSE((*file)->head());
             vfs.heal();
-            EXPECT_EQ((*file)->append({said.seq, said.epoch, 1}, {numbered_entry(said.seq + 1)}).end,
-                      AppendEnd::kUnavailable);
+            EXPECT_EQ((*file)->append({said.seq, said.epoch, 1}, {numbered_entry(said.seq + 1)}).status,
+                      AppendStatus::kUnavailable);
           }
         }
       }
       const bool has_failed = vfs.failures() > 0;
       vfs.heal();
-      auto again = SqliteFile::open(path_);
+      auto again = SqliteLogFile::open(path_);
       ASSERT_TRUE(again) << again.error().context;
-      const Head found = *(*again)->head();
+      const LogHead found = *(*again)->head();
       // The one whose end nobody was told may be there.
       EXPECT_GE(found.seq, said.seq);
       EXPECT_LE(found.seq, said.seq + 1);
@@ -213,12 +213,12 @@ TEST_F(SqliteFileTest, AKilledProcessHasKeptWhatItAcknowledged) {
     ASSERT_EQ(pipe(pipe_fds), 0);
     const pid_t child = fork();
     if (child == 0) {
-      auto file = SqliteFile::open(path_);
+      auto file = SqliteLogFile::open(path_);
       if (!file) _exit(1);
-      Head at = *(*file)->head();
+      LogHead at = *(*file)->head();
       while (true) {
-        const Appended appended = (*file)->append(at, {numbered_entry(at.seq + 1)});
-        if (appended.end != AppendEnd::kAppended) _exit(2);
+        const AppendResult appended = (*file)->append(at, {numbered_entry(at.seq + 1)});
+        if (appended.status != AppendStatus::kAppended) _exit(2);
         at = appended.head;
         if (::write(pipe_fds[1], &at.seq, sizeof at.seq) != sizeof at.seq) _exit(3);
       }

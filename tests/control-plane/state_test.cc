@@ -10,7 +10,7 @@
 namespace meridian::control {
 namespace {
 
-Entry entry(std::uint64_t seq, std::string kind, std::string payload, std::uint64_t epoch = 1) {
+LogEntry entry(std::uint64_t seq, std::string kind, std::string payload, std::uint64_t epoch = 1) {
   return {.seq = seq,
           .prev = seq - 1,
           .epoch = epoch,
@@ -22,17 +22,17 @@ Entry entry(std::uint64_t seq, std::string kind, std::string payload, std::uint6
           .kind = std::move(kind),
           .payload = std::move(payload)};
 }
-Entry purge(std::uint64_t seq, const std::string& tag, std::uint64_t epoch = 1) {
+LogEntry purge(std::uint64_t seq, const std::string& tag, std::uint64_t epoch = 1) {
   return entry(seq, "purge",
                serialize(wire::Purge{wire::PurgeMode::kHard, {{wire::PurgeScope::kTag, tag, ""}}}), epoch);
 }
-Token token(std::string id, Role role) {
-  Token made = make_token("ops-" + id, role, {"shop"}).token;
+ApiToken token(std::string id, Role role) {
+  ApiToken made = make_token("ops-" + id, role, {"shop"}).token;
   made.id = std::move(id);
   return made;
 }
 
-std::vector<Entry> a_history() {
+std::vector<LogEntry> a_history() {
   return {entry(1, "leader", R"({"node":"n-1"})"),
           entry(2, "token", serialize(token("00000000000000aa", Role::kAdmin))),
           purge(3, "a"),
@@ -43,15 +43,15 @@ std::vector<Entry> a_history() {
           purge(8, "c", 2)};
 }
 
-State state_of(const std::vector<Entry>& entries) {
-  State state;
-  for (const Entry& each : entries) EXPECT_EQ(state.apply(each), std::nullopt) << each.seq;
+ClusterState state_of(const std::vector<LogEntry>& entries) {
+  ClusterState state;
+  for (const LogEntry& each : entries) EXPECT_EQ(state.apply(each), std::nullopt) << each.seq;
   return state;
 }
 
 TEST(Entry, IsReadAsItWasWritten) {
-  for (const Entry& each : a_history()) EXPECT_EQ(*parse_entry(serialize(each)), each);
-  Entry odd = purge(9, "x");
+  for (const LogEntry& each : a_history()) EXPECT_EQ(*parse_entry(serialize(each)), each);
+  LogEntry odd = purge(9, "x");
   odd.author = "\"A\"\n\xC3\xA9", odd.key = "", odd.from = "::1";
   EXPECT_EQ(*parse_entry(serialize(odd)), odd);
   for (const std::string_view bad :
@@ -64,78 +64,79 @@ TEST(Entry, IsReadAsItWasWritten) {
 }
 
 TEST(State, KnowsTheVerdictsOnRegions) {
-  std::vector<Entry> history = a_history();
+  std::vector<LogEntry> history = a_history();
   EXPECT_EQ(state_of(history).to_text().find("verdicts"), std::string::npos) << "older nodes read it";
   const wire::Verdict dead{
       "eu", wire::RegionState::kDead, {}, 1, {{"us", wire::RegionState::kDead, "us-1: x"}}};
   history.push_back(entry(9, "verdict", serialize(dead), 2));
-  const State state = state_of(history);
+  const ClusterState state = state_of(history);
   ASSERT_NE(state.verdicts().find("eu"), nullptr);
   EXPECT_EQ(state.verdicts().find("eu")->verdict, dead);
   EXPECT_EQ(state.verdicts().find("eu")->seq, 9U);
   EXPECT_EQ(state.verdicts().find("eu")->since_ms, 5);
   EXPECT_EQ(state.edge_seq(), 9U) << "edges hear of it";
-  const auto again = State::parse(state.to_text());
+  const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
-  EXPECT_NE(state.for_edges().find(R"("verdicts":[{"region":"eu","state":"dead")"), std::string::npos);
-  State broken = state;
-  EXPECT_EQ(broken.apply(entry(10, "verdict", R"({"region":"eu"})", 2)), NotApplied::kBroken);
+  EXPECT_NE(state.snapshot_for_edges().find(R"("verdicts":[{"region":"eu","state":"dead")"),
+            std::string::npos);
+  ClusterState broken = state;
+  EXPECT_EQ(broken.apply(entry(10, "verdict", R"({"region":"eu"})", 2)), ApplyError::kInvalidPayload);
 }
 
 TEST(State, KnowsTheLastMapAndWhatDrains) {
-  std::vector<Entry> history = a_history();
+  std::vector<LogEntry> history = a_history();
   EXPECT_EQ(state_of(history).to_text().find("\"map\""), std::string::npos) << "older nodes read it";
   EXPECT_EQ(state_of(history).to_text().find("drains"), std::string::npos);
-  history.push_back(entry(9, "map", wire::LoggedMap::entries("old").front(), 2));
-  history.push_back(entry(10, "map", wire::LoggedMap::entries("new").front(), 2));
+  history.push_back(entry(9, "map", wire::SteeringMapAssembler::make_entry_payloads("old").front(), 2));
+  history.push_back(entry(10, "map", wire::SteeringMapAssembler::make_entry_payloads("new").front(), 2));
   history.push_back(entry(11, "region-drain", R"({"region":"eu","draining":true,"until_ms":77})", 2));
   history.push_back(entry(12, "region-drain", R"({"region":"us","draining":true})", 2));
   history.push_back(entry(13, "region-drain", R"({"region":"us","draining":false})", 2));
-  const State state = state_of(history);
+  const ClusterState state = state_of(history);
   EXPECT_EQ(*state.steering().map().text(), "new");
   EXPECT_EQ(state.steering().map_seq(), 10U);
   ASSERT_EQ(state.steering().drains().size(), 1U);
-  const KeptDrain& drain = state.steering().drains().at("eu");
+  const DrainRecord& drain = state.steering().drains().at("eu");
   EXPECT_EQ(drain.drain.until_ms, 77);
   EXPECT_EQ(drain.author, "a");
   EXPECT_EQ(state.edge_seq(), 13U) << "edges hear of it";
-  const auto again = State::parse(state.to_text());
+  const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
   EXPECT_EQ(state.to_text().find("old"), std::string::npos) << "older maps are forgotten";
-  EXPECT_NE(state.for_edges().find(R"("text":"new")"), std::string::npos);
-  State broken = state;
+  EXPECT_NE(state.snapshot_for_edges().find(R"("text":"new")"), std::string::npos);
+  ClusterState broken = state;
   for (const char* const payload : {R"({"region":"us","draining":false})", R"({"region":"us"})"})
-    EXPECT_EQ(broken.apply(entry(14, "region-drain", payload, 2)), NotApplied::kBroken) << payload;
+    EXPECT_EQ(broken.apply(entry(14, "region-drain", payload, 2)), ApplyError::kInvalidPayload) << payload;
 }
 
 TEST(State, TheEndOfADrainThatWasProlongedDoesNotCount) {
-  std::vector<Entry> history = a_history();
+  std::vector<LogEntry> history = a_history();
   history.push_back(entry(9, "region-drain", R"({"region":"eu","draining":true,"until_ms":77})", 2));
   history.push_back(entry(10, "region-drain", R"({"region":"eu","draining":true,"until_ms":99})", 2));
-  State state = state_of(history);
+  ClusterState state = state_of(history);
   const auto end = [&](const std::string& until) {
     return state.apply(
         entry(11, "region-drain", R"({"region":"eu","draining":false,"until_ms":)" + until + "}", 2));
   };
-  EXPECT_EQ(end("77"), NotApplied::kBroken);
+  EXPECT_EQ(end("77"), ApplyError::kInvalidPayload);
   EXPECT_TRUE(state.steering().drains().contains("eu"));
   end("99");
   EXPECT_FALSE(state.steering().drains().contains("eu"));
 }
 
 TEST(State, ForgetsTheOldestVerdict) {
-  std::vector<Entry> history;
-  for (std::size_t i = 1; i <= Verdicts::kMost + 1; ++i)
+  std::vector<LogEntry> history;
+  for (std::size_t i = 1; i <= RegionVerdicts::kMaxRegions + 1; ++i)
     history.push_back(entry(i, "verdict", serialize(wire::Verdict{"r" + std::to_string(i), {}, {}, 0, {}})));
-  const State state = state_of(history);
-  EXPECT_EQ(state.verdicts().regions().size(), Verdicts::kMost);
+  const ClusterState state = state_of(history);
+  EXPECT_EQ(state.verdicts().regions().size(), RegionVerdicts::kMaxRegions);
   EXPECT_EQ(state.verdicts().find("r1"), nullptr);
 }
 
 TEST(State, IsWhatTheLogSays) {
-  const State state = state_of(a_history());
+  const ClusterState state = state_of(a_history());
   EXPECT_EQ(state.seq(), 8U);
   EXPECT_EQ(state.epoch(), 2U);
   EXPECT_EQ(state.leader(), "n-2");
@@ -145,55 +146,56 @@ TEST(State, IsWhatTheLogSays) {
   EXPECT_EQ(state.edge_seq(), 8U);
   ASSERT_EQ(state.purges().size(), 3U);
   EXPECT_EQ(state.purges()[1]->seq, 5U);
-  EXPECT_EQ(state.keys().find("k3"), (KeyUse{3, State::digest_of("purge", a_history()[2].payload)}));
-  EXPECT_EQ(state.keys().find("other"), std::nullopt);
+  EXPECT_EQ(state.idempotency_keys().find("k3"),
+            (IdempotencyRecord{3, ClusterState::command_digest("purge", a_history()[2].payload)}));
+  EXPECT_EQ(state.idempotency_keys().find("other"), std::nullopt);
 }
 
 // What the API has let in on two nodes at once is judged here, the same way by all.
 TEST(State, KeepsItsBoundsByItself) {
-  State state = state_of(a_history());
+  ClusterState state = state_of(a_history());
   // The last administrator's token stays.
-  const Entry last_admin = entry(9, "token-revoked", R"({"id":"00000000000000aa"})", 2);
-  EXPECT_EQ(state.apply(last_admin), NotApplied::kBroken);
+  const LogEntry last_admin = entry(9, "token-revoked", R"({"id":"00000000000000aa"})", 2);
+  EXPECT_EQ(state.apply(last_admin), ApplyError::kInvalidPayload);
   EXPECT_TRUE(state.is_last_admin("00000000000000aa"));
   EXPECT_EQ(state.apply(entry(9, "token", serialize(token("00000000000000cc", Role::kAdmin)), 2)),
             std::nullopt);
   EXPECT_FALSE(state.is_last_admin("00000000000000aa"));
-  Entry then = last_admin;
+  LogEntry then = last_admin;
   then.seq = 10, then.prev = 9, then.key = "k10";
   EXPECT_EQ(state.apply(then), std::nullopt);
   // An id is one token's.
   EXPECT_EQ(state.apply(entry(11, "token", serialize(token("00000000000000cc", Role::kViewer)), 2)),
-            NotApplied::kBroken);
+            ApplyError::kInvalidPayload);
 }
 
 // A base with as many tokens as there may be, made from one with none.
 std::string base_with(std::size_t count, const std::vector<std::string>& sites) {
   std::string rows;
   for (std::size_t i = 0; i < count; ++i) {
-    Token made = token(wire::chain_text(i), i == 0 ? Role::kAdmin : Role::kPurger);
+    ApiToken made = token(wire::format_chain_checksum(i), i == 0 ? Role::kAdmin : Role::kPurger);
     made.sites = sites;
     rows += (i == 0 ? "[1," : ",[1,") + serialize(made) + "]";
   }
-  std::string text = State().to_text();
+  std::string text = ClusterState().to_text();
   return text.replace(text.find(R"("tokens":[)") + 10, 0, rows);
 }
 
 TEST(State, HasRoomForSoManyTokensAndNoMore) {
-  Result<State> state = State::parse(base_with(kMostTokens - 1, {}));
+  Result<ClusterState> state = ClusterState::parse(base_with(kMaxTokens - 1, {}));
   ASSERT_TRUE(state) << state.error().context;
   EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff01", Role::kPurger)))),
             std::nullopt);
   EXPECT_EQ(state->apply(entry(2, "token", serialize(token("ffffffffffffff02", Role::kPurger)))),
-            NotApplied::kBroken);
-  EXPECT_EQ(State::parse(state->to_text())->to_text(), state->to_text());
+            ApplyError::kInvalidPayload);
+  EXPECT_EQ(ClusterState::parse(state->to_text())->to_text(), state->to_text());
   // And in bytes: of the largest there are fewer.
-  const std::vector<std::string> sites(kMostTokenSites, std::string(wire::kMostSiteBytes, '\x01'));
-  state = State::parse(base_with(85, sites));
+  const std::vector<std::string> sites(kMaxTokenSites, std::string(wire::kMaxSiteBytes, '\x01'));
+  state = ClusterState::parse(base_with(85, sites));
   ASSERT_TRUE(state) << state.error().context;
-  Token large = token("ffffffffffffff01", Role::kPurger);
+  ApiToken large = token("ffffffffffffff01", Role::kPurger);
   large.sites = sites;
-  EXPECT_EQ(state->apply(entry(1, "token", serialize(large))), NotApplied::kBroken);
+  EXPECT_EQ(state->apply(entry(1, "token", serialize(large))), ApplyError::kInvalidPayload);
   EXPECT_EQ(state->apply(entry(1, "token", serialize(token("ffffffffffffff02", Role::kPurger)))),
             std::nullopt);
   // There is room again when one has gone.
@@ -202,45 +204,45 @@ TEST(State, HasRoomForSoManyTokensAndNoMore) {
 }
 
 TEST(State, DuplicatesReorderingAndGapsChangeNothing) {
-  const std::vector<Entry> history = a_history();
-  State state;
+  const std::vector<LogEntry> history = a_history();
+  ClusterState state;
   for (std::size_t i = 0; i < history.size(); ++i) {
     if (i + 1 < history.size()) {
-      EXPECT_EQ(state.apply(history[i + 1]), NotApplied::kGap);
+      EXPECT_EQ(state.apply(history[i + 1]), ApplyError::kGap);
     }
     EXPECT_EQ(state.apply(history[i]), std::nullopt);
-    for (std::size_t j = i + 1; j-- > 0;) EXPECT_EQ(state.apply(history[j]), NotApplied::kDuplicate);
+    for (std::size_t j = i + 1; j-- > 0;) EXPECT_EQ(state.apply(history[j]), ApplyError::kDuplicate);
   }
   EXPECT_EQ(state.to_text(), state_of(history).to_text());
 }
 
 TEST(State, WhatDoesNotFollowIsNotApplied) {
-  State state = state_of(a_history());
+  ClusterState state = state_of(a_history());
   const std::string before = state.to_text();
-  EXPECT_EQ(state.apply(purge(9, "d", 1)), NotApplied::kOldEpoch);
-  EXPECT_EQ(state.apply(entry(9, "novelty", "{}", 2)), NotApplied::kUnknownKind);
+  EXPECT_EQ(state.apply(purge(9, "d", 1)), ApplyError::kOldEpoch);
+  EXPECT_EQ(state.apply(entry(9, "novelty", "{}", 2)), ApplyError::kUnknownKind);
   for (const auto& [kind, payload] : std::vector<std::pair<std::string, std::string>>{
            {"purge", "{}"}, {"token", "{}"}, {"token-revoked", "{}"}, {"leader", R"({"node":1})"}})
-    EXPECT_EQ(state.apply(entry(9, kind, payload, 2)), NotApplied::kBroken) << kind;
+    EXPECT_EQ(state.apply(entry(9, kind, payload, 2)), ApplyError::kInvalidPayload) << kind;
   EXPECT_EQ(state.to_text(), before);
 }
 
 TEST(State, ACopyIsNotTouchedByWhatComesLater) {
-  const State before = state_of(a_history());
+  const ClusterState before = state_of(a_history());
   const std::string text = before.to_text();
-  State later = before;
+  ClusterState later = before;
   for (std::uint64_t seq = 9; seq < 1000; ++seq) ASSERT_EQ(later.apply(purge(seq, "x", 2)), std::nullopt);
-  State branch = before;
+  ClusterState branch = before;
   ASSERT_EQ(branch.apply(purge(9, "another", 2)), std::nullopt);
   EXPECT_EQ(before.to_text(), text);
   EXPECT_EQ(later.purges().size(), 994U);
   EXPECT_NE(later.purges()[3]->payload, branch.purges()[3]->payload);
-  EXPECT_NE(later.chain(), branch.chain());
+  EXPECT_NE(later.chain_checksum(), branch.chain_checksum());
 }
 
 TEST(State, TheTextMakesTheSameState) {
-  State state = state_of(a_history());
-  Result<State> again = State::parse(state.to_text());
+  ClusterState state = state_of(a_history());
+  Result<ClusterState> again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
   // Also in what they do later.
@@ -250,18 +252,18 @@ TEST(State, TheTextMakesTheSameState) {
   }
   EXPECT_EQ(again->to_text(), state.to_text());
   for (const std::string_view bad : {"", "{}", "[]", R"({"format":2})"})
-    EXPECT_FALSE(State::parse(bad)) << bad;
+    EXPECT_FALSE(ClusterState::parse(bad)) << bad;
 }
 
 TEST(State, OldPurgesGoAndTheFloorSaysWhich) {
-  State state;
-  const std::uint64_t count = State::kMostPurges + 100;
+  ClusterState state;
+  const std::uint64_t count = ClusterState::kMaxPurges + 100;
   for (std::uint64_t seq = 1; seq <= count; ++seq) ASSERT_EQ(state.apply(purge(seq, "x")), std::nullopt);
-  EXPECT_EQ(state.purges().size(), State::kMostPurges);
+  EXPECT_EQ(state.purges().size(), ClusterState::kMaxPurges);
   EXPECT_EQ(state.purge_floor(), 100U);
   EXPECT_EQ(state.purges().front()->seq, 101U);
   // By bytes as well.
-  State heavy;
+  ClusterState heavy;
   const std::string tag(1000, 't');
   std::uint64_t seq = 0;
   while (heavy.purge_floor() == 0) ASSERT_EQ(heavy.apply(purge(++seq, tag)), std::nullopt);
@@ -270,33 +272,34 @@ TEST(State, OldPurgesGoAndTheFloorSaysWhich) {
 }
 
 TEST(State, WhatOthersSeeHasNoSecret) {
-  const State state = state_of(a_history());
+  const ClusterState state = state_of(a_history());
   const std::string digest = state.token("00000000000000aa")->digest;
   EXPECT_NE(state.to_text().find(digest), std::string::npos);
-  EXPECT_EQ(state.summary().find(digest), std::string::npos);
-  EXPECT_EQ(state.for_edges().find(digest), std::string::npos);
-  EXPECT_EQ(state.for_edges().find(
+  EXPECT_EQ(state.summary_json().find(digest), std::string::npos);
+  EXPECT_EQ(state.snapshot_for_edges().find(digest), std::string::npos);
+  EXPECT_EQ(state.snapshot_for_edges().find(
                 R"({"purges":{"era":5000,"floor":0,"kept":[{"seq":3,"time_ms":5,"purge":{"mode":"hard",)"),
             0U);
 }
 
-Entry config(std::uint64_t seq, std::uint64_t version, const std::string& text, std::uint64_t restores = 0) {
+LogEntry config(std::uint64_t seq, std::uint64_t version, const std::string& text,
+                std::uint64_t restores = 0) {
   wire::ConfigEntry made;
   made.version = version, made.text = text, made.digest = sha256_hex(text), made.message = "m";
-  made.restores = restores, made.plan.stages = {wire::Stage()};
+  made.restores = restores, made.plan.stages = {wire::RolloutStage()};
   return entry(seq, "config", serialize(made));
 }
-Entry finish(std::uint64_t seq, std::uint64_t version) {
+LogEntry finish(std::uint64_t seq, std::uint64_t version) {
   wire::RolloutEntry made;
   made.version = version, made.step = wire::RolloutStep::kFinish;
   return entry(seq, "rollout", serialize(made));
 }
 
 TEST(State, KnowsTheVersionsOfTheConfiguration) {
-  State state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two")});
+  ClusterState state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two")});
   EXPECT_EQ(state.edge_seq(), 3U);
-  EXPECT_EQ(state.apply(config(4, 4, "four")), NotApplied::kBroken);
-  EXPECT_EQ(state.apply(config(4, 3, "three")), NotApplied::kBroken);  // 2 is on its way
+  EXPECT_EQ(state.apply(config(4, 4, "four")), ApplyError::kInvalidPayload);
+  EXPECT_EQ(state.apply(config(4, 3, "three")), ApplyError::kInvalidPayload);  // 2 is on its way
   ASSERT_EQ(state.apply(config(4, 3, "one", 1)), std::nullopt);
   const auto& versions = state.config().versions();
   ASSERT_EQ(versions.size(), 3U);
@@ -305,45 +308,46 @@ TEST(State, KnowsTheVersionsOfTheConfiguration) {
   EXPECT_EQ(versions[2]->restores, 1U);
   EXPECT_EQ(*versions[2]->text, "one");
   EXPECT_EQ(state.config().fleet().stable()->version, 3U);
-  const auto again = State::parse(state.to_text());
+  const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
   EXPECT_EQ(again->to_text(), state.to_text());
-  EXPECT_NE(state.for_edges().find(R"(,"config":{"version":3,"stable":{"version":3,)"), std::string::npos);
-  EXPECT_NE(state.summary().find(R"("config":{"version":3,"stable":3})"), std::string::npos);
+  EXPECT_NE(state.snapshot_for_edges().find(R"(,"config":{"version":3,"stable":{"version":3,)"),
+            std::string::npos);
+  EXPECT_NE(state.summary_json().find(R"("config":{"version":3,"stable":3})"), std::string::npos);
 }
 
 // Versions with the same document: none is gone back to without being told, and each shows what became of it.
 TEST(State, OneVersionIsLeftAndNotItsTwins) {
-  State state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two"), finish(4, 2),
-                          config(5, 3, "two"), finish(6, 3), config(7, 4, "one", 1)});
+  ClusterState state = state_of({config(1, 1, "one"), finish(2, 1), config(3, 2, "two"), finish(4, 2),
+                                 config(5, 3, "two"), finish(6, 3), config(7, 4, "one", 1)});
   const auto& versions = state.config().versions();
   ASSERT_EQ(versions.size(), 4U);
   EXPECT_EQ(versions[1]->outcome, ConfigOutcome::kFinished);
   EXPECT_EQ(versions[2]->outcome, ConfigOutcome::kRolledBack);
-  EXPECT_EQ(version_before(state.config()), nullptr);
-  const auto again = State::parse(state.to_text());
+  EXPECT_EQ(default_rollback_version(state.config()), nullptr);
+  const auto again = ClusterState::parse(state.to_text());
   ASSERT_TRUE(again) << again.error().context;
-  EXPECT_EQ(version_before(again->config()), nullptr);
+  EXPECT_EQ(default_rollback_version(again->config()), nullptr);
   EXPECT_EQ(again->to_text(), state.to_text());
 }
 
 TEST(State, ForgetsOldVersionsAndTheirTexts) {
-  State state;
+  ClusterState state;
   std::uint64_t seq = 0;
   std::string text(60'000, 'x');
-  for (std::uint64_t version = 1; version <= 2 * ConfigHistory::kMostVersions; ++version) {
+  for (std::uint64_t version = 1; version <= 2 * ConfigHistory::kMaxVersions; ++version) {
     text.replace(0, 8, std::to_string(10'000'000 + version));
     ASSERT_EQ(state.apply(config(++seq, version, text)), std::nullopt);
     ASSERT_EQ(state.apply(finish(++seq, version)), std::nullopt);
   }
-  EXPECT_EQ(state.config().versions().size(), ConfigHistory::kMostVersions);
+  EXPECT_EQ(state.config().versions().size(), ConfigHistory::kMaxVersions);
   EXPECT_EQ(state.config().version(1), nullptr);
-  EXPECT_EQ(state.config().newest()->number, 2 * ConfigHistory::kMostVersions);
+  EXPECT_EQ(state.config().newest()->number, 2 * ConfigHistory::kMaxVersions);
   // Large ones go sooner: three pieces each, 700 of 190,000 bytes are far more than there is room for.
   for (std::uint64_t version = state.config().fleet().version() + 1; version <= 500; ++version) {
     std::string large(190'000, 'y');
     large.replace(0, 8, std::to_string(10'000'000 + version));
-    const std::vector<std::string> pieces = wire::pieces_of(large);
+    const std::vector<std::string> pieces = wire::split_into_entry_chunks(large);
     for (std::size_t i = 0; i + 1 < pieces.size(); ++i)
       ASSERT_EQ(state.apply(entry(++seq, "config-part",
                                   serialize(wire::ConfigPart{sha256_hex(large), i, pieces[i]}))),
@@ -351,35 +355,35 @@ TEST(State, ForgetsOldVersionsAndTheirTexts) {
     wire::ConfigEntry made;
     made.version = version, made.text = pieces.back(), made.digest = sha256_hex(large),
     made.parts = pieces.size() - 1;
-    made.plan.stages = {wire::Stage()};
+    made.plan.stages = {wire::RolloutStage()};
     ASSERT_EQ(state.apply(entry(++seq, "config", serialize(made))), std::nullopt);
     ASSERT_EQ(state.apply(finish(++seq, version)), std::nullopt);
   }
   EXPECT_NE(state.config().newest()->text, nullptr);
   EXPECT_EQ(state.config().versions().front()->text, nullptr);
-  EXPECT_LT(state.to_text().size(), ConfigHistory::kMostTextBytes + 2'000'000);
-  EXPECT_EQ(State::parse(state.to_text())->to_text(), state.to_text());
+  EXPECT_LT(state.to_text().size(), ConfigHistory::kMaxTextBytes + 2'000'000);
+  EXPECT_EQ(ClusterState::parse(state.to_text())->to_text(), state.to_text());
 }
 
 TEST(KeyMemory, RemembersTheNewest) {
-  KeyMemory keys;
-  const std::uint64_t count = KeyMemory::kOld * (KeyMemory::kMostOld + 1);
+  IdempotencyKeyCache keys;
+  const std::uint64_t count = IdempotencyKeyCache::kOld * (IdempotencyKeyCache::kMaxOld + 1);
   for (std::uint64_t i = 1; i <= count; ++i) keys.add(std::to_string(i), {i, i});
   // The oldest have just gone.
-  EXPECT_EQ(keys.find(std::to_string(KeyMemory::kOld)), std::nullopt);
-  const std::uint64_t oldest = KeyMemory::kOld + 1;
-  EXPECT_EQ(keys.find(std::to_string(oldest)), (KeyUse{oldest, oldest}));
+  EXPECT_EQ(keys.find(std::to_string(IdempotencyKeyCache::kOld)), std::nullopt);
+  const std::uint64_t oldest = IdempotencyKeyCache::kOld + 1;
+  EXPECT_EQ(keys.find(std::to_string(oldest)), (IdempotencyRecord{oldest, oldest}));
   EXPECT_GE(keys.size(), 98'000U);
   keys.add(std::to_string(oldest), {1, 1});
-  EXPECT_EQ(keys.find(std::to_string(oldest)), (KeyUse{oldest, oldest}));
-  KeyMemory again;
+  EXPECT_EQ(keys.find(std::to_string(oldest)), (IdempotencyRecord{oldest, oldest}));
+  IdempotencyKeyCache again;
   for (const auto& [key, use] : keys.all()) again.add(key, use);
   for (std::uint64_t i = count + 1; i < count + 600; ++i) {
     keys.add(std::to_string(i), {i, i});
     again.add(std::to_string(i), {i, i});
   }
   EXPECT_EQ(again.all(), keys.all());
-  KeyMemory copy = keys;
+  IdempotencyKeyCache copy = keys;
   copy.add("more", {1, 1});
   EXPECT_TRUE(copy.find("more"));
   EXPECT_FALSE(keys.find("more"));
@@ -388,11 +392,11 @@ TEST(KeyMemory, RemembersTheNewest) {
 TEST(Token, OnlyItsTextOpensIt) {
   const NewToken made = make_token("ops", Role::kOperator, {});
   EXPECT_EQ(token_id(made.text), made.token.id);
-  EXPECT_TRUE(is_text_of(made.token, made.text));
+  EXPECT_TRUE(verify_token_text(made.token, made.text));
   EXPECT_EQ(serialize(made.token).find(made.text.substr(20)), std::string::npos);
   std::string other = made.text;
   other.back() = other.back() == '0' ? '1' : '0';
-  EXPECT_FALSE(is_text_of(made.token, other));
+  EXPECT_FALSE(verify_token_text(made.token, other));
   EXPECT_EQ(token_id(other), made.token.id);
   for (const std::string_view none : {"", "mer_", "Bearer", "mer_0123456789abcdef"})
     EXPECT_EQ(token_id(none), "");
@@ -403,24 +407,26 @@ TEST(Token, OnlyItsTextOpensIt) {
 // Whatever was stored in one era is older than all that is purged in the next; of two who say that entries
 // are missing, the second is late.
 TEST(State, AnEraEndsOnce) {
-  State state = state_of(a_history());
+  ClusterState state = state_of(a_history());
   const std::uint64_t first = state.era();
   EXPECT_EQ(first, 5'000U);
-  const std::string payload = State::era_after(first, first, 1000);
-  Entry later = entry(9, "era", payload, 2);
+  const std::string payload = ClusterState::new_era_payload(first, first, 1000);
+  LogEntry later = entry(9, "era", payload, 2);
   later.time_ms = 4'000'000'000;
   ASSERT_EQ(state.apply(later), std::nullopt);
   EXPECT_EQ(state.era(), 4'000'000'000'000U);
   EXPECT_EQ(state.edge_seq(), 9U);
-  EXPECT_EQ(state.apply(entry(10, "era", payload, 2)), NotApplied::kBroken);
+  EXPECT_EQ(state.apply(entry(10, "era", payload, 2)), ApplyError::kInvalidPayload);
   // The clock has gone back.
-  ASSERT_EQ(state.apply(entry(10, "era", State::era_after(state.era(), state.era(), 1000), 2)), std::nullopt);
+  ASSERT_EQ(state.apply(entry(10, "era", ClusterState::new_era_payload(state.era(), state.era(), 1000), 2)),
+            std::nullopt);
   EXPECT_GT(state.era(), 4'000'000'001'000U);
   // The backup was older than the last one that began.
   const std::uint64_t lost = state.era() + 5'000'000'000;
-  ASSERT_EQ(state.apply(entry(11, "era", State::era_after(state.era(), lost, 1000), 2)), std::nullopt);
+  ASSERT_EQ(state.apply(entry(11, "era", ClusterState::new_era_payload(state.era(), lost, 1000), 2)),
+            std::nullopt);
   EXPECT_GT(state.era(), lost + 1000);
-  EXPECT_EQ(State::parse(state.to_text())->era(), state.era());
+  EXPECT_EQ(ClusterState::parse(state.to_text())->era(), state.era());
 }
 
 }  // namespace

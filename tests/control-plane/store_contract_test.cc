@@ -15,7 +15,7 @@ class StoreHome {
  public:
   virtual ~StoreHome() = default;
   // Another way in, as another process has it.
-  virtual std::unique_ptr<Store> open(EventLoop& loop) = 0;
+  virtual std::unique_ptr<LogStore> open(EventLoop& loop) = 0;
   // Whether several may be open at once.
   virtual bool is_shared() const = 0;
 };
@@ -23,8 +23,8 @@ using MakeStoreHome = std::unique_ptr<StoreHome> (*)();
 
 class SqliteHome final : public StoreHome {
  public:
-  std::unique_ptr<Store> open(EventLoop& loop) override {
-    auto file = SqliteFile::open(path_);
+  std::unique_ptr<LogStore> open(EventLoop& loop) override {
+    auto file = SqliteLogFile::open(path_);
     EXPECT_TRUE(file) << file.error().context;
     return std::make_unique<SqliteStore>(loop, *std::move(file), path_);
   }
@@ -43,7 +43,7 @@ EtcdServers& shared_server() {
 
 class EtcdHome final : public StoreHome {
  public:
-  std::unique_ptr<Store> open(EventLoop& loop) override {
+  std::unique_ptr<LogStore> open(EventLoop& loop) override {
     if (resolver_ == nullptr) resolver_ = Resolver::create(loop, {});
     EtcdOptions options = shared_server().options(prefix_);
     // The server may just have been started.
@@ -60,7 +60,7 @@ class EtcdHome final : public StoreHome {
 // The store that other tests trust keeps to the contract as well.
 class MemoryHome final : public StoreHome {
  public:
-  std::unique_ptr<Store> open(EventLoop& loop) override {
+  std::unique_ptr<LogStore> open(EventLoop& loop) override {
     return std::make_unique<MemoryStore>(loop, cluster_);
   }
   bool is_shared() const override { return true; }
@@ -83,11 +83,11 @@ class StoreContract : public StoreTest, public testing::WithParamInterface<MakeS
   }
 
   std::unique_ptr<StoreHome> home_;
-  std::unique_ptr<Store> store_;
+  std::unique_ptr<LogStore> store_;
 };
 
 TEST_P(StoreContract, BeginsEmpty) {
-  EXPECT_EQ(*head(*store_), Head());
+  EXPECT_EQ(*head(*store_), LogHead());
   EXPECT_TRUE(read(*store_, 0)->empty());
   EXPECT_TRUE(read(*store_, UINT64_MAX)->empty());
   EXPECT_EQ(*load_base(*store_), std::nullopt);
@@ -95,67 +95,67 @@ TEST_P(StoreContract, BeginsEmpty) {
 }
 
 TEST_P(StoreContract, KeepsWhatIsAppended) {
-  const std::vector<Entry> first = entries_after({}, 3);
-  const Appended appended = append(*store_, {}, first);
-  ASSERT_EQ(appended.end, AppendEnd::kAppended) << appended.why;
-  EXPECT_EQ(appended.head, (Head{3, 0, 1}));
-  const std::vector<Entry> more = entries_after(appended.head, 1);
-  EXPECT_EQ(append(*store_, appended.head, more).head, (Head{4, 0, 1}));
+  const std::vector<LogEntry> first = entries_after({}, 3);
+  const AppendResult appended = append(*store_, {}, first);
+  ASSERT_EQ(appended.status, AppendStatus::kAppended) << appended.why;
+  EXPECT_EQ(appended.head, (LogHead{3, 0, 1}));
+  const std::vector<LogEntry> more = entries_after(appended.head, 1);
+  EXPECT_EQ(append(*store_, appended.head, more).head, (LogHead{4, 0, 1}));
   reopen();
-  EXPECT_EQ(*head(*store_), (Head{4, 0, 1}));
-  std::vector<Entry> all = first;
+  EXPECT_EQ(*head(*store_), (LogHead{4, 0, 1}));
+  std::vector<LogEntry> all = first;
   all.push_back(more[0]);
   EXPECT_EQ(*read(*store_, 0), all);
-  EXPECT_EQ(*read(*store_, 0, Store::kMostRead, Freshness::kLocal), all);
+  EXPECT_EQ(*read(*store_, 0, LogStore::kMaxRead, ReadConsistency::kLocal), all);
   EXPECT_EQ(*read(*store_, 3), more);
-  EXPECT_EQ(*read(*store_, 1, 2), (std::vector<Entry>{all[1], all[2]}));
+  EXPECT_EQ(*read(*store_, 1, 2), (std::vector<LogEntry>{all[1], all[2]}));
 }
 
 TEST_P(StoreContract, OfTwoBehindTheSameEntryOneWins) {
-  const Head at = fill(*store_, 2);
-  std::vector<Entry> late = entries_after({1, 0, 1}, 1);
+  const LogHead at = fill(*store_, 2);
+  std::vector<LogEntry> late = entries_after({1, 0, 1}, 1);
   late[0].key = "another";
-  const Appended stale = append(*store_, {1, 0, 1}, late);
-  EXPECT_EQ(stale.end, AppendEnd::kConflict);
+  const AppendResult stale = append(*store_, {1, 0, 1}, late);
+  EXPECT_EQ(stale.status, AppendStatus::kConflict);
   EXPECT_EQ(stale.head, at);
-  const Appended ahead = append(*store_, {7, 0, 1}, entries_after({7, 0, 1}, 1));
-  EXPECT_EQ(ahead.end, AppendEnd::kConflict);
+  const AppendResult ahead = append(*store_, {7, 0, 1}, entries_after({7, 0, 1}, 1));
+  EXPECT_EQ(ahead.status, AppendStatus::kConflict);
   EXPECT_EQ(*head(*store_), at);
   EXPECT_EQ(read(*store_, 0)->size(), 2U);
 }
 
 TEST_P(StoreContract, AnAppendOfAnOlderEpochIsFenced) {
-  const Head before = fill(*store_, 1);
+  const LogHead before = fill(*store_, 1);
   const Result<Lease> lease = acquire(*store_, "node-1");
   ASSERT_TRUE(lease) << lease.error().context;
   EXPECT_GT(lease->epoch, before.epoch);
-  const Head now{1, lease->epoch, 1};
-  const Appended fenced = append(*store_, before, entries_after(before, 1));
-  EXPECT_EQ(fenced.end, AppendEnd::kFenced);
+  const LogHead now{1, lease->epoch, 1};
+  const AppendResult fenced = append(*store_, before, entries_after(before, 1));
+  EXPECT_EQ(fenced.status, AppendStatus::kFenced);
   EXPECT_EQ(fenced.head, now);
-  EXPECT_EQ(append(*store_, now, entries_after(now, 1)).end, AppendEnd::kAppended);
+  EXPECT_EQ(append(*store_, now, entries_after(now, 1)).status, AppendStatus::kAppended);
   EXPECT_EQ(read(*store_, 0)->size(), 2U);
 }
 
 TEST_P(StoreContract, TakesAndGivesLargeBatches) {
   const std::string large =
-      "{\"x\":\"" + std::string(Store::kMostAppendBytes / Store::kMostAppend - 400, 'x') + "\"}";
-  Head at;
+      "{\"x\":\"" + std::string(LogStore::kMaxAppendBytes / LogStore::kMaxAppend - 400, 'x') + "\"}";
+  LogHead at;
   for (int i = 0; i < 3; ++i) {
-    const Appended appended = append(*store_, at, entries_after(at, Store::kMostAppend, large));
-    ASSERT_EQ(appended.end, AppendEnd::kAppended) << appended.why;
+    const AppendResult appended = append(*store_, at, entries_after(at, LogStore::kMaxAppend, large));
+    ASSERT_EQ(appended.status, AppendStatus::kAppended) << appended.why;
     at = appended.head;
   }
   EXPECT_EQ(read_all(*store_), entries_after({}, at.seq, large));
 }
 
 TEST_P(StoreContract, CompactingPutsABaseInPlaceOfEntries) {
-  const Head at = fill(*store_, 10);
+  const LogHead at = fill(*store_, 10);
   // Larger than what a store may take in one request.
-  const Base base{6, "\"" + std::string(3'000'000, 'b') + "\xC3\xA9\""};
+  const LogSnapshot base{6, "\"" + std::string(3'000'000, 'b') + "\xC3\xA9\""};
   ASSERT_TRUE(compact(*store_, base));
   reopen();
-  EXPECT_EQ(*head(*store_), (Head{10, 0, 7}));
+  EXPECT_EQ(*head(*store_), (LogHead{10, 0, 7}));
   EXPECT_EQ(**load_base(*store_), base);
   EXPECT_EQ(*read(*store_, 6), entries_after({6, 0, 1}, 4));
   const auto gone = read(*store_, 5);
@@ -165,40 +165,40 @@ TEST_P(StoreContract, CompactingPutsABaseInPlaceOfEntries) {
   ASSERT_TRUE(compact(*store_, {3, "{}"}));
   (void)compact(*store_, {11, "{}"});
   EXPECT_EQ(**load_base(*store_), base);
-  EXPECT_EQ(*head(*store_), (Head{10, 0, 7}));
+  EXPECT_EQ(*head(*store_), (LogHead{10, 0, 7}));
   ASSERT_TRUE(compact(*store_, {10, "{\"all\":true}"}));
   EXPECT_EQ((*load_base(*store_))->state, "{\"all\":true}");
   EXPECT_TRUE(read(*store_, 10)->empty());
-  const Head behind{10, 0, 11};
+  const LogHead behind{10, 0, 11};
   EXPECT_EQ(*head(*store_), behind);
-  EXPECT_EQ(append(*store_, at, entries_after(at, 1)).head, (Head{11, 0, 11}));
+  EXPECT_EQ(append(*store_, at, entries_after(at, 1)).head, (LogHead{11, 0, 11}));
 }
 
 TEST_P(StoreContract, AnEmptyLogGoesOnWhereAnotherOneEnded) {
-  const Base base{41, "{\"x\":\"" + std::string(700'000, 'x') + "\"}"};
-  const Head restored{41, 7, 42};
+  const LogSnapshot base{41, "{\"x\":\"" + std::string(700'000, 'x') + "\"}"};
+  const LogHead restored{41, 7, 42};
   EXPECT_EQ(*restore(*store_, base, 7), restored);
   EXPECT_EQ(restore(*store_, base, 8).error().code, ErrorCode::kRefused);
   EXPECT_EQ(restore(*store_, std::nullopt, 8).error().code, ErrorCode::kRefused);
   reopen();
   EXPECT_EQ(*head(*store_), restored);
   EXPECT_EQ(**load_base(*store_), base);
-  EXPECT_EQ(append(*store_, restored, entries_after(restored, 2)).head, (Head{43, 7, 42}));
+  EXPECT_EQ(append(*store_, restored, entries_after(restored, 2)).head, (LogHead{43, 7, 42}));
   EXPECT_EQ(read(*store_, 41)->size(), 2U);
   EXPECT_EQ(read(*store_, 40).error().code, ErrorCode::kNotFound);
   EXPECT_EQ(acquire(*store_, "node-1")->epoch, 8U);
 }
 
 TEST_P(StoreContract, AnEmptyLogBeginsWithAnEpoch) {
-  EXPECT_EQ(*restore(*store_, std::nullopt, 3), (Head{0, 3, 1}));
+  EXPECT_EQ(*restore(*store_, std::nullopt, 3), (LogHead{0, 3, 1}));
   reopen();
   EXPECT_EQ(*load_base(*store_), std::nullopt);
-  EXPECT_EQ(append(*store_, {0, 3, 1}, entries_after({0, 3, 1}, 1)).head, (Head{1, 3, 1}));
+  EXPECT_EQ(append(*store_, {0, 3, 1}, entries_after({0, 3, 1}, 1)).head, (LogHead{1, 3, 1}));
 }
 
 TEST_P(StoreContract, WhatWasEmptyIsStillEmptyAfterwards) {
-  EXPECT_EQ(*restore(*store_, std::nullopt, 0), Head());
-  EXPECT_EQ(append(*store_, {}, entries_after({}, 1)).head, (Head{1, 0, 1}));
+  EXPECT_EQ(*restore(*store_, std::nullopt, 0), LogHead());
+  EXPECT_EQ(append(*store_, {}, entries_after({}, 1)).head, (LogHead{1, 0, 1}));
   EXPECT_TRUE(acquire(*store_, "node-1"));
 }
 
@@ -226,12 +226,12 @@ TEST_P(StoreContract, OneHoldsTheLeaseAndEachOneHasALargerEpoch) {
 }
 
 TEST_P(StoreContract, TellsThatTheLogHasGrown) {
-  const std::unique_ptr<Store> other = home_->is_shared() ? home_->open(*loop_) : nullptr;
-  Store& writer = other ? *other : *store_;
+  const std::unique_ptr<LogStore> other = home_->is_shared() ? home_->open(*loop_) : nullptr;
+  LogStore& writer = other ? *other : *store_;
   std::uint64_t seen = 0;
   // Whoever is told reads; what it has read may be more than what it was told of.
   const std::function<void()> look = [&] {
-    store_->head(Freshness::kLatest, [&](Result<Head> at) {
+    store_->head(ReadConsistency::kLatest, [&](Result<LogHead> at) {
       seen = at->seq;
       loop_->stop();
     });
@@ -246,27 +246,27 @@ TEST_P(StoreContract, TellsThatTheLogHasGrown) {
 
 TEST_P(StoreContract, ManyWritersMakeOneLog) {
   constexpr std::size_t kEach = 25;
-  std::vector<std::unique_ptr<Store>> others;
-  std::vector<Store*> stores = {store_.get(), store_.get()};
+  std::vector<std::unique_ptr<LogStore>> others;
+  std::vector<LogStore*> stores = {store_.get(), store_.get()};
   if (home_->is_shared()) {
     for (int i = 0; i < 2; ++i) stores.push_back(others.emplace_back(home_->open(*loop_)).get());
   }
-  std::vector<Entry> acknowledged;
+  std::vector<LogEntry> acknowledged;
   std::size_t running = stores.size();
   struct Writer {
     std::size_t left = kEach;
-    Head at;
+    LogHead at;
     std::function<void()> next;
   };
   std::vector<Writer> writers(stores.size());
   for (std::size_t i = 0; i < stores.size(); ++i) {
     writers[i].next = [&, i] {
-      std::vector<Entry> entry = entries_after(writers[i].at, 1);
+      std::vector<LogEntry> entry = entries_after(writers[i].at, 1);
       entry[0].key = std::to_string(i) + "/" + std::to_string(writers[i].left);
-      stores[i]->append(writers[i].at, entry, [&, i, entry](const Appended& appended) {
-        ASSERT_NE(appended.end, AppendEnd::kUnavailable) << appended.why;
+      stores[i]->append(writers[i].at, entry, [&, i, entry](const AppendResult& appended) {
+        ASSERT_NE(appended.status, AppendStatus::kUnavailable) << appended.why;
         writers[i].at = appended.head;
-        if (appended.end == AppendEnd::kAppended) {
+        if (appended.status == AppendStatus::kAppended) {
           acknowledged.push_back(entry[0]);
           if (--writers[i].left == 0 && --running == 0) return loop_->stop();
         }
@@ -289,11 +289,11 @@ TEST_F(EtcdWords, AreNobodysMistake) {
   options.budget_ms = 20'000;
   EtcdClient client(*loop_, *resolver, options);
   const auto ask = [&](const std::string& body) {
-    return wait<Result<wire::Json>>([&](auto done) { client.ask("/v3/kv/txn", body, done); });
+    return wait<Result<wire::Json>>([&](auto done) { client.send_request("/v3/kv/txn", body, done); });
   };
   EXPECT_EQ(ask("{").error().code, ErrorCode::kIo);
-  ASSERT_TRUE(ask(etcd::transaction(
-      {}, {etcd::put(options.prefix + "head", "x"), etcd::put(options.prefix + "base", "x")})));
+  ASSERT_TRUE(ask(etcd::transaction_body(
+      {}, {etcd::put_op(options.prefix + "head", "x"), etcd::put_op(options.prefix + "base", "x")})));
   EtcdStore store(*loop_, *resolver, options);
   EXPECT_EQ(head(store).error().code, ErrorCode::kIo);
   EXPECT_EQ(load_base(store).error().code, ErrorCode::kIo);
@@ -321,9 +321,10 @@ TEST_F(EtcdBases, LeaveNothingWhenTheyComeToNothing) {
   EXPECT_EQ((*load_base(slow))->seq, 5U);
   EtcdClient client(*loop_, *resolver, options);
   const auto left = wait<Result<wire::Json>>([&](auto told) {
-    client.ask("/v3/kv/txn",
-               etcd::transaction({}, {etcd::range(options.prefix + "base/", options.prefix + "base0", 0)}),
-               told);
+    client.send_request(
+        "/v3/kv/txn",
+        etcd::transaction_body({}, {etcd::range_op(options.prefix + "base/", options.prefix + "base0", 0)}),
+        told);
   });
   EXPECT_EQ(etcd::parse_transaction(*left)->found[0].size(), 1U);
 }

@@ -61,49 +61,52 @@ class LoopTest : public testing::Test {
 // The functions of a Store as calls that return.
 class StoreTest : public LoopTest {
  protected:
-  Appended append(Store& store, const Head& after, std::vector<Entry> entries) {
-    return wait<Appended>([&](auto done) { store.append(after, entries, done); });
+  AppendResult append(LogStore& store, const LogHead& after, std::vector<LogEntry> entries) {
+    return wait<AppendResult>([&](auto done) { store.append(after, entries, done); });
   }
-  Result<std::vector<Entry>> read(Store& store, std::uint64_t after, std::size_t most = Store::kMostRead,
-                                  Freshness freshness = Freshness::kLatest) {
-    return wait<Result<std::vector<Entry>>>([&](auto done) { store.read(after, most, freshness, done); });
+  Result<std::vector<LogEntry>> read(LogStore& store, std::uint64_t after,
+                                     std::size_t most = LogStore::kMaxRead,
+                                     ReadConsistency freshness = ReadConsistency::kLatest) {
+    return wait<Result<std::vector<LogEntry>>>([&](auto done) { store.read(after, most, freshness, done); });
   }
   // Read by read, as each gives as much as it likes.
-  std::vector<Entry> read_all(Store& store) {
-    std::vector<Entry> all;
+  std::vector<LogEntry> read_all(LogStore& store) {
+    std::vector<LogEntry> all;
     while (true) {
       const auto some = read(store, all.size(), 1'000'000);
       EXPECT_TRUE(some) << some.error().context;
       if (!some || some->empty()) return all;
-      EXPECT_LE(some->size(), Store::kMostRead);
+      EXPECT_LE(some->size(), LogStore::kMaxRead);
       all.insert(all.end(), some->begin(), some->end());
     }
   }
-  Result<Head> head(Store& store, Freshness freshness = Freshness::kLatest) {
-    return wait<Result<Head>>([&](auto done) { store.head(freshness, done); });
+  Result<LogHead> head(LogStore& store, ReadConsistency freshness = ReadConsistency::kLatest) {
+    return wait<Result<LogHead>>([&](auto done) { store.head(freshness, done); });
   }
-  Result<void> compact(Store& store, Base base) {
+  Result<void> compact(LogStore& store, LogSnapshot base) {
     return wait<Result<void>>([&](auto done) { store.compact(base, done); });
   }
-  Result<std::optional<Base>> load_base(Store& store) {
-    return wait<Result<std::optional<Base>>>([&](auto done) { store.load_base(Freshness::kLatest, done); });
+  Result<std::optional<LogSnapshot>> load_base(LogStore& store) {
+    return wait<Result<std::optional<LogSnapshot>>>(
+        [&](auto done) { store.load_snapshot(ReadConsistency::kLatest, done); });
   }
-  Result<Head> restore(Store& store, std::optional<Base> base, std::uint64_t epoch) {
-    return wait<Result<Head>>([&](auto done) { store.restore(base, epoch, done); });
+  Result<LogHead> restore(LogStore& store, std::optional<LogSnapshot> base, std::uint64_t epoch) {
+    return wait<Result<LogHead>>([&](auto done) { store.restore(base, epoch, done); });
   }
-  Result<Lease> acquire(Store& store, const std::string& node) {
-    return wait<Result<Lease>>([&](auto done) { store.acquire(node, done); });
+  Result<Lease> acquire(LogStore& store, const std::string& node) {
+    return wait<Result<Lease>>([&](auto done) { store.acquire_lease(node, done); });
   }
-  Result<void> keep(Store& store, const Lease& lease) {
-    return wait<Result<void>>([&](auto done) { store.keep(lease, done); });
+  Result<void> keep(LogStore& store, const Lease& lease) {
+    return wait<Result<void>>([&](auto done) { store.renew_lease(lease, done); });
   }
-  Result<void> release(Store& store, const Lease& lease) {
-    return wait<Result<void>>([&](auto done) { store.release(lease, done); });
+  Result<void> release(LogStore& store, const Lease& lease) {
+    return wait<Result<void>>([&](auto done) { store.release_lease(lease, done); });
   }
 
   // `count` entries behind `after`.
-  static std::vector<Entry> entries_after(const Head& after, std::size_t count, std::string payload = "{}") {
-    std::vector<Entry> entries;
+  static std::vector<LogEntry> entries_after(const LogHead& after, std::size_t count,
+                                             std::string payload = "{}") {
+    std::vector<LogEntry> entries;
     for (std::uint64_t seq = after.seq + 1; seq <= after.seq + count; ++seq) {
       entries.push_back({.seq = seq,
                          .prev = seq - 1,
@@ -119,11 +122,11 @@ class StoreTest : public LoopTest {
     return entries;
   }
   // Appends as many, one by one.
-  Head fill(Store& store, std::size_t count) {
-    Head at = *head(store);
+  LogHead fill(LogStore& store, std::size_t count) {
+    LogHead at = *head(store);
     for (std::size_t i = 0; i < count; ++i) {
-      const Appended appended = append(store, at, entries_after(at, 1));
-      EXPECT_EQ(appended.end, AppendEnd::kAppended) << appended.why;
+      const AppendResult appended = append(store, at, entries_after(at, 1));
+      EXPECT_EQ(appended.status, AppendStatus::kAppended) << appended.why;
       at = appended.head;
     }
     return at;

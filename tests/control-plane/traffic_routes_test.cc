@@ -22,18 +22,18 @@ TEST_F(TrafficRoutesTest, ASiteScopedTokenListsOnlyItsSites) {
   MemoryCluster cluster;
   Node node(*loop_, cluster, "n1", *registry);
   TrafficRoutes traffic(history);
-  RouteHandlers::Parts parts = node.parts(*registry);
+  RouteHandlers::Dependencies parts = node.parts(*registry);
   parts.traffic = &traffic;
   RouteHandlers handlers(parts);
-  Api api(*loop_, node.log, node.rates, handlers.by_group());
+  ApiDispatcher api(*loop_, node.log, node.rates, handlers.table_by_group());
   ApiServer server(*loop_, api, {});
 
   const NewToken tenant = make_token("ci", Role::kPurger, {"blog"});
-  Command command;
+  LogCommand command;
   command.kind = "token", command.payload = serialize(tenant.token), command.author = "test";
   bool is_logged = false;
   node.log.append(std::move(command),
-                  [&](const Result<Receipt>& receipt) { is_logged = receipt.has_value(); });
+                  [&](const Result<AppendReceipt>& receipt) { is_logged = receipt.has_value(); });
   pass_until([&] { return is_logged; });
 
   auto [near, far] = memory_stream_pair(*loop_, 65536);

@@ -31,7 +31,7 @@ TEST_F(WorkQueueTest, WhatWaitsIsThereOnce) {
   int done = 0;
   WorkQueue work(8);
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(work.compute(
+    EXPECT_TRUE(work.submit_to_thread(
         &thread, [] { return true; }, Counted(copies),
         [&](int result) {
           EXPECT_EQ(result, 7);

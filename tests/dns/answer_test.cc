@@ -21,15 +21,15 @@ Record record(std::string_view owner, Type type, std::string_view text) {
 
 std::string reply_to(const std::string& message, const Reply& reply, std::size_t room = 1232) {
   Query query;
-  EXPECT_EQ(read_query(message, query), Rcode::kNoError);
-  std::string to(std::max(room, kLeastUdpBytes), 'x');
+  EXPECT_EQ(parse_query(message, query), Rcode::kNoError);
+  std::string to(std::max(room, kMinUdpBytes), 'x');
   to.resize(write_reply(query, reply, room, to.data()));
   return to;
 }
 
 TEST(Answer, RepeatsTheQuestionByteForByte) {
   const Answer answer = AnswerBuilder(name("www.example.test"))
-                            .answer(record("www.example.test", Type::kA, "192.0.2.1"))
+                            .add_answer(record("www.example.test", Type::kA, "192.0.2.1"))
                             .finish();
   const std::string asked = message_of({.name = "wWw.eXample.TeSt"});
   const std::string reply = reply_to(asked, {.is_authoritative = true, .answer = &answer});
@@ -44,10 +44,10 @@ TEST(Answer, RepeatsTheQuestionByteForByte) {
 
 TEST(Answer, CompressedNamesLeadToWhatTheyWere) {
   const Answer answer = AnswerBuilder(name("example.test"))
-                            .answer(record("example.test", Type::kNs, "ns1.example.test"))
-                            .answer(record("example.test", Type::kNs, "ns2.other.test"))
-                            .additional(record("ns1.example.test", Type::kA, "192.0.2.1"))
-                            .additional(record("ns2.other.test", Type::kAaaa, "2001:db8::1"))
+                            .add_answer(record("example.test", Type::kNs, "ns1.example.test"))
+                            .add_answer(record("example.test", Type::kNs, "ns2.other.test"))
+                            .add_additional(record("ns1.example.test", Type::kA, "192.0.2.1"))
+                            .add_additional(record("ns2.other.test", Type::kAaaa, "2001:db8::1"))
                             .finish();
   const std::string reply =
       reply_to(message_of({.name = "example.test", .type = Type::kNs}), {.answer = &answer});
@@ -64,12 +64,12 @@ TEST(Answer, CompressedNamesLeadToWhatTheyWere) {
 TEST(Answer, ALongerQuestionMovesItsNames) {
   const Name zone = name("example.test");
   const Record soa{zone, Type::kSoa, 30,
-                   soa_data(name("ns1.example.test"), name("admin.ns1.example.test"), 7, 60)};
-  const Answer answer = AnswerBuilder(zone).authority(soa).finish();
+                   build_soa_data(name("ns1.example.test"), name("admin.ns1.example.test"), 7, 60)};
+  const Answer answer = AnswerBuilder(zone).add_authority(soa).finish();
   for (const std::string below : {"", "a.", "some.longer-name."}) {
-    const std::string reply =
-        reply_to(message_of({.name = below + "example.test"}),
-                 {.rcode = Rcode::kNxDomain, .answer = &answer, .moved = below.empty() ? 0 : below.size()});
+    const std::string reply = reply_to(
+        message_of({.name = below + "example.test"}),
+        {.rcode = Rcode::kNxDomain, .answer = &answer, .pointer_shift = below.empty() ? 0 : below.size()});
     const std::vector<Found> records = records_of(reply);
     ASSERT_EQ(records.size(), 1U);
     EXPECT_EQ(records[0].owner, "example.test");
@@ -82,7 +82,7 @@ TEST(Answer, ALongerQuestionMovesItsNames) {
 TEST(Answer, WhatDoesNotFitIsAskedForByTcp) {
   AnswerBuilder builder(name("www.example.test"));
   for (int i = 0; i < 60; ++i)
-    builder.answer(record("www.example.test", Type::kA, "192.0.2." + std::to_string(i)));
+    builder.add_answer(record("www.example.test", Type::kA, "192.0.2." + std::to_string(i)));
   const Answer answer = builder.finish();
   const std::string asked = message_of({.edns = true});
   const std::string whole = reply_to(asked, {.answer = &answer});
@@ -96,9 +96,9 @@ TEST(Answer, WhatDoesNotFitIsAskedForByTcp) {
 TEST(Answer, AddressesTakeTurnsInComingFirst) {
   AnswerBuilder builder(name("www.example.test"));
   for (const char* address : {"192.0.2.1", "192.0.2.2", "192.0.2.3", "198.51.100.9"})
-    builder.answer(record("www.example.test", Type::kA, address));
+    builder.add_answer(record("www.example.test", Type::kA, address));
   Answer answer = builder.finish();
-  answer.taking_turns = 3;
+  answer.rotated_records = 3;
   std::string orders;
   for (char id = 0; id < 4; ++id) {
     std::string asked = message_of({});
@@ -128,7 +128,7 @@ TEST(Answer, ACodeAboveFifteenIsDivided) {
   std::string asked = message_of({.edns = true});
   asked[asked.size() - 5] = 1;
   Query query;
-  ASSERT_EQ(read_query(asked, query), Rcode::kBadVers);
+  ASSERT_EQ(parse_query(asked, query), Rcode::kBadVers);
   std::string reply(512, 'x');
   reply.resize(write_reply(query, {.rcode = Rcode::kBadVers}, 512, reply.data()));
   EXPECT_EQ(reply[3] & 15, 0);
@@ -154,7 +154,7 @@ TEST(Answer, RandomRecordsSurvive) {
     std::vector<std::pair<std::string, std::string>> put;
     for (std::size_t i = random() % 12; i > 0; --i) {
       put.emplace_back(some_name(), some_name());
-      builder.answer(record(put.back().first, Type::kCname, put.back().second));
+      builder.add_answer(record(put.back().first, Type::kCname, put.back().second));
     }
     const Answer answer = builder.finish();
     const std::string reply = reply_to(message_of({.name = question}), {.answer = &answer}, 4096);

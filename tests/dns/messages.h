@@ -39,7 +39,7 @@ inline std::string message_of(const Asked& asked) {
   }
   message += '\0';
   append_u16(message, static_cast<std::size_t>(asked.type));
-  append_u16(message, kInternet);
+  append_u16(message, kClassInternet);
   if (!asked.edns) return message;
   message += '\0';
   append_u16(message, static_cast<std::size_t>(Type::kOpt));

@@ -15,7 +15,7 @@ using testing::option;
 
 std::optional<Rcode> code_of(const std::string& message) {
   Query query;
-  return read_query(message, query);
+  return parse_query(message, query);
 }
 
 std::string subnet(unsigned family, int source, int scope, std::string_view address) {
@@ -32,7 +32,7 @@ TEST(Query, IsReadWithItsOptions) {
                   .edns = true,
                   .options = option(10, "12345678") + subnet(1, 20, 0, "\xC0\x02\x10")});
   Query query;
-  ASSERT_EQ(read_query(message, query), Rcode::kNoError);
+  ASSERT_EQ(parse_query(message, query), Rcode::kNoError);
   EXPECT_EQ(query.name(), Name::parse("www.example.test")->wire());
   EXPECT_EQ(query.question, message.substr(12, 22)) << "byte for byte";
   EXPECT_EQ(query.udp_bytes, 1232);
@@ -93,7 +93,7 @@ TEST(Query, BytesThatChangeDoNoHarm) {
     for (std::size_t changes = 1 + random() % 3; changes > 0; --changes)
       message[random() % message.size()] = static_cast<char>(random());
     Query query;
-    if (read_query(message, query) != Rcode::kNoError) continue;
+    if (parse_query(message, query) != Rcode::kNoError) continue;
     ++answered;
     ASSERT_EQ(end_of_name(query.name(), 0), query.name().size());
     ASSERT_EQ(query.question.size(), query.name().size() + 4);

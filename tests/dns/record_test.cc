@@ -27,7 +27,7 @@ TEST(Record, RandomRelativeTargetsEqualTheirAbsoluteForms) {
     EXPECT_EQ(target_text(type, text), name) << "seed " << seed;
     if (!relative) continue;
     const Record record{zone, type, 30, *relative};
-    EXPECT_EQ(target_of(record), absolute->wire()) << "seed " << seed;
+    EXPECT_EQ(record_target(record), absolute->wire()) << "seed " << seed;
   }
 }
 

@@ -11,7 +11,7 @@
 namespace meridian::dns {
 namespace {
 
-IpBytes ip(std::string_view text) { return IpBytes::of(SocketAddress::from_ip(text, 0)->raw()); }
+IpBytes ip(std::string_view text) { return IpBytes::from_sockaddr(SocketAddress::from_ip(text, 0)->raw()); }
 
 std::string bytes(std::string_view digits) {
   std::string out;
@@ -23,7 +23,7 @@ std::string bytes(std::string_view digits) {
 std::string made(const ServerCookies& cookies, std::string_view client_cookie, std::string_view client,
                  std::uint32_t now_s) {
   std::string cookie(kServerCookieBytes, 'x');
-  cookies.make(bytes(client_cookie), ip(client), now_s, cookie.data());
+  cookies.write_cookie(bytes(client_cookie), ip(client), now_s, cookie.data());
   return hex(cookie);
 }
 

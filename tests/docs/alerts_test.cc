@@ -37,7 +37,7 @@ class Alerts : public testing::TestWithParam<const char*> {
 
 TEST_P(Alerts, NameMetricsThatExist) {
   std::set<std::string> known;
-  for (const stats::MetricRow& row : stats::metric_table()) {
+  for (const stats::MetricDefinition& row : stats::metric_table()) {
     known.emplace(row.name);
     if (row.type != stats::MetricType::kHistogram) continue;
     for (const char* part : {"_bucket", "_count", "_sum"}) known.insert(std::string(row.name) + part);

@@ -23,15 +23,15 @@ std::string content_of(const std::string& path) {
 }
 
 TEST(Pages, AreUpToDate) {
-  for (const Page& page : all_pages()) {
+  for (const GeneratedPage& page : generate_all_pages()) {
     const std::string content = content_of(kRoot + "/" + std::string(page.path));
-    EXPECT_TRUE(!content.empty() && content == page.merged_into(content))
+    EXPECT_TRUE(!content.empty() && content == page.merge_into_file(content))
         << page.path << " is out of date: run meridian-docs --write with the root of the repository";
   }
 }
 
 TEST(Pages, EveryParameterAndMetricIsThere) {
-  const std::string configuration = configuration_page();
+  const std::string configuration = edge_config_page();
   for (std::string_view key : {"| `ram` |", "| `sites` |", "## `sites[].cache`", "| `eject_error_rate` |"}) {
     EXPECT_NE(configuration.find(key), std::string::npos) << key;
   }
@@ -44,7 +44,7 @@ TEST(Pages, EveryParameterAndMetricIsThere) {
 }
 
 TEST(Pages, FleetPageLinksToKeysThatItSharesWithEdges) {
-  const std::string fleet = fleet_page();
+  const std::string fleet = fleet_config_page();
   EXPECT_NE(fleet.find("(configuration.md#sites).\n"), std::string::npos);
   EXPECT_EQ(fleet.find("## `sites[].cache`"), std::string::npos);
   EXPECT_NE(fleet.find("(configuration.md#peers). A fleet refuses `self`, `members`,"), std::string::npos);
@@ -52,8 +52,8 @@ TEST(Pages, FleetPageLinksToKeysThatItSharesWithEdges) {
 }
 
 TEST(Wrapped, BreaksBetweenWords) {
-  EXPECT_EQ(wrapped("aa bb cc", "# ", 7), "# aa bb\n# cc\n");
-  EXPECT_EQ(wrapped("averylongword b", "# ", 5), "# averylongword\n# b\n");
+  EXPECT_EQ(wrap_text("aa bb cc", "# ", 7), "# aa bb\n# cc\n");
+  EXPECT_EQ(wrap_text("averylongword b", "# ", 5), "# averylongword\n# b\n");
 }
 
 // Loads an example as it would be found beside the files that it names.
@@ -76,7 +76,7 @@ class ExamplesTest : public testing::Test {
   }
   ~ExamplesTest() override { std::filesystem::remove_all(folder_); }
   Result<config::EdgeConfig> load(std::string_view text) {
-    return config::load_edge_text(text, folder_ + "/edge.yaml");
+    return config::parse_edge_config(text, folder_ + "/edge.yaml");
   }
 
   std::string folder_;
@@ -97,7 +97,7 @@ TEST_F(ExamplesTest, AllAreTaken) {
 }
 
 TEST_F(ExamplesTest, FullExampleSaysTheDefaults) {
-  const auto config = load(full_example());
+  const auto config = load(full_example_config());
   ASSERT_TRUE(config.has_value()) << config.error().context;
   const config::EdgeConfig defaults;
   const config::CachePolicyConfig policy;
@@ -110,7 +110,7 @@ TEST_F(ExamplesTest, FullExampleSaysTheDefaults) {
 
 TEST_F(ExamplesTest, FullExampleIsTakenWithEveryCommentedKeyToo) {
   const std::regex commented("(^|\n)( *)# ( *(?:- )?[a-z_]+:(?= |\n))");
-  std::string text = full_example();
+  std::string text = full_example_config();
   for (std::string before; before != text;) {
     before = text;
     text = std::regex_replace(text, commented, "$1$2$3");

@@ -192,7 +192,7 @@ class Edge {
             "sites:\n  - name: shop\n    hosts: ['*']\n" + "    origins:\n      - url: " + origin.url() +
             "\n    upstream: {retries: 0}\n    cache: {" + cache + "}\n";
     auto started = Server::start(
-        *loop_, [this] { return config::load_edge_text(text_, "test"); }, {}, [](const std::string&) {});
+        *loop_, [this] { return config::parse_edge_config(text_, "test"); }, {}, [](const std::string&) {});
     EXPECT_TRUE(started) << (started ? "" : started.error().context);
     server_ = *std::move(started);
   }
@@ -207,7 +207,7 @@ class Edge {
              std::int64_t time_s = 0) {
     PurgeIndex& purges = server_->purges();
     purges.apply(seq, {mode, {{scope, value, ""}}}, time_s != 0 ? time_s : loop_->clock().wall_ms() / 1000);
-    purges.note_applied(seq);
+    purges.set_applied_seq(seq);
   }
 
  private:

@@ -30,7 +30,7 @@ class MemoryClient final : public StreamHandler {
  public:
   explicit MemoryClient(std::unique_ptr<Stream> stream) : stream_(std::move(stream)) {
     stream_->set_handler(this);
-    stream_->want(true, false);
+    stream_->set_interest(true, false);
   }
   void ask(std::string_view path, std::string_view fields = "") {
     std::string text = "GET " + std::string(path) + " HTTP/1.1\r\nHost: a.test\r\n";
@@ -39,7 +39,7 @@ class MemoryClient final : public StreamHandler {
     EXPECT_EQ(stream_->write(&part, 1).bytes, text.size());
   }
   // Whether it takes what comes.
-  void reads(bool on) { stream_->want(on, false); }
+  void reads(bool on) { stream_->set_interest(on, false); }
   // The body of the last answer, as far as it has come.
   std::string_view body() const {
     constexpr std::string_view kEnd = "\r\n\r\n";
@@ -61,7 +61,7 @@ class MemoryClient final : public StreamHandler {
         continue;
       }
       ended = got.kind != IoResult::Kind::kWouldBlock;
-      if (ended) stream_->want(false, false);
+      if (ended) stream_->set_interest(false, false);
       return;
     }
   }
@@ -90,25 +90,26 @@ class WorkerTest : public ::testing::Test {
     ssd.max_object_share = 1;
     ssd.disk = &disk;
     ssd.clock = &clock;
-    cold.use_purges(purges);
+    cold.set_purge_index(purges);
     cold.expect_ssd();
     ASSERT_TRUE(cold.set_ssd(SsdTier::open(std::move(ssd)).value()));
     const std::string text =
         "listen: [ { address: 127.0.0.1:1 } ]\nsites:\n  - hosts: [\"*\"]\n    origins: [ { url: \"" +
         origin.url() + "\" } ]\n" + site;
-    auto config = config::load_edge_text(text, "edge.yaml");
+    auto config = config::parse_edge_config(text, "edge.yaml");
     ASSERT_TRUE(config) << config.error().context;
     auto table = SiteTable::make(*config, nullptr);
     ASSERT_TRUE(table) << table.error().context;
     sites = *table;
     log = AccessLog::open(config->access_log).value();
     for (std::unique_ptr<Worker>& worker : workers) {
-      worker = std::make_unique<Worker>(*loop, shared(), *log, connections, registry->add_sheet(), *config);
-      worker->use_sites(sites);
-      worker->store().use_ssd();
+      worker = std::make_unique<Worker>(*loop, shared(), *log, connections, registry->add_thread_counters(),
+                                        *config);
+      worker->set_site_table(sites);
+      worker->store().attach_ssd_tier();
     }
   }
-  Shared shared() {
+  SharedWorkerState shared() {
     return {ram, purges, miss_ratio, cold, fills, recalls, fill_bytes, nullptr, local_purges, nullptr};
   }
   std::unique_ptr<MemoryClient> client(std::size_t of_worker = 0) {
@@ -160,11 +161,11 @@ class WorkerTest : public ::testing::Test {
   PurgeIndex purges;
   LocalPurges local_purges{purges};
   RamTier ram{{.capacity_bytes = kRamBytes,
-               .on_evict = [this](const RamTier::Evicted& evicted) { cold.take_evicted(ram, evicted); }}};
+               .on_evict = [this](const RamTier::Evicted& evicted) { cold.on_ram_eviction(ram, evicted); }}};
   MissRatioCurve miss_ratio{64};
   ColdTiers cold;
   FillTable fills;
-  RecallTable recalls;
+  ColdTierLookupTable recalls;
   std::shared_ptr<const SiteTable> sites;
   std::unique_ptr<AccessLog> log;
   std::atomic<std::uint64_t> connections{0};

@@ -28,6 +28,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   CacheControl control;
   meridian::http::parse_cache_control(text, control);
   check_directives(control);
-  if (const auto targeted = meridian::http::parse_targeted(text)) check_directives(*targeted);
+  if (const auto targeted = meridian::http::parse_targeted_cache_control(text)) check_directives(*targeted);
   return 0;
 }

@@ -7,15 +7,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace meridian;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto request = read_certificate_request(text)) {
-    CHECK(size <= kMostRequestBytes && request->public_key.size() == 64);
+    CHECK(size <= kMaxCsrBytes && request->public_key.size() == 64);
     CHECK(request->common_name.find('\0') == std::string::npos);
   }
   if (const auto info = read_certificate(text)) {
-    CHECK(info->fingerprint.size() == 64 && !info->serial.empty() &&
-          info->serial.size() <= 2 * kMostPemBytes);
+    CHECK(info->fingerprint.size() == 64 && !info->serial.empty() && info->serial.size() <= 2 * kMaxPemBytes);
   }
   if (const auto all = split_certificates(text)) {
-    CHECK(!all->empty() && all->size() <= kMostCertificatesInChain);
+    CHECK(!all->empty() && all->size() <= kMaxCertificatesInChain);
     for (const std::string& each : *all) {
       const auto again = read_certificate(each);
       CHECK(again);

@@ -24,7 +24,7 @@ Decoded decode(const std::string& input, std::size_t cut) {
   std::size_t end = 0;
   for (;;) {
     const std::string piece = input.substr(decoded.consumed, end - decoded.consumed);
-    const ChunkDecoder::Step step = decoder.next(piece);
+    const ChunkDecoder::Step step = decoder.decode_next(piece);
     CHECK(step.consumed <= piece.size());
     CHECK(step.data.size() <= step.consumed);
     decoded.consumed += step.consumed;

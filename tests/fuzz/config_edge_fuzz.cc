@@ -9,7 +9,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  const auto config = config::load_edge_text(text, "fuzz.yaml");
+  const auto config = config::parse_edge_config(text, "fuzz.yaml");
   if (!config) {
     if (config.error().context.rfind("fuzz.yaml:", 0) != 0) std::abort();
     return 0;

@@ -7,12 +7,12 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  const auto fleet = config::load_fleet_text(text, "fuzz.yaml");
+  const auto fleet = config::parse_fleet_config(text, "fuzz.yaml");
   if (!fleet) {
     CHECK(fleet.error().context.starts_with("fuzz.yaml:"));
     return 0;
   }
-  CHECK(!fleet->sites.empty() && config::difference(*fleet, *fleet).empty());
+  CHECK(!fleet->sites.empty() && config::diff_fleet_configs(*fleet, *fleet).empty());
   config::EdgeConfig local;
   local.region = "eu";
   local.listen.emplace_back().address = *SocketAddress::parse("192.0.2.1:80");

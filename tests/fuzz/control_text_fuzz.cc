@@ -16,13 +16,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto entry = parse_entry(text)) {
     const auto again = parse_entry(serialize(*entry));
     // Only a text with long escapes can have grown beyond what an entry may have.
-    CHECK(again ? *again == *entry : serialize(*entry).size() > kMostEntryBytes);
-    State state;
+    CHECK(again ? *again == *entry : serialize(*entry).size() > kMaxEntryBytes);
+    ClusterState state;
     const auto reason = state.apply(*entry);
     CHECK(reason.has_value() == (state.seq() == 0));
   }
-  if (const auto state = State::parse(text)) {
-    const auto again = State::parse(state->to_text());
+  if (const auto state = ClusterState::parse(text)) {
+    const auto again = ClusterState::parse(state->to_text());
     CHECK(again && again->to_text() == state->to_text());
   }
   if (const auto purge = parse_purge_request(text)) {
@@ -31,13 +31,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       CHECK(logged && *logged == part);
     }
   }
-  if (const auto url = normal_url(text)) {
-    const auto again = normal_url(*url);
+  if (const auto url = normalize_purge_url(text)) {
+    const auto again = normalize_purge_url(*url);
     CHECK(again && *again == *url);
   }
   (void)query_value(text, "after");
-  if (const auto key = http::parse_idempotency_key(text))
-    CHECK(key->size() <= http::kMostIdempotencyKeyBytes);
+  if (const auto key = http::parse_idempotency_key(text)) CHECK(key->size() <= http::kMaxIdempotencyKeyBytes);
   if (const auto bytes = from_base64(text)) CHECK(base64(*bytes) == text);
   if (const auto json = wire::Json::parse(text)) (void)etcd::parse_transaction(*json);
   return 0;

@@ -26,24 +26,24 @@ std::string base64url(std::string_view bytes) {
 void check_token(std::string_view text, const signing::Keys& keys) {
   static_cast<void>(signing::verify_jwt(text, keys));
   const std::string message = base64url(R"({"alg":"HS256"})") + "." + base64url(text);
-  const std::string signature = keys[0].key.sign(signing::Digest::kSha256, message).value();
+  const std::string signature = keys[0].key.sign(signing::DigestAlgorithm::kSha256, message).value();
   const auto token = signing::verify_jwt(message + "." + base64url(signature), keys);
   if (!token) return;
-  signing::claims_fulfil(token->claims, "a.b=c*");
+  signing::claims_satisfy(token->claims, "a.b=c*");
   for (const wire::Json& claim : token->claims.items())
-    CHECK(http::is_field_value(signing::header_value_of(claim)));
+    CHECK(http::is_field_value(signing::claim_to_header_value(claim)));
 }
 
 void check_signatures(std::string_view text, const signing::Keys& keys) {
   const signing::Url url{"https", "shop.test", "/a/b?c"};
-  const std::string hmac = hex(keys[0].key.sign(signing::Digest::kSha256, text).value());
+  const std::string hmac = hex(keys[0].key.sign(signing::DigestAlgorithm::kSha256, text).value());
   if (const auto grant = signing::verify_akamai(std::string(text) + "~hmac=" + hmac, url.target, keys)) {
     CHECK(!grant->urls.empty());
     grant->urls.back().matches(url);
   }
   static_cast<void>(signing::verify_akamai(text, text, keys));
   CHECK(!signing::verify_cloudfront({text, text, text, "K", ""}, url, keys));
-  if (const std::optional<signing::Grant> grant = signing::read_cloudfront_policy(text)) {
+  if (const std::optional<signing::AccessGrant> grant = signing::read_cloudfront_policy(text)) {
     CHECK(!grant->urls.empty());
     grant->urls.back().matches(url);
   }
@@ -55,11 +55,11 @@ void check_signatures(std::string_view text, const signing::Keys& keys) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const signing::Keys kKeys = signing::read_keys(std::string(64, 'a')).value();
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto keys = signing::read_keys(text)) CHECK(!keys->empty() && keys->size() <= signing::kMostKeys);
-  if (const auto users = edge::Users::read(text)) users->find(text);
+  if (const auto keys = signing::read_keys(text)) CHECK(!keys->empty() && keys->size() <= signing::kMaxKeys);
+  if (const auto users = edge::HtpasswdUsers::read(text)) users->find(text);
   check_token(text, kKeys);
   check_signatures(text, kKeys);
-  if (edge::PathReadings readings; readings.read(text)) {
+  if (edge::PathInterpretations readings; readings.interpret(text)) {
     for (const std::string_view reading : readings.all())
       CHECK(reading.find("/../") == std::string_view::npos);
   }

@@ -6,24 +6,25 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace meridian::dns;
   const std::string_view message(reinterpret_cast<const char*>(data), size);
   Query query;
-  const std::optional<Rcode> code = read_query(message, query);
+  const std::optional<Rcode> code = parse_query(message, query);
   if (!code) return 0;
   static const Answer records = [] {
     const Name name = *Name::parse("example.test");
-    const Record soa{name, Type::kSoa, 1, soa_data(name, name, 1, 1)};
-    return AnswerBuilder(name).authority(soa).finish();
+    const Record soa{name, Type::kSoa, 1, build_soa_data(name, name, 1, 1)};
+    return AnswerBuilder(name).add_authority(soa).finish();
   }();
   const Answer* answer = *code == Rcode::kNoError ? &records : nullptr;
-  char reply[kMostUdpBytes];
+  char reply[kMaxUdpBytes];
   const std::string_view cookie = query.cookie_option.empty() ? "" : "abcdefghABCDEFGH";
   const std::size_t moved = query.name_bytes > 14 ? query.name_bytes - 14 : 0;
-  for (const std::size_t room : {kLeastUdpBytes, kMostUdpBytes}) {
+  for (const std::size_t room : {kMinUdpBytes, kMaxUdpBytes}) {
     const std::size_t written = write_reply(
-        query, {.rcode = *code, .answer = answer, .moved = moved, .server_cookie = cookie}, room, reply);
+        query, {.rcode = *code, .answer = answer, .pointer_shift = moved, .server_cookie = cookie}, room,
+        reply);
     CHECK(written <= room);
     CHECK(std::string_view(reply + kHeaderBytes, query.question.size()) == query.question);
     Query again;
-    CHECK(!read_query({reply, written}, again));
+    CHECK(!parse_query({reply, written}, again));
   }
   return 0;
 }

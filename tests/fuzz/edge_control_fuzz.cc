@@ -21,7 +21,7 @@ void put_right(test::FaultDisk& disk) {
     edge::ControlState state(disk, {"d", 1 << 16, 1 << 16, true}, sink);
     state.open();
     const wire::Event snapshot = history.snapshot();
-    state.take({&snapshot, 1}, true);
+    state.apply_events({&snapshot, 1}, true);
     CHECK(!sink.distrusts || state.follower().position().seq > history.seq());
   }
   test::Sink sink;
@@ -49,10 +49,10 @@ void send(std::string_view lines) {
   for (const edge::Journal::Record& line : records_of(lines)) {
     const auto event = wire::parse_event(line.text);
     if (!event) continue;
-    const std::uint64_t before = state.durable().seq;
-    state.take({&*event, 1}, static_cast<int>(line.kind) == 0);
-    CHECK(state.durable().seq >= before || state.counts().other_histories > 0);
-    CHECK(state.durable() == state.follower().position());
+    const std::uint64_t before = state.durable_position().seq;
+    state.apply_events({&*event, 1}, static_cast<int>(line.kind) == 0);
+    CHECK(state.durable_position().seq >= before || state.counts().other_histories > 0);
+    CHECK(state.durable_position() == state.follower().position());
   }
 }
 

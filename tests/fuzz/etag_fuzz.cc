@@ -8,11 +8,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t line_end = text.find('\n');
   const std::string_view list = text.substr(0, line_end);
   const std::string_view etag = line_end == std::string_view::npos ? "\"a\"" : text.substr(line_end + 1);
-  const bool strong = http::etag_list_has(list, etag, http::EtagComparison::kStrong);
-  const bool weak = http::etag_list_has(list, etag, http::EtagComparison::kWeak);
+  const bool strong = http::etag_list_contains(list, etag, http::EtagComparison::kStrong);
+  const bool weak = http::etag_list_contains(list, etag, http::EtagComparison::kWeak);
   CHECK(weak || !strong);
   if (http::parse_etag(etag)) {
-    CHECK(http::etag_list_has(etag, etag, http::EtagComparison::kWeak));
+    CHECK(http::etag_list_contains(etag, etag, http::EtagComparison::kWeak));
   } else {
     CHECK(!strong);
   }
@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     request.fields.add(id, list);
   }
   const http::Validators validators{etag, list, etag, 200};
-  (void)http::evaluate(request, validators, http::Evaluate::kOrigin, 0, 0);
-  (void)http::if_range_holds(request.fields, validators, 0);
+  (void)http::evaluate_preconditions(request, validators, http::EvaluationRole::kOrigin, 0, 0);
+  (void)http::if_range_matches(request.fields, validators, 0);
   return 0;
 }

@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!feed) return 0;
   for (const Place& place : feed->layer->places) {
     CHECK(place.continent == place.country.continent());
-    CHECK(!place.at || areas()[area_of(place.country, place.at)].centre == *place.at);
+    CHECK(!place.at || areas()[nearest_area(place.country, place.at)].centre == *place.at);
   }
   return 0;
 }

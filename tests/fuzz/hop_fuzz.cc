@@ -9,14 +9,14 @@ namespace {
 void check_body_records(std::string_view text, std::optional<std::uint64_t> length) {
   using namespace meridian;
   wire::RecordDecoder decoder(length);
-  std::deque<Slice> verified;
+  std::deque<SharedBytes> verified;
   const std::size_t half = text.size() / 2;
   const bool is_valid =
-      decoder.add(Slice::of_static(text.substr(0, half)), verified) == wire::RecordError::kNone &&
-      decoder.add(Slice::of_static(text.substr(half)), verified) == wire::RecordError::kNone &&
+      decoder.add(SharedBytes::from_static(text.substr(0, half)), verified) == wire::RecordError::kNone &&
+      decoder.add(SharedBytes::from_static(text.substr(half)), verified) == wire::RecordError::kNone &&
       decoder.finish(verified) == wire::RecordError::kNone;
   std::uint64_t released = 0;
-  for (const Slice& piece : verified) released += piece.size;
+  for (const SharedBytes& piece : verified) released += piece.size;
   CHECK(is_valid ? released == decoder.verified_bytes() : released <= decoder.verified_bytes());
   if (length) CHECK(is_valid == (released == *length));
 }
@@ -28,16 +28,18 @@ void check_body_records(std::string_view text, std::optional<std::uint64_t> leng
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace meridian::wire;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto ask = parse_hop_ask(text)) {
+  if (const auto ask = parse_peer_request_header(text)) {
     const auto again = serialize(*ask);
     // Longer than it was only by quotes and by the names of what it had left out.
-    if (again) CHECK(parse_hop_ask(*again) == ask);
-    CHECK(again || text.size() + 64 > kMostHopBytes);
+    if (again) CHECK(parse_peer_request_header(*again) == ask);
+    CHECK(again || text.size() + 64 > kMaxPeerHeaderBytes);
   }
-  if (const auto fill = parse_hop_fill(text)) CHECK(parse_hop_fill(serialize(*fill)) == fill);
-  if (const auto refusal = parse_hop_refusal(text)) CHECK(parse_hop_refusal(serialize(*refusal)) == refusal);
+  if (const auto fill = parse_peer_response_header(text))
+    CHECK(parse_peer_response_header(serialize(*fill)) == fill);
+  if (const auto refusal = parse_peer_refusal(text))
+    CHECK(parse_peer_refusal(serialize(*refusal)) == refusal);
   if (const auto count = count_in_cdn_loop(text, "meridian")) {
-    CHECK(count_in_cdn_loop(with_cdn_info(text, "meridian"), "MERIDIAN") == *count + 1);
+    CHECK(count_in_cdn_loop(append_to_cdn_loop(text, "meridian"), "MERIDIAN") == *count + 1);
   }
   check_body_records(text, std::nullopt);
   check_body_records(text, 5);

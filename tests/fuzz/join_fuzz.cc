@@ -13,8 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       CHECK(again && *again == *request);
     }
   }
-  if (const auto answer = parse_join_answer(text)) {
-    const auto again = parse_join_answer(serialize(*answer));
+  if (const auto answer = parse_join_response(text)) {
+    const auto again = parse_join_response(serialize(*answer));
     CHECK(again && *again == *answer);
   }
   return 0;

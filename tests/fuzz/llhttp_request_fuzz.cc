@@ -140,7 +140,7 @@ bool read_body(std::string_view input, const Framing& framing, std::string& body
   }
   ChunkDecoder decoder(HeadLimits{});
   for (;;) {
-    const ChunkDecoder::Step step = decoder.next(input);
+    const ChunkDecoder::Step step = decoder.decode_next(input);
     if (step.state == ParseState::kBad) return false;
     body += step.data;
     const std::string_view frame = input.substr(0, step.consumed - step.data.size());

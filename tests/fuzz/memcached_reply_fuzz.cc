@@ -15,18 +15,18 @@ std::string said(std::string_view bytes, std::size_t step) {
   ReplyReader reader(kMaxValue);
   std::string all;
   while (!bytes.empty()) {
-    const std::span<char> room = reader.room();
+    const std::span<char> room = reader.receive_buffer();
     CHECK(!room.empty());
     const std::size_t now = bytes.copy(room.data(), std::min(step, room.size()));
     reader.commit(now);
     bytes.remove_prefix(now);
     for (;;) {
       const Reply reply = reader.next();
-      if (reply.kind == Reply::Kind::kMore) break;
+      if (reply.kind == Reply::Kind::kNeedMoreData) break;
       CHECK(reply.value.size <= kMaxValue && reply.name.size() <= ReplyReader::kMaxLine);
       all += static_cast<char>('a' + static_cast<int>(reply.kind));
       all += std::string(reply.name) + "=" + std::string(reply.value.view()) + std::to_string(reply.number);
-      if (reply.kind == Reply::Kind::kBroken) return all;
+      if (reply.kind == Reply::Kind::kProtocolError) return all;
     }
   }
   return all;

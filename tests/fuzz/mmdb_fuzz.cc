@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     locator.for_each_network(family, [&networks](const meridian::Cidr&, const Place& place) {
       ++networks;
       CHECK(!place.at || (std::abs(place.at->latitude) <= 90 && std::abs(place.at->longitude) <= 180));
-      CHECK(place.country.unknown() || place.continent == place.country.continent());
+      CHECK(place.country.is_unknown() || place.continent == place.country.continent());
     });
     CHECK(networks > 0);
   }

@@ -7,7 +7,7 @@
 // the root, and what is encoded again means the same.
 namespace {
 
-using meridian::origin::PathFault;
+using meridian::origin::PathError;
 using meridian::origin::TargetPath;
 
 void check_relative(std::string_view relative) {
@@ -26,7 +26,7 @@ void check_encoding(const TargetPath& path) {
   CHECK(encoded.front() == '/' && encoded.substr(0, 2) != "//");
   CHECK(encoded.find_first_of("\r\n \\?#") == std::string::npos);
   TargetPath again;
-  CHECK(decode_target(encoded, again) == PathFault::kNone);
+  CHECK(decode_target(encoded, again) == PathError::kNone);
   CHECK(again.relative == path.relative && again.hidden == path.hidden);
 }
 
@@ -35,7 +35,7 @@ void check_encoding(const TargetPath& path) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   TargetPath path;
-  if (decode_target(text, path) == PathFault::kNone) {
+  if (decode_target(text, path) == PathError::kNone) {
     check_relative(path.relative);
     check_encoding(path);
     CHECK(meridian::origin::glob_matches("/**", "/" + path.relative));

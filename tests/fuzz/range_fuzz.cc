@@ -11,8 +11,8 @@ bool touch(const http::ByteRange& a, const http::ByteRange& b) {
 }
 
 void check_answer(std::string_view value, std::uint64_t length) {
-  const http::RangeAnswer answer = http::answer_range(value, length, {});
-  using Kind = http::RangeAnswer::Kind;
+  const http::RangeSelection answer = http::select_ranges(value, length, {});
+  using Kind = http::RangeSelection::Kind;
   if (answer.kind == Kind::kSingle) {
     CHECK(answer.single.first <= answer.single.last && answer.single.last < length);
   }

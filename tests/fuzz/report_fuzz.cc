@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto report = parse_report(text)) {
     const std::string line = serialize(*report);
-    CHECK(line.size() <= kMostReportBytes);
+    CHECK(line.size() <= kMaxReportBytes);
     const auto again = parse_report(line);
     CHECK(again && *again == *report);
   }

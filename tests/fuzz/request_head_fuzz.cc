@@ -17,7 +17,7 @@ bool inside(std::string_view part, std::string_view whole) {
 
 void check_taken(const RequestHead& head, std::string_view bytes) {
   CHECK(is_token(head.method_name) && inside(head.method_name, bytes));
-  CHECK(method_of(head.method_name) == head.method);
+  CHECK(parse_method(head.method_name) == head.method);
   CHECK(head.method == Method::kConnect ? head.path.empty() : head.path == "*" || head.path.front() == '/');
   // Bytes beyond ASCII are passed on as they came.
   for (const char c : head.path) CHECK(static_cast<unsigned char>(c) > 0x20 && c != 0x7f && c != '#');

@@ -20,7 +20,7 @@ void check(const ResponseHead& head) {
 
 void mend(const std::string& bytes, const ParseResult& refused, const HeadLimits& limits) {
   std::string text;
-  const MendedHead mended = mend_response_head(bytes, refused, limits, text);
+  const HeadRepairResult mended = repair_response_head(bytes, refused, limits, text);
   if (mended.state != ParseState::kDone) return;
   CHECK(mended.consumed <= bytes.size());
   ResponseHead head;

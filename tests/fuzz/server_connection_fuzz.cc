@@ -49,8 +49,9 @@ class Host final : public ConnectionHost {
     limits.header_bytes = 512;
     limits.body_bytes = 4096;
     limits.requests_per_connection = 64;
-    connection_ = h2::choose_version(*loop_, std::move(server), limits, {.streams = 8, .resets = 20}, *this,
-                                     [this](auto&, auto chosen) { connection_ = std::move(chosen); });
+    connection_ =
+        h2::negotiate_http_version(*loop_, std::move(server), limits, {.streams = 8, .resets = 20}, *this,
+                                   [this](auto&, auto chosen) { connection_ = std::move(chosen); });
   }
   ~Host() {
     connection_.reset();
@@ -125,8 +126,8 @@ void Handler::answer() {
   start.length = 3;
   exchange_->send_informational(103, "Link: <x>\r\n");
   exchange_->send_head(start);
-  exchange_->send_body(Slice::of_static("abc"));
-  if (is("/large")) exchange_->send_body(Slice::copy_of(std::string(20000, 'x')));
+  exchange_->send_body(SharedBytes::from_static("abc"));
+  if (is("/large")) exchange_->send_body(SharedBytes::copy_of(std::string(20000, 'x')));
   exchange_->finish("X-T: 1\r\n");
   path_.clear();
 }

@@ -10,7 +10,7 @@ namespace {
 
 namespace ssd = meridian::ssd;
 using meridian::ObjectMeta;
-using meridian::Slice;
+using meridian::SharedBytes;
 
 struct Numbers {
   std::uint16_t key_bytes, head_bytes, flip, kind;
@@ -18,12 +18,12 @@ struct Numbers {
 
 // Whatever a disk gives is refused, or is a record that lies inside what was given.
 void read_garbage(std::string bytes, const ssd::Keyring& keyring) {
-  const ssd::RecordSpot spot{1, 2, 3, 4096};
-  if (const auto view = ssd::open_record(bytes.data(), bytes.size(), spot, keyring)) {
+  const ssd::RecordAddress spot{1, 2, 3, 4096};
+  if (const auto view = ssd::decode_record(bytes.data(), bytes.size(), spot, keyring)) {
     CHECK(view->header.total_bytes() <= ssd::round_up(bytes.size(), ssd::kUnit));
     CHECK(view->key.size() + view->head.size() + view->body.size() <= bytes.size());
   }
-  const ssd::Geometry geometry{
+  const ssd::FileLayout geometry{
       .identity = 1, .segment_bytes = 64 << 10, .chunk_bytes = 4096, .segment_count = 2};
   std::string segment(geometry.segment_bytes, '\0');
   std::memcpy(segment.data() + ssd::kPage, bytes.data(), std::min(bytes.size(), segment.size() - ssd::kPage));
@@ -40,7 +40,7 @@ void write_and_read(const Numbers& numbers, std::string_view bytes, const ssd::K
   source.key = bytes.substr(0, numbers.key_bytes % 200);
   bytes.remove_prefix(source.key.size());
   source.header.kind = static_cast<std::uint8_t>(1 + numbers.kind % 4);
-  source.header.key_id = keyring.current();
+  source.header.key_id = keyring.current_key_id();
   source.header.key_bytes = static_cast<std::uint16_t>(source.key.size());
   source.header.head_or_chunk = numbers.head_bytes;
   if (source.header.has_meta()) {
@@ -49,19 +49,19 @@ void write_and_read(const Numbers& numbers, std::string_view bytes, const ssd::K
     bytes.remove_prefix(source.head.size());
   }
   source.header.body_bytes = static_cast<std::uint32_t>(bytes.size());
-  const Slice body = Slice::of_static(bytes);
+  const SharedBytes body = SharedBytes::from_static(bytes);
   source.body = {&body, 1};
-  const ssd::RecordSpot spot{1, 2, 3, 8192};
+  const ssd::RecordAddress spot{1, 2, 3, 8192};
   std::string record(source.header.total_bytes(), '?');
   CHECK(ssd::write_record(source, spot, keyring, record.data()));
   std::string copy = record;
-  const auto view = ssd::open_record(copy.data(), copy.size(), spot, keyring);
+  const auto view = ssd::decode_record(copy.data(), copy.size(), spot, keyring);
   CHECK(view && view->key == source.key && view->head == source.head && view->body == bytes);
   const std::size_t used = sizeof(ssd::RecordHeader) + source.header.payload_bytes();
   const std::size_t bit = numbers.flip % (used * 8);
   copy = record;
   copy[bit / 8] = static_cast<char>(copy[bit / 8] ^ 1 << bit % 8);
-  CHECK(!ssd::open_record(copy.data(), copy.size(), spot, keyring));
+  CHECK(!ssd::decode_record(copy.data(), copy.size(), spot, keyring));
 }
 
 }  // namespace

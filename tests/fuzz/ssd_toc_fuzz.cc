@@ -12,13 +12,13 @@ namespace ssd = meridian::ssd;
 constexpr std::uint64_t kIdentity = 9;
 
 void read_garbage(std::string_view bytes) {
-  const ssd::Geometry geometry{
+  const ssd::FileLayout geometry{
       .identity = kIdentity, .segment_bytes = 1 << 20, .chunk_bytes = 4096, .segment_count = 2};
-  ssd::read_geometry(bytes);
+  ssd::read_file_layout(bytes);
   ssd::read_segment_head(bytes, kIdentity);
-  ssd::read_given_up(bytes, kIdentity);
-  ssd::read_progress(bytes, kIdentity);
-  ssd::SegmentFoot foot;
+  ssd::read_erased_marker(bytes, kIdentity);
+  ssd::read_last_sealed_generation(bytes, kIdentity);
+  ssd::SegmentFooter foot;
   if (bytes.size() >= sizeof foot) std::memcpy(&foot, bytes.data(), sizeof foot);
   std::string toc(bytes);
   // A page that was right once, before a table that is not.
@@ -27,12 +27,13 @@ void read_garbage(std::string_view bytes) {
 
 // A table of any entries comes back as it is, or is refused because an entry lies outside of the segment.
 void write_and_read(std::string_view bytes, const ssd::Keyring& keyring) {
-  const ssd::Geometry geometry{
+  const ssd::FileLayout geometry{
       .identity = kIdentity, .segment_bytes = 1 << 20, .chunk_bytes = 4096, .segment_count = 2};
   std::vector<ssd::TocEntry> entries(bytes.size() / sizeof(ssd::TocEntry));
   if (!entries.empty()) std::memcpy(entries.data(), bytes.data(), entries.size() * sizeof entries[0]);
-  std::string end = ssd::make_segment_end({4, 1}, entries, kIdentity, keyring, keyring.current());
-  const auto foot = ssd::read_segment_foot(std::string_view(end).substr(end.size() - ssd::kPage), kIdentity);
+  std::string end = ssd::make_segment_trailer({4, 1}, entries, kIdentity, keyring, keyring.current_key_id());
+  const auto foot =
+      ssd::read_segment_footer(std::string_view(end).substr(end.size() - ssd::kPage), kIdentity);
   CHECK(foot && foot->entries == entries.size());
   const auto found = ssd::read_toc(*foot, {end.data(), end.size() - ssd::kPage}, geometry, keyring);
   if (!found) return;

@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const auto map = parse_map(text);
   if (!map) return 0;
-  for (Map::ClassId of = 0; of < map->classes().size(); ++of) {
+  for (SteeringMap::ClassId of = 0; of < map->classes().size(); ++of) {
     for (geo::AreaId area = 0; area < geo::areas().size(); ++area)
       CHECK(map->region_for(of, area, UINT64_MAX) < map->regions().size());
   }

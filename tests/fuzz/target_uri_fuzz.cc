@@ -26,11 +26,13 @@ void check_key(const http::TargetKey& key, const http::UriPolicy& policy) {
   }
   CHECK(key.path().front() == '/' && !has_dot_segment(key.path()));
   http::TargetKey again;
-  CHECK(http::make_key(key.scheme(), key.authority(), key.path(), policy, again) == http::UriError::kNone);
+  CHECK(http::make_cache_key(key.scheme(), key.authority(), key.path(), policy, again) ==
+        http::UriError::kNone);
   CHECK(again.text == key.text && again.path_begin == key.path_begin && again.spelled.empty());
-  CHECK(http::make_key(key.scheme(), key.authority(), key.target(), policy, again) == http::UriError::kNone);
+  CHECK(http::make_cache_key(key.scheme(), key.authority(), key.origin_target(), policy, again) ==
+        http::UriError::kNone);
   CHECK(again.text == key.text && again.spelled == key.spelled);
-  CHECK(key.entry().starts_with(key.text) && key.target().find('\n') == std::string_view::npos);
+  CHECK(key.storage_key().starts_with(key.text) && key.origin_target().find('\n') == std::string_view::npos);
 }
 
 }  // namespace
@@ -46,17 +48,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   strict.drop_parameters = {"utm_*", "*b*c"};
   http::TargetKey key;
   for (const http::UriPolicy& policy : {http::UriPolicy(), strict}) {
-    if (http::make_key("http", authority, target, policy, key) != http::UriError::kNone) continue;
+    if (http::make_cache_key("http", authority, target, policy, key) != http::UriError::kNone) continue;
     check_key(key, policy);
-    if (!policy.changes_queries()) CHECK(key.target() == target);
+    if (!policy.changes_queries()) CHECK(key.origin_target() == target);
   }
   http::RequestHead base;
   base.scheme = "http";
   base.authority = "h";
   base.path = "/b/c/d?q";
   http::ResolvedUri uri;
-  if (!http::resolve(base, target, uri)) return 0;
-  if (http::make_key(uri.scheme, uri.authority, uri.path, {}, key) == http::UriError::kNone)
+  if (!http::resolve_reference(base, target, uri)) return 0;
+  if (http::make_cache_key(uri.scheme, uri.authority, uri.path, {}, key) == http::UriError::kNone)
     check_key(key, {});
   return 0;
 }

@@ -19,13 +19,13 @@ void check_fields(const http::FieldList& fields) {
     CHECK(http::is_token(field.name) && http::is_field_value(field.value));
 }
 
-class Both final : public ExchangeUser, public H2Owner {
+class Both final : public ExchangeCallbacks, public H2ConnectionOwner {
  public:
   void on_ready(H2Connection& ready) override { stream = std::make_unique<H2Stream>(ready); }
   void on_idle(H2Connection&) override {}
-  void on_ended(H2Connection&, const Error&) override { connection.reset(); }
+  void on_connection_closed(H2Connection&, const Error&) override { connection.reset(); }
 
-  void on_lines_dropped(std::size_t) override { CHECK(false); }
+  void on_header_lines_dropped(std::size_t) override { CHECK(false); }
   void on_informational(const http::ResponseHead& head) override { CHECK(!headed && head.status / 100 == 1); }
   void on_head(const http::ResponseHead& head, std::optional<std::uint64_t> length, bool no_body) override {
     CHECK(!headed && head.status >= 200);
@@ -33,7 +33,7 @@ class Both final : public ExchangeUser, public H2Owner {
     headed = true;
     left = no_body ? std::optional<std::uint64_t>(0) : length;
   }
-  void on_body(Slice bytes) override {
+  void on_body(SharedBytes bytes) override {
     CHECK(headed && bytes.size > 0 && bytes.size <= left.value_or(UINT64_MAX));
     if (left) *left -= bytes.size;
   }
@@ -43,10 +43,10 @@ class Both final : public ExchangeUser, public H2Owner {
     end();
   }
   void on_failed(ExchangeFailure failure) override {
-    CHECK(!headed || failure.work == ExchangeFailure::Work::kUnknown);
+    CHECK(!headed || failure.processing == ExchangeFailure::Processing::kUnknown);
     end();
   }
-  void on_switched(const http::ResponseHead&, Slice) override { CHECK(false); }
+  void on_protocol_switched(const http::ResponseHead&, SharedBytes) override { CHECK(false); }
   void on_request_progress() override {}
   void end() {
     ++ends;
@@ -84,16 +84,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   request.head = &head;
   request.authority = "origin.test";
   request.has_body = (data[0] & 2U) != 0;
-  Outgoing outgoing(request, {});
-  ReadBlocks blocks;
+  OutgoingRequest outgoing(request, {});
+  ReadBufferPool blocks;
   Both both;
-  both.connection = std::make_unique<H2Connection>(H2Connection::Setting{*loop, blocks, options, target},
+  both.connection = std::make_unique<H2Connection>(H2Connection::Context{*loop, blocks, options, target},
                                                    std::move(ours), 1000, both);
   loop->run_once();
   // SETTINGS, and the answer to ours.
   say(*loop, *theirs, std::string_view("\0\0\0\4\0\0\0\0\0\0\0\0\4\1\0\0\0\0", 18));
   CHECK(both.stream != nullptr);
-  both.stream->begin({.user = &both, .request = &outgoing, .to_head = to_head, .timeouts = {1000, 1000}});
+  both.stream->begin(
+      {.callbacks = &both, .request = &outgoing, .is_head_request = to_head, .timeouts = {1000, 1000}});
   loop->run_once();
   const std::string_view frames(reinterpret_cast<const char*>(data) + 1, size - 1);
   for (std::size_t at = 0; at < frames.size(); at += piece) say(*loop, *theirs, frames.substr(at, piece));

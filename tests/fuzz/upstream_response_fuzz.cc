@@ -17,9 +17,9 @@ using namespace meridian;
 using namespace meridian::upstream;
 
 // Counts the ends and keeps what came.
-class User final : public ExchangeUser {
+class User final : public ExchangeCallbacks {
  public:
-  void on_lines_dropped(std::size_t count) override { CHECK(count > 0); }
+  void on_header_lines_dropped(std::size_t count) override { CHECK(count > 0); }
   void on_informational(const http::ResponseHead& head) override {
     CHECK(ends == 0 && !headed && head.status >= 102 && head.status <= 199);
   }
@@ -30,7 +30,7 @@ class User final : public ExchangeUser {
     empty = no_body;
     text += std::to_string(head.status) + "\n";
   }
-  void on_body(Slice bytes) override {
+  void on_body(SharedBytes bytes) override {
     CHECK(ends == 0 && headed && !empty && bytes.size > 0);
     body_bytes += bytes.size;
     text += bytes.view();
@@ -43,7 +43,7 @@ class User final : public ExchangeUser {
   void on_failed(ExchangeFailure failure) override {
     CHECK(++ends == 1 && failure.error.source == ErrorSource::kOrigin && !failure.error.context.empty());
   }
-  void on_switched(const http::ResponseHead& head, Slice) override {
+  void on_protocol_switched(const http::ResponseHead& head, SharedBytes) override {
     CHECK(++ends == 1 && !headed && head.status == 101);
   }
   void on_request_progress() override {}
@@ -78,14 +78,14 @@ User exchange(std::string_view response, std::uint8_t choice, std::size_t piece)
   head.path = "/";
   Request request;
   request.head = &head;
-  Outgoing outgoing(request, {});
-  ReadBlocks blocks;
+  OutgoingRequest outgoing(request, {});
+  ReadBufferPool blocks;
   User user;
   const http::HeadLimits limits{.line_bytes = 512, .header_bytes = 2048, .header_count = 16};
   Connection connection(*loop, blocks, std::move(ours), limits);
-  connection.begin({.user = &user,
+  connection.begin({.callbacks = &user,
                     .request = &outgoing,
-                    .to_head = (choice & 1U) != 0,
+                    .is_head_request = (choice & 1U) != 0,
                     .upgrade = (choice & 2U) != 0,
                     .timeouts = {1000, 1000}});
   for (std::size_t at = 0; at < response.size() && user.ends == 0; at += piece) {

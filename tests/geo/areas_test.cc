@@ -10,7 +10,7 @@ namespace meridian::geo {
 namespace {
 
 std::string area_at(std::string_view country, std::optional<Coordinates> at = std::nullopt) {
-  return std::string(areas()[area_of(Country::parse(country), at)].name);
+  return std::string(areas()[nearest_area(Country::parse(country), at)].name);
 }
 
 TEST(Country, IsTwoCapitalLettersThatACountryHas) {
@@ -18,7 +18,7 @@ TEST(Country, IsTwoCapitalLettersThatACountryHas) {
   EXPECT_EQ(Country::parse("NO").continent(), "EU");
   EXPECT_LT(Country::parse("AD"), Country::parse("DE"));
   for (const std::string_view text : {"", "D", "DEU", "de", "UK", "ZZ", "A1", "\xC3\x84", "\0\0"}) {
-    EXPECT_TRUE(Country::parse(text).unknown()) << text;
+    EXPECT_TRUE(Country::parse(text).is_unknown()) << text;
   }
   EXPECT_EQ(Country().text(), "");
   EXPECT_EQ(Country().continent(), "");
@@ -30,16 +30,16 @@ TEST(Areas, AreNamedInOrder) {
     const Area& area = areas()[i];
     SCOPED_TRACE(area.name);
     EXPECT_TRUE(i == 0 || areas()[i - 1].name < area.name);
-    EXPECT_EQ(area_named(area.name), i);
-    EXPECT_EQ(area.country.unknown(), i + 1 == areas().size());
+    EXPECT_EQ(find_area(area.name), i);
+    EXPECT_EQ(area.country.is_unknown(), i + 1 == areas().size());
     EXPECT_EQ(area.country.continent(), area.continent);
     EXPECT_EQ(continents.emplace(area.country, area.continent).first->second, area.continent);
     EXPECT_LE(std::abs(area.centre.latitude), 90);
     EXPECT_LE(std::abs(area.centre.longitude), 180);
   }
   EXPECT_EQ(continents.size(), 249 + 2U) << "ISO 3166-1, Kosovo and the unknown country";
-  EXPECT_EQ(area_named("DE-middle"), std::nullopt);
-  EXPECT_EQ(area_named("zz"), std::nullopt);
+  EXPECT_EQ(find_area("DE-middle"), std::nullopt);
+  EXPECT_EQ(find_area("zz"), std::nullopt);
 }
 
 TEST(Areas, AClientGetsTheNearestOneOfItsCountry) {
@@ -57,10 +57,10 @@ TEST(Areas, AClientOfNoCountryGetsOneToo) {
 TEST(Areas, DistancesAreThoseOfAGlobe) {
   const Coordinates dublin{53.35F, -6.26F};
   const Coordinates frankfurt{50.11F, 8.68F};
-  EXPECT_NEAR(kilometres(dublin, frankfurt), 1087, 10);
-  EXPECT_EQ(kilometres(dublin, dublin), 0);
-  EXPECT_NEAR(kilometres({0, 179}, {0, -179}), 222, 1) << "over the date line";
-  EXPECT_NEAR(kilometres({90, 0}, {-90, 77}), 20015, 1);
+  EXPECT_NEAR(distance_km(dublin, frankfurt), 1087, 10);
+  EXPECT_EQ(distance_km(dublin, dublin), 0);
+  EXPECT_NEAR(distance_km({0, 179}, {0, -179}), 222, 1) << "over the date line";
+  EXPECT_NEAR(distance_km({90, 0}, {-90, 77}), 20015, 1);
 }
 
 }  // namespace

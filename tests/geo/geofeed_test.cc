@@ -13,7 +13,7 @@ namespace {
 
 std::string_view area_in_feed(const Database& feed, const std::string& ip) {
   const Place place = Locator({feed.layer}).find(SocketAddress::from_ip(ip, 0).value()).place;
-  return areas()[area_of(place.country, place.at)].name;
+  return areas()[nearest_area(place.country, place.at)].name;
 }
 
 TEST(Geofeed, ReadsCommentsQuotesAndAnyLetterCase) {
@@ -52,7 +52,7 @@ TEST(Geofeed, RejectsOtherTexts) {
 
 TEST(Geofeed, RegionOfAnotherCountryGivesNoPosition) {
   const Country us = Country::parse("US");
-  EXPECT_EQ(area_of_subdivision(us, "CA"), area_named("US-california-south"));
+  EXPECT_EQ(area_of_subdivision(us, "CA"), find_area("US-california-south"));
   EXPECT_EQ(area_of_subdivision(us, "CA-ON"), std::nullopt);
   EXPECT_EQ(area_of_subdivision(Country(), "US-CA"), std::nullopt);
 }
@@ -66,7 +66,7 @@ TEST(Geofeed, LongestPrefixWinsInRandomFeeds) {
     const auto address = [&random] { return "10.0." + std::to_string(random() % 256) + ".0"; };
     for (int i = 0; i < 40; ++i) {
       const SocketAddress first = SocketAddress::from_ip(address(), 0).value();
-      lines.emplace_back(Cidr::around(first, 17 + static_cast<unsigned>(random() % 8)),
+      lines.emplace_back(Cidr::containing(first, 17 + static_cast<unsigned>(random() % 8)),
                          std::array{"DE", "FR", "JP"}[random() % 3]);
       text += lines.back().first.to_string() + "," + lines.back().second + "\n";
     }
@@ -76,8 +76,8 @@ TEST(Geofeed, LongestPrefixWinsInRandomFeeds) {
       unsigned longest = 0;
       std::string expected;
       for (const auto& [network, country] : lines) {
-        if (!network.contains(client) || network.bits() <= longest) continue;
-        longest = network.bits();
+        if (!network.contains(client) || network.prefix_length() <= longest) continue;
+        longest = network.prefix_length();
         expected = country;
       }
       EXPECT_EQ(locator.find(client).place.country.text(), expected);
@@ -89,9 +89,9 @@ TEST(Coverage, NamesTheFamilyThatLargeDataLack) {
   std::string feed;
   for (int i = 0; i < 1200; ++i)
     feed += "11." + std::to_string(i / 100) + "." + std::to_string(i % 100 * 2) + ".0/24,US\n";
-  Coverage coverage = parse_database(feed).value().coverage;
+  DataCoverage coverage = parse_database(feed).value().coverage;
   EXPECT_EQ(coverage.missing_family(), "IPv6");
-  const Coverage small = parse_database("2a02:d000::/32,DE\n").value().coverage;
+  const DataCoverage small = parse_database("2a02:d000::/32,DE\n").value().coverage;
   EXPECT_EQ(small.missing_family(), "");
   coverage.add(small);
   EXPECT_EQ(coverage.missing_family(), "");
@@ -100,11 +100,11 @@ TEST(Coverage, NamesTheFamilyThatLargeDataLack) {
 TEST(Coverage, AFewPositionsNextToACountryDatabaseDoNotLocateWithinTheCountry) {
   std::string countries;
   for (int i = 0; i < 20; i += 2) countries += "10." + std::to_string(i) + ".0.0/16,US\n";
-  Coverage coverage = parse_database("11.0.0.0/8,US,US-OR\n").value().coverage;
-  EXPECT_TRUE(coverage.locates_within(Country::parse("US")));
-  EXPECT_FALSE(coverage.locates_within(Country::parse("CA")));
+  DataCoverage coverage = parse_database("11.0.0.0/8,US,US-OR\n").value().coverage;
+  EXPECT_TRUE(coverage.has_coordinates_for(Country::parse("US")));
+  EXPECT_FALSE(coverage.has_coordinates_for(Country::parse("CA")));
   coverage.add(parse_database(countries).value().coverage);
-  EXPECT_FALSE(coverage.locates_within(Country::parse("US")));
+  EXPECT_FALSE(coverage.has_coordinates_for(Country::parse("US")));
   EXPECT_TRUE(coverage.has_countries());
   EXPECT_FALSE(coverage.has_asns());
 }

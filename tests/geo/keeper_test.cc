@@ -19,7 +19,7 @@ class KeeperTest : public testing::Test {
 
   void write(const std::string& bytes) { std::ofstream(path_, std::ios::binary) << bytes; }
   std::string place() { return test::find(*locator_, "81.2.69.142"); }
-  const Keeper::File& file() { return keeper_.files().front(); }
+  const DatabaseReloader::WatchedFile& file() { return keeper_.files().front(); }
   // Lets so many seconds pass, and then whatever is being read come.
   void pass(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -34,22 +34,23 @@ class KeeperTest : public testing::Test {
   std::unique_ptr<EventLoop> loop_ = test::make_loop(clock_);
   std::shared_ptr<const Locator> locator_;
   std::vector<std::string> said_;
-  Keeper::Sources sources_;
-  Keeper keeper_{*loop_, [this](std::shared_ptr<const Locator> locator) { locator_ = std::move(locator); },
-                 [this](const std::string& line) { said_.push_back(line); }};
+  DatabaseReloader::Sources sources_;
+  DatabaseReloader keeper_{*loop_,
+                           [this](std::shared_ptr<const Locator> locator) { locator_ = std::move(locator); },
+                           [this](const std::string& line) { said_.push_back(line); }};
 };
 
 constexpr const char* kOfCity = "GB EU 55.9,-3.2 in 81.2.69.0/24";
 constexpr const char* kOfFlat = "GB EU 55.5,-3.5 in 81.2.69.0/24";
 
 TEST_F(KeeperTest, AMissingFileIsNoReasonToStop) {
-  keeper_.begin(sources_);
+  keeper_.load_initial(sources_);
   EXPECT_EQ(place(), "  in 0.0.0.0/0");
   ASSERT_EQ(said_.size(), 1U);
-  EXPECT_NE(file().trouble.find("No such file"), std::string::npos);
+  EXPECT_NE(file().load_error.find("No such file"), std::string::npos);
   write(test::sample("city"));
   pass(2);
-  EXPECT_TRUE(test::drive(*loop_, [&] { return file().trouble.empty(); }));
+  EXPECT_TRUE(test::drive(*loop_, [&] { return file().load_error.empty(); }));
   EXPECT_EQ(place(), kOfCity);
 }
 
@@ -57,7 +58,7 @@ TEST_F(KeeperTest, DataThatBecomeOldAreLoggedOnce) {
   constexpr std::int64_t kDayMs = 86'400'000;
   clock_.set_wall_ms(1'760'000'000'000 + 90 * kDayMs);
   write(test::sample("city"));
-  keeper_.begin(sources_);
+  keeper_.load_initial(sources_);
   pass(2);
   EXPECT_TRUE(said_.empty());
   clock_.advance_ms(kDayMs);
@@ -68,7 +69,7 @@ TEST_F(KeeperTest, DataThatBecomeOldAreLoggedOnce) {
 
 TEST_F(KeeperTest, ANewFileIsTakenOnceItIsComplete) {
   write(test::sample("city"));
-  keeper_.begin(sources_);
+  keeper_.load_initial(sources_);
   EXPECT_EQ(place(), kOfCity);
   const std::string flat = test::sample("flat");
   write(flat.substr(0, 200));
@@ -78,20 +79,20 @@ TEST_F(KeeperTest, ANewFileIsTakenOnceItIsComplete) {
   EXPECT_EQ(place(), kOfCity);
   pass(1);
   EXPECT_TRUE(test::drive(*loop_, [&] { return place() == kOfFlat; }));
-  EXPECT_EQ(file().refused, 0U) << "nobody read it while it was being written";
+  EXPECT_EQ(file().failed_loads, 0U) << "nobody read it while it was being written";
 }
 
 TEST_F(KeeperTest, ADamagedFileChangesNothing) {
   const std::string city = test::sample("city");
   write(city);
-  keeper_.begin(sources_);
+  keeper_.load_initial(sources_);
   std::uint64_t refused = 0;
   const auto see_refusal = [&] {
     pass(2);
-    EXPECT_TRUE(test::drive(*loop_, [&] { return file().refused > refused; }));
-    refused = file().refused;
+    EXPECT_TRUE(test::drive(*loop_, [&] { return file().failed_loads > refused; }));
+    refused = file().failed_loads;
     EXPECT_EQ(place(), kOfCity);
-    EXPECT_NE(file().trouble, "");
+    EXPECT_NE(file().load_error, "");
     EXPECT_NE(said_.back().find("the previous data stay in use"), std::string::npos);
   };
   ASSERT_EQ(::truncate(path_.c_str(), 900), 0);
@@ -101,27 +102,27 @@ TEST_F(KeeperTest, ADamagedFileChangesNothing) {
   std::filesystem::remove(path_);
   see_refusal();
   pass(5);
-  EXPECT_EQ(file().refused, refused) << "it is not tried again until it changes";
+  EXPECT_EQ(file().failed_loads, refused) << "it is not tried again until it changes";
   write(city);
   pass(2);
-  EXPECT_TRUE(test::drive(*loop_, [&] { return file().trouble.empty(); }));
+  EXPECT_TRUE(test::drive(*loop_, [&] { return file().load_error.empty(); }));
 }
 
 TEST_F(KeeperTest, AReloadTakesOtherSources) {
   write(test::sample("city"));
-  keeper_.begin(sources_);
+  keeper_.load_initial(sources_);
   Place by_hand;
   by_hand.country = Country::parse("AT");
-  sources_.by_hand = {{Cidr::parse("81.2.69.0/24").value(), by_hand}};
-  keeper_.use(sources_);
+  sources_.configured_networks = {{Cidr::parse("81.2.69.0/24").value(), by_hand}};
+  keeper_.update_sources(sources_);
   EXPECT_EQ(place().substr(0, 2), "AT") << "at once";
-  sources_.by_hand.clear();
+  sources_.configured_networks.clear();
   sources_.files = {folder_.path("other.mmdb")};
   std::ofstream(sources_.files[0], std::ios::binary) << test::sample("flat");
-  keeper_.use(sources_);
+  keeper_.update_sources(sources_);
   EXPECT_TRUE(test::drive(*loop_, [&] { return place() == kOfFlat; }));
   sources_.files.clear();
-  keeper_.use(sources_);
+  keeper_.update_sources(sources_);
   EXPECT_EQ(place(), "  in 0.0.0.0/0");
 }
 

@@ -18,7 +18,7 @@ inline std::string sample(const std::string& name) {
   return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
 }
 
-inline std::shared_ptr<const geo::Layer> layer(const std::string& name) {
+inline std::shared_ptr<const geo::LocationTable> layer(const std::string& name) {
   return geo::parse_database(sample(name)).value().layer;
 }
 
@@ -35,7 +35,7 @@ inline std::string place_text(const geo::Place& place) {
   return text;
 }
 inline std::string find(const geo::Locator& locator, const std::string& ip) {
-  const geo::Located found = locator.find(SocketAddress::from_ip(ip, 443).value());
+  const geo::LocatedNetwork found = locator.find(SocketAddress::from_ip(ip, 443).value());
   return place_text(found.place) + " in " + found.network.to_string();
 }
 

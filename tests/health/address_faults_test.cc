@@ -16,8 +16,8 @@ using AddressFaults = std::vector<AddressFault>;
 const AddressFault kDeadAddress{"192.0.2.2", "", wire::AddressState::kDead, "refused"};
 
 // An observer that finds region "a" up.
-Witness sees(const std::string& region, std::optional<AddressFaults> faults,
-             std::vector<std::string> abstains = {}) {
+ObserverReport sees(const std::string& region, std::optional<AddressFaults> faults,
+                    std::vector<std::string> abstains = {}) {
   return {region + "-1",
           region,
           true,
@@ -25,8 +25,8 @@ Witness sees(const std::string& region, std::optional<AddressFaults> faults,
           {{"a", wire::RegionState::kUp, "", std::move(faults), std::move(abstains)}}};
 }
 
-std::size_t counted_faults(const std::vector<Witness>& witnesses) {
-  return Poll(witnesses).of("a").addresses.value_or(AddressCount()).faults.size();
+std::size_t counted_faults(const std::vector<ObserverReport>& witnesses) {
+  return HealthVoteCounter(witnesses).tally_region("a").addresses.value_or(AddressVoteResult()).faults.size();
 }
 
 TEST(AddressVotes, AFaultNeedsTheMajorityOfRegionsWithAnOpinion) {
@@ -47,31 +47,33 @@ TEST(AddressVotes, TheRegionsOwnObserversVoteOnlyIfNoOtherDoes) {
 }
 
 TEST(FaultHold, AFaultStaysWhileNobodyCanVoteOnIt) {
-  FaultHold hold;
+  FaultHysteresis hold;
   const AddressFaults in_force = {kDeadAddress};
-  EXPECT_EQ(hold.next(in_force, std::nullopt, 2000, 0), in_force);
-  EXPECT_EQ(hold.next(in_force, AddressCount{{}, {kDeadAddress.address}}, 2000, 60'000), in_force);
-  EXPECT_EQ(hold.next(in_force, AddressCount(), 2000, 61'000), in_force);
-  EXPECT_THAT(hold.next(in_force, AddressCount(), 2000, 62'000), testing::IsEmpty());
+  EXPECT_EQ(hold.update_faults(in_force, std::nullopt, 2000, 0), in_force);
+  EXPECT_EQ(hold.update_faults(in_force, AddressVoteResult{{}, {kDeadAddress.address}}, 2000, 60'000),
+            in_force);
+  EXPECT_EQ(hold.update_faults(in_force, AddressVoteResult(), 2000, 61'000), in_force);
+  EXPECT_THAT(hold.update_faults(in_force, AddressVoteResult(), 2000, 62'000), testing::IsEmpty());
 }
 
 TEST(OwnVerdicts, TheLeadersFaultsOutliveItUntilTheVotesEndThem) {
   const std::vector<wire::Verdict> leaders = {{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}}};
   const std::vector<std::string> regions = {"a"};
-  OwnVerdicts own;
-  own.adopt(leaders, 0);
-  EXPECT_EQ(own.with(leaders, false), leaders);
-  const std::vector<Witness> witnesses = {sees("b", AddressFaults())};
-  for (std::int64_t now_ms = 0; now_ms < 5000; now_ms += 500) own.count(witnesses, regions, now_ms);
-  EXPECT_EQ(own.with(leaders, true), leaders);
-  EXPECT_THAT(own.with(leaders, false).at(0).faults, testing::IsEmpty());
+  LocalHealthVerdicts own;
+  own.import_verdicts(leaders, 0);
+  EXPECT_EQ(own.merged_with_leader(leaders, false), leaders);
+  const std::vector<ObserverReport> witnesses = {sees("b", AddressFaults())};
+  for (std::int64_t now_ms = 0; now_ms < 5000; now_ms += 500) own.count_votes(witnesses, regions, now_ms);
+  EXPECT_EQ(own.merged_with_leader(leaders, true), leaders);
+  EXPECT_THAT(own.merged_with_leader(leaders, false).at(0).faults, testing::IsEmpty());
 }
 
 TEST(OwnVerdicts, AFaultWithoutVotesEndsWithTheLeaders) {
-  OwnVerdicts own;
-  own.adopt(std::vector<wire::Verdict>{{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}}}, 0);
-  own.heed({});
-  EXPECT_THAT(own.with({}, true), testing::IsEmpty());
+  LocalHealthVerdicts own;
+  own.import_verdicts(std::vector<wire::Verdict>{{"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress}}},
+                      0);
+  own.apply_leader_verdicts({});
+  EXPECT_THAT(own.merged_with_leader({}, true), testing::IsEmpty());
 }
 
 TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
@@ -81,7 +83,7 @@ TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
   const wire::Verdict b{
       "b", wire::RegionState::kUp, {}, 0, {}, {{"192.0.2.3", "", wire::AddressState::kDead, ""}}};
   const auto faults_of_a = [&](VerdictList in_force, const VerdictList& own) {
-    prefer_own_faults(in_force, own, regions);
+    prefer_local_address_faults(in_force, own, regions);
     return in_force.front().faults.size();
   };
   EXPECT_EQ(faults_of_a({a}, {}), 1U);
@@ -91,14 +93,14 @@ TEST(FaultArbiter, NameServersDecideWhenEdgesCannot) {
 }
 
 TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswered) {
-  health::Mind good{health::Rules()}, silent{health::Rules()};
+  health::ProbeState good{health::HealthCheckRules()}, silent{health::HealthCheckRules()};
   for (int i = 0; i < 3; ++i) {
-    good.take({200, 10});
-    silent.take({0, 10, "no route"});
+    good.record_probe({200, 10});
+    silent.record_probe({0, 10, "no route"});
   }
-  health::RegionReadings readings{"a", {{"192.0.2.2", &good}, {"2001:db8::2", &silent}}};
+  health::RegionProbeResults readings{"a", {{"192.0.2.2", &good}, {"2001:db8::2", &silent}}};
   const auto abstains = [&] {
-    return health::observe(readings, {}, {}).value_or(wire::Observation()).abstains;
+    return health::summarize_region(readings, {}, {}).value_or(wire::Observation()).abstains;
   };
   EXPECT_THAT(abstains(), testing::IsEmpty());
   readings.needs_history = true;
@@ -106,9 +108,9 @@ TEST(AddressSummary, AnObserverOfUnknownLocationAbstainsOnAFamilyThatNeverAnswer
 }
 
 TEST(Verdicts, AChangeOfFaultsKeepsTheTimeOfTheState) {
-  Verdicts verdicts;
+  RegionVerdicts verdicts;
   const auto apply = [&](wire::RegionState state, AddressFaults faults, std::int64_t time_ms) {
-    Entry entry;
+    LogEntry entry;
     entry.time_ms = time_ms;
     entry.payload = serialize(wire::Verdict{"a", state, {}, 0, {}, std::move(faults)});
     EXPECT_TRUE(verdicts.apply(entry));
@@ -120,17 +122,17 @@ TEST(Verdicts, AChangeOfFaultsKeepsTheTimeOfTheState) {
 }
 
 TEST(RegionCapacity, ShrinksWithTheAddressesThatAreOutForAllSites) {
-  steering::Snapshot snapshot;
+  steering::SteeringSnapshot snapshot;
   steering::Region& region = snapshot.regions.emplace_back();
   region.name = "a";
   region.capacity = 900;
   for (const char* ip : {"192.0.2.1", "192.0.2.2", "192.0.2.3"})
     region.addresses.push_back(*SocketAddress::from_ip(ip, 0));
-  const steering::Snapshot healthy = snapshot;
+  const steering::SteeringSnapshot healthy = snapshot;
   const AddressFault of_site{"192.0.2.1", "shop", wire::AddressState::kFailing, ""};
-  steering::add_verdict({"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress, of_site}}, snapshot);
+  steering::apply_health_verdict({"a", wire::RegionState::kUp, {}, 0, {}, {kDeadAddress, of_site}}, snapshot);
   EXPECT_DOUBLE_EQ(snapshot.regions[0].capacity, 600);
-  EXPECT_DOUBLE_EQ(steering::with_events_of(snapshot, healthy).regions[0].capacity, 600);
+  EXPECT_DOUBLE_EQ(steering::with_runtime_state_of(snapshot, healthy).regions[0].capacity, 600);
 }
 
 }  // namespace

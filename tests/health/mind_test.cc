@@ -8,26 +8,26 @@ namespace {
 using testing::HasSubstr;
 using wire::RegionState;
 
-const Probe kGood = {200, 30};
-const Probe kSilent = {0, 2000, "timeout"};
-const Probe kBroken = {503, 30};
+const ProbeResult kGood = {200, 30};
+const ProbeResult kSilent = {0, 2000, "timeout"};
+const ProbeResult kBroken = {503, 30};
 
-void take(Mind& mind, const Probe& probe, int times) {
-  for (int i = 0; i < times; ++i) mind.take(probe);
+void take(ProbeState& mind, const ProbeResult& probe, int times) {
+  for (int i = 0; i < times; ++i) mind.record_probe(probe);
 }
 
 TEST(Mind, ChangesAfterSomeFailuresAndMoreSuccesses) {
-  Mind mind{Rules()};
+  ProbeState mind{HealthCheckRules()};
   take(mind, kGood, 3);
   take(mind, kSilent, 2);
   EXPECT_EQ(mind.state(), RegionState::kUp);
-  EXPECT_EQ(mind.why(), "");
-  mind.take(kSilent);
+  EXPECT_EQ(mind.failure_reason(), "");
+  mind.record_probe(kSilent);
   EXPECT_EQ(mind.state(), RegionState::kDead);
-  EXPECT_EQ(mind.why(), "no answer: timeout");
+  EXPECT_EQ(mind.failure_reason(), "no answer: timeout");
   take(mind, kGood, 4);
   EXPECT_EQ(mind.state(), RegionState::kDead);
-  mind.take(kGood);
+  mind.record_probe(kGood);
   EXPECT_EQ(mind.state(), RegionState::kUp);
   // What was before does not count again.
   take(mind, kSilent, 2);
@@ -35,37 +35,37 @@ TEST(Mind, ChangesAfterSomeFailuresAndMoreSuccesses) {
 }
 
 TEST(Mind, HasNoOpinionAtFirst) {
-  Mind mind{Rules()};
-  EXPECT_FALSE(mind.knows());
+  ProbeState mind{HealthCheckRules()};
+  EXPECT_FALSE(mind.is_state_known());
   take(mind, kSilent, 2);
-  EXPECT_FALSE(mind.knows());
-  mind.take(kSilent);
-  EXPECT_TRUE(mind.knows());
-  Mind other{Rules()};
-  other.take(kGood);
-  EXPECT_TRUE(other.knows());
+  EXPECT_FALSE(mind.is_state_known());
+  mind.record_probe(kSilent);
+  EXPECT_TRUE(mind.is_state_known());
+  ProbeState other{HealthCheckRules()};
+  other.record_probe(kGood);
+  EXPECT_TRUE(other.is_state_known());
 }
 
 TEST(Mind, AsksFourTimesAsOftenWhileInDoubt) {
-  Mind mind{Rules()};
-  mind.take(kGood);
-  EXPECT_EQ(mind.pause_ms(), 1000);
-  mind.take(kSilent);
-  EXPECT_EQ(mind.pause_ms(), 250);
+  ProbeState mind{HealthCheckRules()};
+  mind.record_probe(kGood);
+  EXPECT_EQ(mind.probe_interval_ms(), 1000);
+  mind.record_probe(kSilent);
+  EXPECT_EQ(mind.probe_interval_ms(), 250);
   take(mind, kSilent, 2);
-  EXPECT_EQ(mind.pause_ms(), 1000) << "it is dead, and seems so";
-  mind.take(kGood);
-  EXPECT_EQ(mind.pause_ms(), 250);
+  EXPECT_EQ(mind.probe_interval_ms(), 1000) << "it is dead, and seems so";
+  mind.record_probe(kGood);
+  EXPECT_EQ(mind.probe_interval_ms(), 250);
   take(mind, kGood, 4);
-  EXPECT_EQ(mind.pause_ms(), 1000);
+  EXPECT_EQ(mind.probe_interval_ms(), 1000);
 }
 
 TEST(Mind, TellsIllFromDead) {
-  Mind mind{Rules()};
-  mind.take(kGood);
+  ProbeState mind{HealthCheckRules()};
+  mind.record_probe(kGood);
   take(mind, kBroken, 3);
   EXPECT_EQ(mind.state(), RegionState::kIll);
-  EXPECT_EQ(mind.why(), "status 503");
+  EXPECT_EQ(mind.failure_reason(), "status 503");
   take(mind, kSilent, 3);
   EXPECT_EQ(mind.state(), RegionState::kDead);
   take(mind, kBroken, 5);
@@ -73,45 +73,45 @@ TEST(Mind, TellsIllFromDead) {
 }
 
 TEST(Mind, NoticesThatEveryOtherRequestFails) {
-  Mind mind{Rules()};
-  for (int i = 0; i < 3; ++i) mind.take(kGood), mind.take(kBroken);
+  ProbeState mind{HealthCheckRules()};
+  for (int i = 0; i < 3; ++i) mind.record_probe(kGood), mind.record_probe(kBroken);
   EXPECT_EQ(mind.state(), RegionState::kIll);
-  for (int i = 0; i < 50; ++i) mind.take(kGood), mind.take(kBroken);
+  for (int i = 0; i < 50; ++i) mind.record_probe(kGood), mind.record_probe(kBroken);
   EXPECT_EQ(mind.state(), RegionState::kIll);
 }
 
 TEST(Mind, ComparesWithWhatIsUsual) {
-  Mind far{Rules()};
+  ProbeState far{HealthCheckRules()};
   take(far, {200, 900}, 5);
   EXPECT_EQ(far.state(), RegionState::kUp) << "it is far away";
   take(far, {200, 1400}, 3);
   EXPECT_EQ(far.state(), RegionState::kIll);
-  EXPECT_THAT(far.why(), HasSubstr("took 1400 ms, usually 900 ms"));
+  EXPECT_THAT(far.failure_reason(), HasSubstr("took 1400 ms, usually 900 ms"));
   take(far, {200, 1400}, 400);
   EXPECT_EQ(far.state(), RegionState::kIll) << "nobody gets used to it soon";
 }
 
 TEST(Mind, GetsUsedToALongerWay) {
-  Mind mind{Rules()};
+  ProbeState mind{HealthCheckRules()};
   take(mind, kGood, 5);
   take(mind, {200, 900}, 400);
-  mind.take(kBroken);
+  mind.record_probe(kBroken);
   take(mind, {200, 900}, 400);
   EXPECT_EQ(mind.state(), RegionState::kIll) << "errors are no way";
   take(mind, {200, 950}, 250);
   EXPECT_EQ(mind.state(), RegionState::kUp);
   take(mind, {200, 1400}, 3);
-  EXPECT_THAT(mind.why(), HasSubstr("took 1400 ms, usually 9"));
+  EXPECT_THAT(mind.failure_reason(), HasSubstr("took 1400 ms, usually 9"));
 }
 
 TEST(Mind, KeepsItsOpinionUnderOtherRules) {
-  Mind mind{Rules()};
+  ProbeState mind{HealthCheckRules()};
   take(mind, kSilent, 3);
-  Rules rules;
+  HealthCheckRules rules;
   rules.rise = 1;
-  mind.use(rules);
+  mind.set_rules(rules);
   EXPECT_EQ(mind.state(), RegionState::kDead);
-  mind.take(kGood);
+  mind.record_probe(kGood);
   EXPECT_EQ(mind.state(), RegionState::kUp);
 }
 

@@ -19,7 +19,7 @@ namespace {
 class MeteredStream final : public Stream {
  public:
   void set_handler(StreamHandler*) override {}
-  void want(bool, bool) override {}
+  void set_interest(bool, bool) override {}
   IoResult read(char*, std::size_t) override { return {IoResult::Kind::kWouldBlock, 0, 0}; }
   IoResult write(const iovec* parts, int count) override {
     if (broken) return {IoResult::Kind::kError, 0, EPIPE};
@@ -33,8 +33,8 @@ class MeteredStream final : public Stream {
     }
     return {IoResult::Kind::kOk, taken, 0};
   }
-  std::size_t least_file_bytes() const override { return takes_files ? 16384 : SIZE_MAX; }
-  IoResult write_file(const iovec* parts, int count, const FilePlace& place, std::size_t size) override {
+  std::size_t min_sendfile_bytes() const override { return takes_files ? 16384 : SIZE_MAX; }
+  IoResult write_file(const iovec* parts, int count, const FileLocation& place, std::size_t size) override {
     IoResult result = count > 0 ? write(parts, count) : IoResult{IoResult::Kind::kOk, 0, 0};
     if (allowance == 0 || result.kind != IoResult::Kind::kOk) {
       return count > 0 ? result : IoResult{IoResult::Kind::kWouldBlock, 0, 0};
@@ -85,9 +85,9 @@ TEST(OutputQueue, SendsPagesAsFilesWhereTheStreamTakesThem) {
       all += text + body;
       queue.append(text);
       if (i % 3 == 0) {
-        queue.append(Slice::copy_of(body));
+        queue.append(SharedBytes::copy_of(body));
       } else {
-        const Ref<PageRun> run = pages->reserve(body.size() + 1);
+        const Ref<PageExtent> run = pages->reserve(body.size() + 1);
         queue.append(run->append(body));
       }
       stream.allowance = random() % 70000;
@@ -114,14 +114,14 @@ TEST(OutputQueue, KeepsOrderUnderAnyPartialWrites) {
       const std::string body = random_letters(random, random() % 3 == 0 ? random() % 20000 : random() % 50);
       all += text + body;
       queue.append(text);
-      queue.append(Slice::copy_of(body));
+      queue.append(SharedBytes::copy_of(body));
       stream.allowance = random() % 6000;
       const IoResult::Kind result = queue.flush(stream);
       ASSERT_EQ(result == IoResult::Kind::kOk, queue.empty());
       ASSERT_EQ(stream.got.size() + queue.size(), all.size());
     }
     if (seed % 2 == 0) {
-      stream.got.append(queue.take_all().view());
+      stream.got.append(queue.drain_to_buffer().view());
     } else {
       stream.allowance = all.size();
       ASSERT_EQ(queue.flush(stream), IoResult::Kind::kOk);
@@ -133,14 +133,14 @@ TEST(OutputQueue, KeepsOrderUnderAnyPartialWrites) {
 
 TEST(OutputQueue, HoldsNoBlockForASmallRest) {
   for (const std::size_t rest : {std::size_t{135}, OutputQueue::kCopyBytes + 1}) {
-    const Slice body = Slice::copy_of(std::string(50000, 'b'));
+    const SharedBytes body = SharedBytes::copy_of(std::string(50000, 'b'));
     OutputQueue queue;
     MeteredStream stream;
     queue.append(body);
     stream.allowance = body.size - rest;
     ASSERT_EQ(queue.flush(stream), IoResult::Kind::kWouldBlock);
     EXPECT_EQ(body.owner->unique(), rest <= OutputQueue::kCopyBytes);
-    EXPECT_EQ(queue.take_all().view(), std::string(rest, 'b'));
+    EXPECT_EQ(queue.drain_to_buffer().view(), std::string(rest, 'b'));
   }
 }
 
@@ -158,14 +158,14 @@ TEST(OutputQueue, ShortQueuesCanBeSentByOthers) {
       const std::string body = random_letters(random, random() % 100000);
       all += text + body;
       queue.append(text);
-      queue.append(Slice::copy_of(body));
-      if (queue.is_short(SIZE_MAX)) {
+      queue.append(SharedBytes::copy_of(body));
+      if (queue.fits_batched_send(SIZE_MAX)) {
         const BatchedSend::Message message = queue.front();
         const std::string whole = std::string(message.first) + std::string(message.second);
         ASSERT_EQ(whole.size(), queue.size());
         const std::size_t taken = random() % 2 == 0 ? whole.size() : random() % whole.size();
         stream.got += whole.substr(0, taken);
-        const IoResult::Kind result = queue.note_sent({IoResult::Kind::kOk, taken, 0});
+        const IoResult::Kind result = queue.record_sent({IoResult::Kind::kOk, taken, 0});
         ASSERT_EQ(result == IoResult::Kind::kOk, queue.empty());
         ++sent_by_others;
       }
@@ -186,10 +186,10 @@ TEST(OutputQueue, LargeBodiesAndFilesAreNotShort) {
     OutputQueue queue;
     queue.append("head");
     const std::string body(body_bytes, 'b');
-    queue.append(in_pages ? pages->reserve(body_bytes)->append(body) : Slice::copy_of(body));
-    return queue.is_short(20000);
+    queue.append(in_pages ? pages->reserve(body_bytes)->append(body) : SharedBytes::copy_of(body));
+    return queue.fits_batched_send(20000);
   };
-  EXPECT_FALSE(OutputQueue().is_short(20000));
+  EXPECT_FALSE(OutputQueue().fits_batched_send(20000));
   EXPECT_TRUE(is_short(OutputQueue::kShortSliceBytes, false));
   EXPECT_FALSE(is_short(OutputQueue::kShortSliceBytes + 1, false));
   if (!pages) GTEST_SKIP() << "memfd_create() is refused here";
@@ -211,13 +211,13 @@ TEST(OutputQueue, TakesBackWhatIsAtItsEnd) {
       const std::string body = random_letters(random, random() % 40000);
       all += text + body;
       queue.append(text);
-      const Ref<PageRun> run = pages && i % 3 == 0 ? pages->reserve(body.size() + 1) : Ref<PageRun>();
-      queue.append(run ? run->append(body) : Slice::copy_of(body));
+      const Ref<PageExtent> run = pages && i % 3 == 0 ? pages->reserve(body.size() + 1) : Ref<PageExtent>();
+      queue.append(run ? run->append(body) : SharedBytes::copy_of(body));
       stream.allowance = random() % 30000;
       queue.flush(stream);
       if (random() % 4 != 0) continue;
       const std::size_t taken = random() % 3 == 0 ? queue.size() : random() % (queue.size() + 1);
-      queue.take_back(taken);
+      queue.drop_tail(taken);
       all.resize(all.size() - taken);
       ASSERT_EQ(stream.got.size() + queue.size(), all.size());
     }
@@ -225,10 +225,10 @@ TEST(OutputQueue, TakesBackWhatIsAtItsEnd) {
     ASSERT_EQ(queue.flush(stream), IoResult::Kind::kOk);
     ASSERT_TRUE(stream.got == all);
   }
-  const Slice slice = Slice::copy_of(std::string(4 * OutputQueue::kCopyBytes, 'x'));
+  const SharedBytes slice = SharedBytes::copy_of(std::string(4 * OutputQueue::kCopyBytes, 'x'));
   OutputQueue queue;
   queue.append(slice);
-  queue.take_back(1);
+  queue.drop_tail(1);
   EXPECT_TRUE(slice.owner->unique()) << "what is left is a copy";
 }
 
@@ -243,7 +243,7 @@ TEST(OutputQueue, AFailureIsTold) {
 
 TEST(OutputQueue, LargeSlicesAreNotCopied) {
   OutputQueue queue;
-  const Slice slice = Slice::copy_of(std::string(OutputQueue::kCopyBytes + 1, 'x'));
+  const SharedBytes slice = SharedBytes::copy_of(std::string(OutputQueue::kCopyBytes + 1, 'x'));
   EXPECT_TRUE(slice.owner->unique());
   queue.append(slice);
   EXPECT_FALSE(slice.owner->unique());
@@ -264,7 +264,7 @@ TEST(InputBuffer, HoldsWhatCameAndKeepsWhatIsPinned) {
     const char* place = nullptr;
     for (int i = 0; i < 2000; ++i) {
       const std::size_t most = random() % 4 == 0 ? kMax : 4096;
-      const std::span<char> room = buffer.room(most);
+      const std::span<char> room = buffer.writable_space(most);
       ASSERT_EQ(room.empty(), model.size() >= most);
       const std::string bytes = random_letters(random, std::min<std::size_t>(room.size(), random() % 5000));
       std::memcpy(room.data(), bytes.data(), bytes.size());

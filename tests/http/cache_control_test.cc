@@ -98,16 +98,16 @@ TEST(CacheControl, FieldNames) {
 
 // RFC 9213 section 2.1.
 TEST(TargetedField, ParsedAsDictionary) {
-  EXPECT_EQ(parse_targeted("max-age=60, foobar")->max_age_s, 60);
-  EXPECT_EQ(parse_targeted("max-age=99999999999")->max_age_s, kMaxDeltaSeconds);
-  EXPECT_EQ(parse_targeted("max-age=-5")->max_age_s, 0);
-  EXPECT_EQ(parse_targeted("max-age=1, max-age=2")->max_age_s, 2);
-  EXPECT_TRUE(parse_targeted("no-store, private")->is_private);
-  EXPECT_FALSE(parse_targeted("no-store=?0")->no_store);
-  EXPECT_EQ(parse_targeted("no-cache=\"a, b\"")->no_cache_fields.size(), 2U);
+  EXPECT_EQ(parse_targeted_cache_control("max-age=60, foobar")->max_age_s, 60);
+  EXPECT_EQ(parse_targeted_cache_control("max-age=99999999999")->max_age_s, kMaxDeltaSeconds);
+  EXPECT_EQ(parse_targeted_cache_control("max-age=-5")->max_age_s, 0);
+  EXPECT_EQ(parse_targeted_cache_control("max-age=1, max-age=2")->max_age_s, 2);
+  EXPECT_TRUE(parse_targeted_cache_control("no-store, private")->is_private);
+  EXPECT_FALSE(parse_targeted_cache_control("no-store=?0")->no_store);
+  EXPECT_EQ(parse_targeted_cache_control("no-cache=\"a, b\"")->no_cache_fields.size(), 2U);
   for (std::string_view bad : {"", "  ", "max-age=\"60\"", "max-age=60, &&&&&", "MaX-aGe=60", "max-age =60",
                                "max-age=60.0", "max-age", "no-store=1", "private=(a)", "max-age=(60)"}) {
-    EXPECT_FALSE(parse_targeted(bad)) << bad;
+    EXPECT_FALSE(parse_targeted_cache_control(bad)) << bad;
   }
 }
 
@@ -139,7 +139,7 @@ TEST(TargetedField, Precedence) {
     const ResponseDirectives d = response_directives(fields(c.lines));
     EXPECT_EQ(d.source, c.source);
     EXPECT_EQ(d.cache_control.max_age_s.value_or(-1), c.max_age_s);
-    EXPECT_EQ(d.targeted(), c.source == kCdnCacheControl || c.source == kMeridianCacheControl);
+    EXPECT_EQ(d.from_targeted_field(), c.source == kCdnCacheControl || c.source == kMeridianCacheControl);
   }
 }
 

@@ -60,7 +60,7 @@ TEST(CacheStatus, LeavesOutWhatDoesNotFit) {
 
 TEST(CacheStatus, EveryReasonMapsToAStandardToken) {
   for (int i = 1; i <= static_cast<int>(MissReason::kHitForMiss); ++i) {
-    const std::string_view fwd = fwd_of(static_cast<MissReason>(i));
+    const std::string_view fwd = cache_status_fwd_token(static_cast<MissReason>(i));
     const bool known = fwd == "bypass" || fwd == "method" || fwd == "uri-miss" || fwd == "vary-miss" ||
                        fwd == "miss" || fwd == "request" || fwd == "stale" || fwd == "partial";
     EXPECT_TRUE(known) << fwd;  // RFC 9211 section 2.2

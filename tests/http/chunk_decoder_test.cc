@@ -26,7 +26,7 @@ Decoded decode(std::string_view input, std::size_t cut, const HeadLimits& limits
   std::size_t begin = 0;
   std::size_t end = 0;
   for (;;) {
-    const ChunkDecoder::Step step = decoder.next(input.substr(begin, end - begin));
+    const ChunkDecoder::Step step = decoder.decode_next(input.substr(begin, end - begin));
     EXPECT_LE(step.consumed, end - begin);
     begin += step.consumed;
     decoded.data += step.data;

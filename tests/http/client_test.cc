@@ -78,7 +78,7 @@ TEST_F(ClientTest, Time) {
 }
 
 TEST_F(ClientTest, NobodyThere) {
-  ClientServer nobody{"127.0.0.1", 0, nullptr};
+  ServerEndpoint nobody{"127.0.0.1", 0, nullptr};
   {
     const auto socket = ListenSocket::open(*SocketAddress::parse("127.0.0.1:0"));
     nobody.port = socket->address().port();
@@ -118,7 +118,7 @@ TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
   ScriptedServer server(*loop_, {ok, ok, ok, ok});
   Client client(*loop_, *resolver_, server.address());
   EXPECT_EQ(send(client)->body, "ok");
-  client.begin_anew();
+  client.discard_connections();
   EXPECT_EQ(send(client)->body, "ok");
   EXPECT_EQ(server.connections, 2U);
   // What is under way finishes, and its connection ends with it.
@@ -126,7 +126,7 @@ TEST_F(ClientTest, WhoIsKnownByAnotherCertificateBeginsAnew) {
   const auto under_way =
       client.send({}, [&](Result<ClientResponse> response) { answer = std::move(response); });
   while (server.requests.size() < 3) loop_->run_once();
-  client.begin_anew();
+  client.discard_connections();
   while (!answer) loop_->run_once();
   EXPECT_EQ((*answer)->body, "ok");
   EXPECT_EQ(send(client)->body, "ok");
@@ -149,7 +149,7 @@ TEST_F(ClientTest, AStreamComesAsItComesAndMayBeDropped) {
     loop_->stop();
   };
   handlers.on_end = [&](Result<void>) { FAIL() << "it was dropped"; };
-  operation = client.stream({}, std::move(handlers));
+  operation = client.send_streaming({}, std::move(handlers));
   while (operation != nullptr) loop_->run();
   EXPECT_EQ(status, 200);
   EXPECT_EQ(got, "a\n");
@@ -159,7 +159,7 @@ TEST_F(ClientTest, AStreamThatIsSilentForTooLongEnds) {
   ScriptedServer server(*loop_, {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\na\n\r\n"});
   Client client(*loop_, *resolver_, server.address());
   ClientRequest request;
-  request.silence_ms = 50;
+  request.idle_timeout_ms = 50;
   std::optional<Result<void>> end;
   Client::StreamHandlers handlers;
   handlers.on_bytes = [](std::string_view) {};
@@ -167,7 +167,7 @@ TEST_F(ClientTest, AStreamThatIsSilentForTooLongEnds) {
     end = std::move(result);
     loop_->stop();
   };
-  const auto operation = client.stream(request, std::move(handlers));
+  const auto operation = client.send_streaming(request, std::move(handlers));
   while (!end) loop_->run();
   EXPECT_EQ(end->error().code, ErrorCode::kTimeout);
 }
@@ -176,10 +176,10 @@ TEST_F(ClientTest, AStreamThatIsSilentForTooLongEnds) {
 class NobodyThere final : public Network {
  public:
   std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress&, const ConnectOptions& options,
-                                     Connected done) override {
+                                     ConnectCallback done) override {
     class Waiting final : public Operation {
      public:
-      Waiting(EventLoop& loop, std::int64_t timeout_ms, Connected done)
+      Waiting(EventLoop& loop, std::int64_t timeout_ms, ConnectCallback done)
           : timer_(loop, [done = std::move(done)] {
               done(fail(ErrorCode::kTimeout, ErrorSource::kOrigin, "nobody is there", true));
             }) {
@@ -214,15 +214,15 @@ TEST(Client, WhoeverKeepsAnOperationHearsOfItsEndOnce) {
 }
 
 TEST(ClientServer, IsReadFromAUrl) {
-  const auto server = parse_server("http://[::1]:81/", nullptr);
+  const auto server = parse_server_url("http://[::1]:81/", nullptr);
   ASSERT_TRUE(server);
   EXPECT_EQ(server->host, "::1");
   EXPECT_EQ(server->authority(), "[::1]:81");
-  EXPECT_EQ(parse_server("http://h", nullptr)->authority(), "h");
-  EXPECT_EQ(parse_server("http://h", nullptr)->port, 80);
+  EXPECT_EQ(parse_server_url("http://h", nullptr)->authority(), "h");
+  EXPECT_EQ(parse_server_url("http://h", nullptr)->port, 80);
   for (const std::string_view bad : {"", "h", "h:1", "https://h", "ftp://h", "http://", "http://h/a",
                                      "http://h:0", "http://h:x", "http://h:70000", "http://u@h"})
-    EXPECT_FALSE(parse_server(bad, nullptr)) << bad;
+    EXPECT_FALSE(parse_server_url(bad, nullptr)) << bad;
 }
 
 }  // namespace

@@ -13,12 +13,12 @@ constexpr std::string_view kMid850 = "Thursday, 20-Nov-25 05:00:00 GMT";
 struct PreconditionCase {
   Lines request;
   Validators stored;
-  Precondition expected;
+  PreconditionResult expected;
 };
 
 // RFC 9111 section 4.3.2: what a cache evaluates.
 TEST(Preconditions, AtACache) {
-  using enum Precondition;
+  using enum PreconditionResult;
   const PreconditionCase cases[] = {
       {{}, {"\"a\"", kMid, kMid}, kProceed},
       {{{"If-None-Match", "\"a\""}}, {"\"a\"", "", kMid}, kNotModified},
@@ -52,7 +52,8 @@ TEST(Preconditions, AtACache) {
   };
   int number = 0;
   for (const PreconditionCase& c : cases) {
-    EXPECT_EQ(evaluate(get(c.request), c.stored, Evaluate::kCache, kNow, kNow), c.expected)
+    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, EvaluationRole::kCache, kNow, kNow),
+              c.expected)
         << "case " << number;
     ++number;
   }
@@ -60,7 +61,7 @@ TEST(Preconditions, AtACache) {
 
 // RFC 9110 section 13.2.2: the order of precedence at an origin.
 TEST(Preconditions, AtAnOrigin) {
-  using enum Precondition;
+  using enum PreconditionResult;
   const PreconditionCase cases[] = {
       {{{"If-Match", "\"a\""}}, {"\"a\"", kMid, kMid}, kProceed},
       {{{"If-Match", "\"b\""}}, {"\"a\"", kMid, kMid}, kPreconditionFailed},
@@ -76,16 +77,20 @@ TEST(Preconditions, AtAnOrigin) {
   };
   int number = 0;
   for (const PreconditionCase& c : cases) {
-    EXPECT_EQ(evaluate(get(c.request), c.stored, Evaluate::kOrigin, kNow, kNow), c.expected)
+    EXPECT_EQ(evaluate_preconditions(get(c.request), c.stored, EvaluationRole::kOrigin, kNow, kNow),
+              c.expected)
         << "case " << number;
     ++number;
   }
   const Validators stored{"\"a\"", kMid, kMid, 200};
-  EXPECT_EQ(evaluate(request("PUT", {{"If-None-Match", "*"}}), stored, Evaluate::kOrigin, kNow, kNow),
+  EXPECT_EQ(evaluate_preconditions(request("PUT", {{"If-None-Match", "*"}}), stored, EvaluationRole::kOrigin,
+                                   kNow, kNow),
             kPreconditionFailed);
-  EXPECT_EQ(evaluate(request("PUT", {{"If-Modified-Since", kLate}}), stored, Evaluate::kOrigin, kNow, kNow),
+  EXPECT_EQ(evaluate_preconditions(request("PUT", {{"If-Modified-Since", kLate}}), stored,
+                                   EvaluationRole::kOrigin, kNow, kNow),
             kProceed);
-  EXPECT_EQ(evaluate(request("HEAD", {{"If-None-Match", "\"a\""}}), stored, Evaluate::kOrigin, kNow, kNow),
+  EXPECT_EQ(evaluate_preconditions(request("HEAD", {{"If-None-Match", "\"a\""}}), stored,
+                                   EvaluationRole::kOrigin, kNow, kNow),
             kNotModified);
 }
 
@@ -114,7 +119,7 @@ TEST(Preconditions, IfRange) {
   };
   int number = 0;
   for (const IfRangeCase& c : cases) {
-    EXPECT_EQ(if_range_holds(fields(c.request), c.stored, kNow), c.holds) << "case " << number;
+    EXPECT_EQ(if_range_matches(fields(c.request), c.stored, kNow), c.holds) << "case " << number;
     ++number;
   }
 }
@@ -133,21 +138,21 @@ TEST(Validation, WhichFieldsAreConditional) {
   EXPECT_TRUE(is_conditional_field(FieldId::kIfRange));
   EXPECT_TRUE(is_conditional_field(FieldId::kIfNoneMatch));
   EXPECT_FALSE(is_conditional_field(FieldId::kRange));
-  EXPECT_TRUE(needs_origin_judgement(fields({{"If-Match", "*"}}).present()));
-  EXPECT_FALSE(needs_origin_judgement(fields({{"If-None-Match", "*"}}).present()));
+  EXPECT_TRUE(needs_origin_evaluation(fields({{"If-Match", "*"}}).present_ids()));
+  EXPECT_FALSE(needs_origin_evaluation(fields({{"If-None-Match", "*"}}).present_ids()));
 }
 
 // RFC 9110 section 15.4.5.
 TEST(NotModified, CarriesWhatCachesNeed) {
   for (FieldId id : {FieldId::kContentLocation, FieldId::kDate, FieldId::kEtag, FieldId::kVary,
                      FieldId::kCacheControl, FieldId::kExpires, FieldId::kOther}) {
-    EXPECT_TRUE(kept_in_304(id, true));
+    EXPECT_TRUE(is_kept_in_304(id, true));
   }
   for (FieldId id : {FieldId::kContentLength, FieldId::kContentType, FieldId::kContentEncoding,
                      FieldId::kContentRange, FieldId::kLastModified}) {
-    EXPECT_FALSE(kept_in_304(id, true));
+    EXPECT_FALSE(is_kept_in_304(id, true));
   }
-  EXPECT_TRUE(kept_in_304(FieldId::kLastModified, false));
+  EXPECT_TRUE(is_kept_in_304(FieldId::kLastModified, false));
 }
 
 }  // namespace

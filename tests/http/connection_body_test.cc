@@ -198,7 +198,7 @@ TEST(LargeResponse, DrainedIsToldBelowTheLowWaterMark) {
   h.on_request_ = [](Seen& seen) {
     seen.exchange->send_head({});
     while (seen.exchange->queued_bytes() < Exchange::kHighWater)
-      seen.exchange->send_body(Slice::copy_of(std::string(20000, 'x')));
+      seen.exchange->send_body(SharedBytes::copy_of(std::string(20000, 'x')));
     seen.when_drained = [](Seen& s) { s.exchange->finish(); };
   };
   h.send(kGet);
@@ -256,7 +256,7 @@ TEST(Pace, AClientThatTakesTooLittleIsCutExceptFromAnEventStream) {
       ResponseStart start;
       start.is_event_stream = is_event_stream;
       seen.exchange->send_head(start);
-      seen.exchange->send_body(Slice::copy_of(std::string(100'000, 'x')));
+      seen.exchange->send_body(SharedBytes::copy_of(std::string(100'000, 'x')));
     };
     h.send(kGet);
     char byte = 0;

@@ -62,7 +62,7 @@ struct Seen final : ExchangeHandler {
     start.has_length = true;
     start.length = text.size();
     exchange->send_head(start);
-    exchange->send_body(Slice::copy_of(text));
+    exchange->send_body(SharedBytes::copy_of(text));
     exchange->finish();
   }
 

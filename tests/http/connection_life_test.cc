@@ -105,10 +105,10 @@ TEST(Stalled, ASenderTakesBackWhatItHasFinished) {
   h.on_request_ = [&](Seen& seen) {
     seen.when_stalled = [&](Seen& stalled, std::int64_t ms) {
       still_ms.push_back(ms);
-      if (taken == 0) taken = stalled.exchange->take_back(15'000);
+      if (taken == 0) taken = stalled.exchange->withdraw_body_bytes(15'000);
     };
     seen.when_drained = [&](Seen& drained) {
-      drained.exchange->send_body(Slice::copy_of(std::string(taken, 'b')));
+      drained.exchange->send_body(SharedBytes::copy_of(std::string(taken, 'b')));
       drained.exchange->finish();
     };
     seen.answer(body);
@@ -143,7 +143,7 @@ TEST(Stalled, AClientThatReadsIsNot) {
 // An answer that leaves at the end of the turn meets the deadline of one that the client took piece by piece.
 TEST(Stalled, AClientThatIsAboutToGetItsAnswerIsNot) {
   ConnectionHarness h;
-  h.loop_->batch_sends();
+  h.loop_->enable_send_batching();
   int ends[2];
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends), 0);
   auto connection =
@@ -302,7 +302,7 @@ TEST(ClientEnds, AndReadsOnForAsLongAsThereIsSomething) {
   for (int i = 0; i < 5; ++i) {
     h.pass_ms(4000);
     ASSERT_FALSE(h.last().closed);
-    h.last().exchange->send_body(Slice::copy_of("event"));
+    h.last().exchange->send_body(SharedBytes::copy_of("event"));
     h.turn();
   }
   h.last().exchange->finish();
@@ -376,7 +376,7 @@ TEST(Destroyed, InAnyCallback) {
     ConnectionHarness h({}, 1000);
     h.on_request_ = [&](Seen& seen) {
       seen.exchange->send_head({});
-      seen.exchange->send_body(Slice::copy_of(std::string(Exchange::kHighWater, 'x')));
+      seen.exchange->send_body(SharedBytes::copy_of(std::string(Exchange::kHighWater, 'x')));
       seen.when_drained = [&](Seen&) { h.destroy(); };
     };
     h.ask(request);

@@ -92,8 +92,8 @@ TEST(Connection, Http10ClosesUnlessAsked) {
 
 void answer_without_length(Seen& seen) {
   seen.exchange->send_head({});
-  seen.exchange->send_body(Slice::copy_of("abc"));
-  seen.exchange->send_body(Slice::copy_of(std::string(17, 'x')));
+  seen.exchange->send_body(SharedBytes::copy_of("abc"));
+  seen.exchange->send_body(SharedBytes::copy_of(std::string(17, 'x')));
   seen.exchange->finish("X-Sum: 1\r\n");
 }
 
@@ -153,7 +153,7 @@ TEST(Connection, ABodyThatIsNotAsLongAsAnnouncedCutsTheConnection) {
     ConnectionHarness h;
     h.on_request_ = [body](Seen& seen) {
       seen.exchange->send_head({.status = 200, .reason = {}, .blocks = {}, .has_length = true, .length = 5});
-      seen.exchange->send_body(Slice::copy_of(body));
+      seen.exchange->send_body(SharedBytes::copy_of(body));
       seen.exchange->finish();
     };
     h.ask(kGet);
@@ -210,7 +210,7 @@ TEST(Connection, DrainLetsAFreshConnectionSendItsFirstRequest) {
 TEST(Connection, CloseAfterEndsTheConnectionBehindTheAnswer) {
   ConnectionHarness h;
   h.on_request_ = [](Seen& seen) {
-    seen.exchange->close_after();
+    seen.exchange->close_after_response();
     seen.answer("hello");
   };
   EXPECT_EQ(h.ask(kGet), "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\nhello");
@@ -247,8 +247,8 @@ TEST(Connection, TruncateEndsByFinBehindWhatIsQueued) {
   ConnectionHarness h;
   h.on_request_ = [](Seen& seen) {
     seen.exchange->send_head({.status = 200, .reason = {}, .blocks = {}, .has_length = true, .length = 50});
-    seen.exchange->send_body(Slice::copy_of("part"));
-    seen.exchange->truncate();
+    seen.exchange->send_body(SharedBytes::copy_of("part"));
+    seen.exchange->truncate_response();
   };
   EXPECT_EQ(h.ask(kGet), "HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\npart");
   EXPECT_TRUE(h.ended());

@@ -51,9 +51,9 @@ TEST(Cookies, WhatTellsWhoAsks) {
 
 TEST(Cookies, OtherCredentialsByTheirNames) {
   for (const char* name : {"X-Api-Key", "PRIVATE-TOKEN", "X-Auth-User", "x-apikey", "X-Session-Id"})
-    EXPECT_TRUE(has_token(fields({{"Accept", "*/*"}, {name, "1"}}))) << name;
-  EXPECT_FALSE(
-      has_token(fields({{"Accept", "*/*"}, {"X-Requested-With", "token"}, {"Sec-Fetch-Mode", "cors"}})));
+    EXPECT_TRUE(has_token_header(fields({{"Accept", "*/*"}, {name, "1"}}))) << name;
+  EXPECT_FALSE(has_token_header(
+      fields({{"Accept", "*/*"}, {"X-Requested-With", "token"}, {"Sec-Fetch-Mode", "cors"}})));
 }
 
 }  // namespace

@@ -69,8 +69,9 @@ TEST(EntityTag, Lists) {
       {"\"a\"", "", false, false},
   };
   for (const ListCase& c : kCases) {
-    EXPECT_EQ(etag_list_has(c.list, c.etag, EtagComparison::kStrong), c.strong) << c.list << " : " << c.etag;
-    EXPECT_EQ(etag_list_has(c.list, c.etag, EtagComparison::kWeak), c.weak) << c.list << " : " << c.etag;
+    EXPECT_EQ(etag_list_contains(c.list, c.etag, EtagComparison::kStrong), c.strong)
+        << c.list << " : " << c.etag;
+    EXPECT_EQ(etag_list_contains(c.list, c.etag, EtagComparison::kWeak), c.weak) << c.list << " : " << c.etag;
   }
 }
 

@@ -7,10 +7,10 @@
 namespace meridian::http {
 namespace {
 
-const ForwardFacts kFacts = {"192.0.2.7", "https", "example.test:8443", "id-1"};
+const ForwardedClientInfo kFacts = {"192.0.2.7", "https", "example.test:8443", "id-1"};
 
-std::string to_origin(Lines lines, const ForwardPolicy& policy = {}, const ForwardFacts& facts = kFacts,
-                      const FieldSet& without = {}) {
+std::string to_origin(Lines lines, const ForwardPolicy& policy = {},
+                      const ForwardedClientInfo& facts = kFacts, const FieldSet& without = {}) {
   std::string block;
   append_origin_request_fields(get(lines), policy, facts, without, block);
   return block;
@@ -152,12 +152,12 @@ TEST(ToClient, Age) {
 // RFC 9110 section 7.6.2.
 TEST(MaxForwards, CountsDown) {
   using Action = MaxForwards::Action;
-  EXPECT_EQ(max_forwards(request("TRACE", {{"Max-Forwards", "0"}})).action, Action::kAnswer);
-  EXPECT_EQ(max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).next, 4U);
-  EXPECT_EQ(max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).action, Action::kForwardLess);
-  EXPECT_EQ(max_forwards(request("GET", {{"Max-Forwards", "0"}})).action, Action::kForward);
-  EXPECT_EQ(max_forwards(request("OPTIONS", {{"Max-Forwards", "x"}})).action, Action::kForward);
-  EXPECT_EQ(max_forwards(request("OPTIONS")).action, Action::kForward);
+  EXPECT_EQ(evaluate_max_forwards(request("TRACE", {{"Max-Forwards", "0"}})).action, Action::kAnswer);
+  EXPECT_EQ(evaluate_max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).next, 4U);
+  EXPECT_EQ(evaluate_max_forwards(request("OPTIONS", {{"Max-Forwards", "5"}})).action, Action::kForwardLess);
+  EXPECT_EQ(evaluate_max_forwards(request("GET", {{"Max-Forwards", "0"}})).action, Action::kForward);
+  EXPECT_EQ(evaluate_max_forwards(request("OPTIONS", {{"Max-Forwards", "x"}})).action, Action::kForward);
+  EXPECT_EQ(evaluate_max_forwards(request("OPTIONS")).action, Action::kForward);
 }
 
 }  // namespace

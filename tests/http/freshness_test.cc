@@ -25,7 +25,7 @@ FreshnessPolicy guesses() {
 Freshness fresh(int status, const FieldList& list, const FreshnessPolicy& policy = guesses()) {
   ResponseHead head = response(status);
   head.fields = list;
-  return freshness(head, response_directives(head.fields), kNow, policy);
+  return compute_freshness(head, response_directives(head.fields), kNow, policy);
 }
 
 // RFC 9111 section 4.2.1: the order of sources.
@@ -151,9 +151,9 @@ TEST(Age, Forms) {
   for (const AgeCase& c : kCases) {
     FieldList list = fields({{"Age", c.first}});
     if (!c.second.empty()) list.add("Age", c.second);
-    EXPECT_EQ(age_value(list).value_or(-1), c.age_s) << c.first;
+    EXPECT_EQ(parse_age_header(list).value_or(-1), c.age_s) << c.first;
   }
-  EXPECT_FALSE(age_value({}));
+  EXPECT_FALSE(parse_age_header({}));
 }
 
 // RFC 9111 section 4.2.3.

@@ -56,9 +56,9 @@ TEST(Grpc, Statuses) {
         std::pair("17", GrpcCode::kUnknown), std::pair("ok", GrpcCode::kUnknown)}) {
     FieldList fields;
     fields.add("grpc-status", text);
-    EXPECT_EQ(grpc_code_in(fields), code) << text;
+    EXPECT_EQ(parse_grpc_status(fields), code) << text;
   }
-  EXPECT_FALSE(grpc_code_in({}));
+  EXPECT_FALSE(parse_grpc_status({}));
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ inline RequestHead get(Lines lines = {}, std::string_view path = "/a") {
 inline RequestHead request(std::string_view method, Lines lines = {}, std::string_view path = "/a") {
   RequestHead head = get(lines, path);
   head.method_name = method;
-  head.method = method_of(method);
+  head.method = parse_method(method);
   return head;
 }
 

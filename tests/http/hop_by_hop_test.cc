@@ -46,8 +46,8 @@ TEST(HopByHop, Without) {
   EXPECT_EQ(passed({{"ETag", "1"}, {"A", "1"}, {"B", "1"}}, {FieldId::kEtag}, {"b"}), "A: 1\r\n");
   EXPECT_EQ(passed({{"A", "1"}}, {FieldId::kOther}), "A: 1\r\n");
   const ConnectionOptions options(fields({{"Connection", "Upgrade, Close"}}));
-  EXPECT_TRUE(options.close());
-  EXPECT_TRUE(options.upgrade());
+  EXPECT_TRUE(options.has_close());
+  EXPECT_TRUE(options.has_upgrade());
 }
 
 }  // namespace

@@ -12,14 +12,14 @@ using Keys = std::vector<std::string>;
 // RFC 9111 section 4.4.
 TEST(Invalidation, MethodsAndStatuses) {
   for (std::string_view method : {"POST", "PUT", "DELETE", "PATCH", "M-SEARCH"}) {
-    EXPECT_TRUE(invalidates(method_of(method), 200)) << method;
-    EXPECT_TRUE(invalidates(method_of(method), 303)) << method;
-    EXPECT_FALSE(invalidates(method_of(method), 500)) << method;
-    EXPECT_FALSE(invalidates(method_of(method), 404)) << method;
-    EXPECT_FALSE(invalidates(method_of(method), 100)) << method;
+    EXPECT_TRUE(invalidates_cache(parse_method(method), 200)) << method;
+    EXPECT_TRUE(invalidates_cache(parse_method(method), 303)) << method;
+    EXPECT_FALSE(invalidates_cache(parse_method(method), 500)) << method;
+    EXPECT_FALSE(invalidates_cache(parse_method(method), 404)) << method;
+    EXPECT_FALSE(invalidates_cache(parse_method(method), 100)) << method;
   }
   for (std::string_view method : {"GET", "HEAD", "OPTIONS", "TRACE"}) {
-    EXPECT_FALSE(invalidates(method_of(method), 200)) << method;
+    EXPECT_FALSE(invalidates_cache(parse_method(method), 200)) << method;
   }
 }
 

@@ -9,7 +9,7 @@ constexpr std::string_view kElsewhere = "elsewhere";
 
 std::string_view behind(std::string_view location, std::string_view origin = "http://10.0.0.5:8080",
                         std::string_view client = "www.example.test") {
-  return behind_origin_name(location, origin, client).value_or(kElsewhere);
+  return strip_origin_prefix(location, origin, client).value_or(kElsewhere);
 }
 
 TEST(Location, OfAnOriginThatNamesItself) {

@@ -10,7 +10,7 @@ namespace {
 using namespace std::string_literals;
 
 struct Mended {
-  MendedHead result;
+  HeadRepairResult result;
   std::string text;
 };
 
@@ -19,7 +19,7 @@ Mended mend(std::string_view bytes, const HeadLimits& limits = {}) {
   ResponseHead head;
   const ParseResult refused = parse_response_head(bytes, limits, head);
   EXPECT_EQ(refused.state, ParseState::kBad) << bytes;
-  mended.result = mend_response_head(bytes, refused, limits, mended.text);
+  mended.result = repair_response_head(bytes, refused, limits, mended.text);
   return mended;
 }
 
@@ -58,7 +58,7 @@ TEST(MendedHead, MeansWhatTheOriginMeant) {
       const ParseResult refused = parse_response_head(beginning, {}, head);
       if (refused.state == ParseState::kNeedMore) continue;
       std::string text;
-      EXPECT_EQ(mend_response_head(beginning, refused, {}, text).state, ParseState::kNeedMore) << beginning;
+      EXPECT_EQ(repair_response_head(beginning, refused, {}, text).state, ParseState::kNeedMore) << beginning;
     }
   }
 }

@@ -69,7 +69,8 @@ TEST(Select, ByValidators) {
   };
   int number = 0;
   for (const SelectCase& c : cases) {
-    EXPECT_EQ(selects(fields(c.update), c.stored, c.only, kNow), c.selected) << "case " << number;
+    EXPECT_EQ(matches_not_modified(fields(c.update), c.stored, c.only, kNow), c.selected)
+        << "case " << number;
     ++number;
   }
 }
@@ -77,14 +78,17 @@ TEST(Select, ByValidators) {
 // RFC 9111 section 4.3.5.
 TEST(Head, Effects) {
   const Validators stored{"\"a\"", kMid, kMid, 200};
-  EXPECT_EQ(head_effect(response(200, {{"ETag", "\"a\""}, {"Content-Length", "10"}}), stored, 10),
-            HeadEffect::kUpdate);
-  EXPECT_EQ(head_effect(response(200), stored, 10), HeadEffect::kUpdate);
-  EXPECT_EQ(head_effect(response(200, {{"ETag", "\"b\""}}), stored, 10), HeadEffect::kInvalidate);
-  EXPECT_EQ(head_effect(response(200, {{"Last-Modified", kLate}}), stored, 10), HeadEffect::kInvalidate);
-  EXPECT_EQ(head_effect(response(200, {{"Content-Length", "11"}}), stored, 10), HeadEffect::kInvalidate);
-  EXPECT_EQ(head_effect(response(410), stored, 10), HeadEffect::kNone);
-  EXPECT_EQ(head_effect(response(200), {"\"a\"", kMid, kMid, 404}, 10), HeadEffect::kNone);
+  EXPECT_EQ(evaluate_head_response(response(200, {{"ETag", "\"a\""}, {"Content-Length", "10"}}), stored, 10),
+            HeadResponseEffect::kUpdate);
+  EXPECT_EQ(evaluate_head_response(response(200), stored, 10), HeadResponseEffect::kUpdate);
+  EXPECT_EQ(evaluate_head_response(response(200, {{"ETag", "\"b\""}}), stored, 10),
+            HeadResponseEffect::kInvalidate);
+  EXPECT_EQ(evaluate_head_response(response(200, {{"Last-Modified", kLate}}), stored, 10),
+            HeadResponseEffect::kInvalidate);
+  EXPECT_EQ(evaluate_head_response(response(200, {{"Content-Length", "11"}}), stored, 10),
+            HeadResponseEffect::kInvalidate);
+  EXPECT_EQ(evaluate_head_response(response(410), stored, 10), HeadResponseEffect::kNone);
+  EXPECT_EQ(evaluate_head_response(response(200), {"\"a\"", kMid, kMid, 404}, 10), HeadResponseEffect::kNone);
 }
 
 }  // namespace

@@ -46,10 +46,10 @@ TEST(FieldList, FindsCombinesAndRemoves) {
   EXPECT_EQ(list.count(FieldId::kVary), 2U);
   EXPECT_EQ(list.value(FieldId::kVary), "a");
   std::string scratch;
-  EXPECT_EQ(list.combined(FieldId::kVary, scratch), "a, b");
-  EXPECT_EQ(list.combined("X-ONE", scratch), "1, 2");
-  EXPECT_EQ(list.combined("x-two", scratch), "3");
-  EXPECT_EQ(list.combined("none", scratch), "");
+  EXPECT_EQ(list.combined_value(FieldId::kVary, scratch), "a, b");
+  EXPECT_EQ(list.combined_value("X-ONE", scratch), "1, 2");
+  EXPECT_EQ(list.combined_value("x-two", scratch), "3");
+  EXPECT_EQ(list.combined_value("none", scratch), "");
   EXPECT_EQ(list.find("none"), nullptr);
   list.remove("X-one");
   EXPECT_EQ(list.size(), 3U);
@@ -63,9 +63,9 @@ TEST(FieldList, FindsCombinesAndRemoves) {
 
 // RFC 9110 sections 9.1 and 9.2.
 TEST(Method, NamesAndProperties) {
-  EXPECT_EQ(method_of("GET"), Method::kGet);
-  EXPECT_EQ(method_of("get"), Method::kOther);
-  EXPECT_EQ(method_of("PURGE"), Method::kPurge);
+  EXPECT_EQ(parse_method("GET"), Method::kGet);
+  EXPECT_EQ(parse_method("get"), Method::kOther);
+  EXPECT_EQ(parse_method("PURGE"), Method::kPurge);
   EXPECT_TRUE(is_safe(Method::kTrace));
   EXPECT_FALSE(is_safe(Method::kOther));
   EXPECT_TRUE(is_idempotent(Method::kDelete));
@@ -95,7 +95,7 @@ TEST(Block, AppendsAndParses) {
   append_field(block, "X-Colon", "a:b");
   EXPECT_EQ(block, "Content-Type: text/plain\r\nX-Empty: \r\nX-Colon: a:b\r\n");
   FieldList list;
-  parse_block(block, list);
+  parse_header_block(block, list);
   ASSERT_EQ(list.size(), 3U);
   EXPECT_EQ(list.value(FieldId::kContentType), "text/plain");
   EXPECT_EQ(list.find("x-empty")->value, "");
@@ -116,8 +116,8 @@ TEST(Lists, MembersAreTrimmedAndQuotedStringsKeptWhole) {
     return true;
   });
   EXPECT_EQ(members, (std::vector<std::string_view>{"a=\"b,c\"d", "e", "\"f, g"}));
-  EXPECT_TRUE(list_has("a, Upgrade", "upgrade"));
-  EXPECT_FALSE(list_has("a, Upgrades", "upgrade"));
+  EXPECT_TRUE(list_contains("a, Upgrade", "upgrade"));
+  EXPECT_FALSE(list_contains("a, Upgrades", "upgrade"));
 }
 
 TEST(Grammar, TokensAndValues) {

@@ -26,11 +26,11 @@ std::string unpacked(std::string_view packed) {
   return plain;
 }
 
-MetricsKind kind_of(std::string_view accept, std::string_view encoding = "") {
+MetricsFormat kind_of(std::string_view accept, std::string_view encoding = "") {
   FieldList fields;
   if (!accept.empty()) fields.add(FieldId::kAccept, accept);
   if (!encoding.empty()) fields.add(FieldId::kAcceptEncoding, encoding);
-  return metrics_kind(fields);
+  return negotiate_metrics_format(fields);
 }
 
 TEST(Gzip, UnpacksToWhatItWas) {
@@ -63,8 +63,8 @@ TEST(MetricsKind, IsPackedForThoseWhoTakeGzip) {
 
 class MetricsPagesTest : public testing::Test {
  protected:
-  void ask(MetricsKind kind) {
-    pages_.ask(kind, [this, kind](const MetricsPage& page) { made_.push_back({kind, page}); });
+  void ask(MetricsFormat kind) {
+    pages_.request_page(kind, [this, kind](const MetricsPage& page) { made_.push_back({kind, page}); });
   }
   bool wait_for(std::size_t count) {
     return meridian::test::drive(*loop_, [&] { return made_.size() >= count; });
@@ -73,10 +73,10 @@ class MetricsPagesTest : public testing::Test {
   const std::unique_ptr<EventLoop> loop_ = meridian::test::make_loop();
   const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kEdge, "1");
   int scrapes_ = 0;
-  const std::unique_ptr<stats::Registry::Source> source_ =
-      registry_->add_source([this](stats::Scrape& to) { to.set(stats::Sourced::kWorkers, ++scrapes_); });
-  std::vector<std::pair<MetricsKind, MetricsPage>> made_;
-  MetricsPages pages_{*loop_, *registry_};
+  const std::unique_ptr<stats::Registry::SourceHandle> source_ = registry_->add_source(
+      [this](stats::MetricSink& to) { to.set(stats::SourcedMetric::kWorkers, ++scrapes_); });
+  std::vector<std::pair<MetricsFormat, MetricsPage>> made_;
+  MetricsRenderer pages_{*loop_, *registry_};
 };
 
 TEST_F(MetricsPagesTest, MakesWhatEachHasAskedFor) {
@@ -102,8 +102,8 @@ TEST_F(MetricsPagesTest, ManyAtOnceShareTheNextScrape) {
 
 TEST_F(MetricsPagesTest, OneThatEndsFirstAnswersNobody) {
   {
-    MetricsPages pages(*loop_, *registry_);
-    pages.ask({}, [](const MetricsPage&) { ADD_FAILURE(); });
+    MetricsRenderer pages(*loop_, *registry_);
+    pages.request_page({}, [](const MetricsPage&) { ADD_FAILURE(); });
   }
   ask({});
   EXPECT_TRUE(wait_for(1));

@@ -32,7 +32,7 @@ class PageServerTest : public testing::Test {
                        ++asked_;
                        if (head.path == "/metrics") return Page{.is_metrics = true};
                        return head.path == "/good" ? Page{.text = text_}
-                                                   : with_allow({.text = "no\n"}, "GET");
+                                                   : method_not_allowed({.text = "no\n"}, "GET");
                      }};
 };
 
@@ -79,7 +79,7 @@ TEST_F(PageServerTest, AfterAHandOverOnlyTheOtherOneAnswers) {
   ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return kept->received().ends_with("well\n"); }));
   PageServer successor(*loop_, *ListenSocket::adopt(::fcntl(server_.socket().fd(), F_DUPFD_CLOEXEC, 0)),
                        *registry_, [](const RequestHead&) { return Page{.text = "newer\n"}; });
-  server_.hand_over();
+  server_.stop_and_drain();
   EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return kept->ended(); }));
   for (int i = 0; i < 20; ++i) {
     const auto client = connected();
@@ -90,15 +90,15 @@ TEST_F(PageServerTest, AfterAHandOverOnlyTheOtherOneAnswers) {
 }
 
 TEST_F(PageServerTest, ClientsThatDoNotReadAreCutOffWhenTheyHoldTooMuch) {
-  text_.assign(PageServer::kMostUnreadBytes / 2, 'x');
+  text_.assign(PageServer::kMaxUnreadBytes / 2, 'x');
   std::vector<std::unique_ptr<meridian::test::Peer>> lazy;
   for (int i = 1; i <= 3; ++i) {
     lazy.push_back(connected());
     lazy.back()->send("GET /good HTTP/1.1\r\nHost: a\r\n\r\n");
-    lazy.back()->stream().want(false, false);
+    lazy.back()->stream().set_interest(false, false);
     ASSERT_TRUE(meridian::test::drive(*loop_, [&] { return asked_ == i; }));
   }
-  for (const auto& client : lazy) client->stream().want(true, false);
+  for (const auto& client : lazy) client->stream().set_interest(true, false);
   EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return lazy[0]->failed(); }))
       << "it has held its answer for longest";
   EXPECT_TRUE(meridian::test::drive(*loop_, [&] { return lazy[1]->received().size() > text_.size(); }));

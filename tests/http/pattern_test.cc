@@ -12,18 +12,18 @@ using Stars = std::vector<std::string_view>;
 
 TEST(Pattern, StarsTakeAsLittleAsPossibleAndTheLastOneTheRest) {
   Stars stars;
-  EXPECT_TRUE(match_pattern("/a/*", "/a/b/c", stars));
+  EXPECT_TRUE(match_pattern_with_captures("/a/*", "/a/b/c", stars));
   EXPECT_EQ(stars, Stars{"b/c"});
-  EXPECT_TRUE(match_pattern("/*/x/*", "/1/x/2/x/3", stars));
+  EXPECT_TRUE(match_pattern_with_captures("/*/x/*", "/1/x/2/x/3", stars));
   EXPECT_EQ(stars, (Stars{"1", "2/x/3"}));
-  EXPECT_TRUE(match_pattern("*.*.js", "/a.b.js", stars));
+  EXPECT_TRUE(match_pattern_with_captures("*.*.js", "/a.b.js", stars));
   EXPECT_EQ(stars, (Stars{"/a", "b"}));
-  EXPECT_TRUE(match_pattern("/a", "/a", stars));
+  EXPECT_TRUE(match_pattern_with_captures("/a", "/a", stars));
   EXPECT_TRUE(stars.empty());
   for (const std::string_view text : {"/a", "/ab", "/b/a/"})
-    EXPECT_FALSE(match_pattern("/a/*", text, stars)) << text;
+    EXPECT_FALSE(match_pattern_with_captures("/a/*", text, stars)) << text;
   // The two ends may not share a character.
-  EXPECT_FALSE(match_pattern("/aba*aba", "/ababa", stars));
+  EXPECT_FALSE(match_pattern_with_captures("/aba*aba", "/ababa", stars));
 }
 
 // The simplest possible definition.
@@ -49,7 +49,7 @@ TEST(Pattern, BothFunctionsAgreeWithTheDefinition) {
     const bool expected = matches_slowly(pattern, subject);
     Stars stars;
     ASSERT_EQ(matches_pattern(pattern, subject), expected) << pattern << " " << subject;
-    ASSERT_EQ(match_pattern(pattern, subject, stars), expected) << pattern << " " << subject;
+    ASSERT_EQ(match_pattern_with_captures(pattern, subject, stars), expected) << pattern << " " << subject;
     matches += expected ? 1 : 0;
   }
   EXPECT_GT(matches, 1000);

@@ -7,7 +7,7 @@
 namespace meridian::http {
 namespace {
 
-using RangeKind = RangeAnswer::Kind;
+using RangeKind = RangeSelection::Kind;
 
 struct AnswerCase {
   std::string_view range;
@@ -60,7 +60,7 @@ TEST(Range, Answers) {
       {"", 11, RangeKind::kWhole, {}},
   };
   for (const AnswerCase& c : cases) {
-    const RangeAnswer answer = answer_range(c.range, c.length, {});
+    const RangeSelection answer = select_ranges(c.range, c.length, {});
     EXPECT_EQ(answer.kind, c.kind) << c.range;
     if (c.kind == RangeKind::kSingle) {
       EXPECT_EQ(answer.single, c.ranges.front()) << c.range;
@@ -77,9 +77,9 @@ TEST(Range, TooManyAreIgnored) {
       text += std::to_string(i * 10) + "-" + std::to_string(i * 10 + 1) + ",";
     return text;
   };
-  EXPECT_EQ(answer_range(ranges(16), 1000, {}).ranges.size(), 16U);
-  EXPECT_EQ(answer_range(ranges(17), 1000, {}).kind, RangeKind::kWhole);
-  EXPECT_EQ(answer_range(ranges(3), 1000, {2}).kind, RangeKind::kWhole);
+  EXPECT_EQ(select_ranges(ranges(16), 1000, {}).ranges.size(), 16U);
+  EXPECT_EQ(select_ranges(ranges(17), 1000, {}).kind, RangeKind::kWhole);
+  EXPECT_EQ(select_ranges(ranges(3), 1000, {2}).kind, RangeKind::kWhole);
 }
 
 struct ContentRangeCase {
@@ -135,17 +135,17 @@ TEST(MultipartRanges, Framing) {
   const MultipartRanges parts({{0, 1}, {9, 10}}, body.size(), "text/plain", "SEP");
   std::string message;
   for (std::size_t i = 0; i < parts.count(); ++i) {
-    message += parts.part_head(i);
+    message += parts.part_header(i);
     message += body.substr(parts.range(i).first, parts.range(i).size());
   }
-  message += parts.closing();
+  message += parts.closing_boundary();
   EXPECT_EQ(message,
             "--SEP\r\nContent-Type: text/plain\r\nContent-Range: bytes 0-1/11\r\n\r\n01"
             "\r\n--SEP\r\nContent-Type: text/plain\r\nContent-Range: bytes 9-10/11\r\n\r\n9A"
             "\r\n--SEP--\r\n");
   EXPECT_EQ(parts.total_bytes(), message.size());
   EXPECT_EQ(parts.media_type(), "multipart/byteranges; boundary=SEP");
-  EXPECT_EQ(MultipartRanges({{0, 1}, {3, 4}}, 9, "", "B").part_head(0),
+  EXPECT_EQ(MultipartRanges({{0, 1}, {3, 4}}, 9, "", "B").part_header(0),
             "--B\r\nContent-Range: bytes 0-1/9\r\n\r\n");
 }
 
@@ -187,8 +187,8 @@ TEST(Combine, NeedsAStrongValidator) {
   };
   int number = 0;
   for (const CombineCase& c : cases) {
-    EXPECT_EQ(may_combine(fields(c.a), fields(c.b)), c.together) << "case " << number;
-    EXPECT_EQ(may_combine(fields(c.b), fields(c.a)), c.together) << "case " << number;
+    EXPECT_EQ(may_combine_ranges(fields(c.a), fields(c.b)), c.together) << "case " << number;
+    EXPECT_EQ(may_combine_ranges(fields(c.b), fields(c.a)), c.together) << "case " << number;
     ++number;
   }
 }

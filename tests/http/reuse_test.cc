@@ -7,11 +7,11 @@
 namespace meridian::http {
 namespace {
 
-using Verdict = Reuse::Verdict;
+using Verdict = ReuseDecision::Action;
 constexpr std::int64_t kStored = 1'763'700'000;
 
-StoredTimes stored(std::uint32_t lifetime_s, unsigned flags = 0, std::uint32_t initial_age_s = 0) {
-  StoredTimes times;
+StoredFreshness stored(std::uint32_t lifetime_s, unsigned flags = 0, std::uint32_t initial_age_s = 0) {
+  StoredFreshness times;
   times.response_time_s = kStored;
   times.lifetime_s = lifetime_s;
   times.initial_age_s = initial_age_s;
@@ -28,7 +28,7 @@ struct RequestCase {
 
 // RFC 9111 section 5.2.1, against a lifetime of 100 seconds.
 TEST(Reuse, RequestDirectives) {
-  using enum Reuse::Verdict;
+  using enum ReuseDecision::Action;
   static constexpr RequestCase kCases[] = {
       {"", 0, kFresh, MissReason::kNone},
       {"", 99, kFresh, MissReason::kNone},
@@ -51,8 +51,8 @@ TEST(Reuse, RequestDirectives) {
   for (const RequestCase& c : kCases) {
     const FieldList request =
         c.cache_control.empty() ? FieldList() : fields({{"Cache-Control", c.cache_control}});
-    const Reuse r = decide_reuse(stored(100), request, kStored + c.elapsed_s, {});
-    EXPECT_EQ(r.verdict, c.verdict) << c.cache_control << " at " << c.elapsed_s;
+    const ReuseDecision r = decide_reuse(stored(100), request, kStored + c.elapsed_s, {});
+    EXPECT_EQ(r.action, c.verdict) << c.cache_control << " at " << c.elapsed_s;
     EXPECT_EQ(r.reason, c.reason) << c.cache_control << " at " << c.elapsed_s;
     EXPECT_EQ(r.age_s, c.elapsed_s);
     EXPECT_EQ(r.ttl_s, 100 - c.elapsed_s);
@@ -60,14 +60,14 @@ TEST(Reuse, RequestDirectives) {
 }
 
 TEST(Reuse, PragmaAndPolicy) {
-  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, {}).verdict,
+  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, {}).action,
             Verdict::kValidate);
   ReusePolicy deaf;
   deaf.honour_request = false;
-  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, deaf).verdict,
+  EXPECT_EQ(decide_reuse(stored(100), fields({{"Pragma", "no-cache"}}), kStored, deaf).action,
             Verdict::kFresh);
   const FieldList oic = fields({{"Cache-Control", "only-if-cached"}});
-  EXPECT_EQ(decide_reuse(stored(100), oic, kStored + 200, deaf).verdict, Verdict::kValidate);
+  EXPECT_EQ(decide_reuse(stored(100), oic, kStored + 200, deaf).action, Verdict::kValidate);
   EXPECT_TRUE(wants_only_if_cached(oic, {}));
   EXPECT_FALSE(wants_only_if_cached(oic, deaf));
   EXPECT_FALSE(wants_only_if_cached({}, {}));
@@ -75,8 +75,8 @@ TEST(Reuse, PragmaAndPolicy) {
 
 // RFC 9111 section 5.2.2.4: no-cache is validated however fresh, and never served stale.
 TEST(Reuse, NoCache) {
-  const Reuse r = decide_reuse(stored(100, kStoredNoCache), {}, kStored, {});
-  EXPECT_EQ(r.verdict, Verdict::kValidate);
+  const ReuseDecision r = decide_reuse(stored(100, kStoredNoCache), {}, kStored, {});
+  EXPECT_EQ(r.action, Verdict::kValidate);
   EXPECT_EQ(r.reason, MissReason::kNoCache);
   EXPECT_FALSE(r.stale_if_error);
   ReusePolicy generous;
@@ -84,7 +84,7 @@ TEST(Reuse, NoCache) {
   EXPECT_FALSE(decide_reuse(stored(100, kStoredNoCache), {}, kStored, generous).stale_if_error);
   EXPECT_FALSE(
       decide_reuse(stored(100, kStoredNoCache), fields({{"Cache-Control", "max-stale"}}), kStored, {})
-          .serve());
+          .can_serve());
 }
 
 struct StaleCase {
@@ -97,7 +97,7 @@ struct StaleCase {
 
 // RFC 5861 section 3 and RFC 9111 section 4.2.4.
 TEST(Reuse, StaleWhileRevalidate) {
-  constexpr unsigned kSaid = kStoredStaleRevalidateSaid;
+  constexpr unsigned kSaid = kStoredHasStaleRevalidate;
   static constexpr StaleCase kCases[] = {
       {kSaid, 10, 0, 0, true},
       {kSaid, 10, 0, 10, true},
@@ -111,25 +111,25 @@ TEST(Reuse, StaleWhileRevalidate) {
       {kSaid | kStoredSMaxage, 10, 0, 5, true},
   };
   for (const StaleCase& c : kCases) {
-    StoredTimes times = stored(100, c.flags);
+    StoredFreshness times = stored(100, c.flags);
     times.stale_revalidate_s = c.said_s;
     ReusePolicy policy;
     policy.stale_while_revalidate_s = c.policy_s;
-    const Reuse r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
-    EXPECT_EQ(r.verdict == Verdict::kStaleWhileRevalidate, c.allowed) << c.flags << " " << c.staleness_s;
-    EXPECT_EQ(r.serve(), c.allowed);
+    const ReuseDecision r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
+    EXPECT_EQ(r.action == Verdict::kStaleWhileRevalidate, c.allowed) << c.flags << " " << c.staleness_s;
+    EXPECT_EQ(r.can_serve(), c.allowed);
   }
-  StoredTimes times = stored(100, kSaid);
+  StoredFreshness times = stored(100, kSaid);
   times.stale_revalidate_s = 1000;
   const FieldList choosy = fields({{"Cache-Control", "max-age=5000"}});
-  EXPECT_EQ(decide_reuse(times, choosy, kStored + 200, {}).verdict, Verdict::kValidate)
+  EXPECT_EQ(decide_reuse(times, choosy, kStored + 200, {}).action, Verdict::kValidate)
       << "a client that names an age takes nothing stale (section 5.2.1.1)";
 }
 
 // RFC 5861 section 4: what is said counts before policy; s-maxage and must-revalidate (RFC 9111
 // section 4.2.4).
 TEST(Reuse, StaleIfError) {
-  constexpr unsigned kSaid = kStoredStaleErrorSaid;
+  constexpr unsigned kSaid = kStoredHasStaleIfError;
   static constexpr StaleCase kCases[] = {
       {kSaid, 10, 0, 10, true},
       {kSaid, 10, 0, 11, false},
@@ -143,12 +143,12 @@ TEST(Reuse, StaleIfError) {
       {kSaid | kStoredSMaxage, 10, 0, 5, true},
   };
   for (const StaleCase& c : kCases) {
-    StoredTimes times = stored(100, c.flags);
+    StoredFreshness times = stored(100, c.flags);
     times.stale_error_s = c.said_s;
     ReusePolicy policy;
     policy.stale_if_error_s = c.policy_s;
-    const Reuse r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
-    EXPECT_EQ(r.verdict, Verdict::kValidate);
+    const ReuseDecision r = decide_reuse(times, {}, kStored + 100 + c.staleness_s, policy);
+    EXPECT_EQ(r.action, Verdict::kValidate);
     EXPECT_EQ(r.stale_if_error, c.allowed) << c.flags << " " << c.staleness_s;
   }
 }
@@ -167,22 +167,24 @@ TEST(Reuse, ClientAsksForStaleIfError) {
 
 // RFC 9111 section 4.2.3.
 TEST(Reuse, InitialAgeCounts) {
-  EXPECT_EQ(decide_reuse(stored(3600, 0, 7200), {}, kStored, {}).verdict, Verdict::kValidate);
+  EXPECT_EQ(decide_reuse(stored(3600, 0, 7200), {}, kStored, {}).action, Verdict::kValidate);
   EXPECT_EQ(decide_reuse(stored(3600, 0, 3599), {}, kStored, {}).ttl_s, 1);
-  EXPECT_EQ(decide_reuse(stored(1U << 31U, 0, 1U << 31U), {}, kStored, {}).verdict, Verdict::kValidate);
+  EXPECT_EQ(decide_reuse(stored(1U << 31U, 0, 1U << 31U), {}, kStored, {}).action, Verdict::kValidate);
 }
 
 TEST(Reuse, Words) {
-  EXPECT_EQ(fwd_of(MissReason::kNoCache), "stale");
+  EXPECT_EQ(cache_status_fwd_token(MissReason::kNoCache), "stale");
   EXPECT_EQ(token_of(MissReason::kHitForMiss), "hit-for-miss");
   EXPECT_FALSE(explanation_of(MissReason::kPartial).empty());
 }
 
 TEST(Reuse, WhichFailuresMayBeHidden) {
-  for (int status : {500, 502, 503, 504}) EXPECT_TRUE(may_hide(status, stored(0, kStoredStaleErrorSaid)));
-  for (int status : {502, 503, 504}) EXPECT_TRUE(may_hide(status, stored(0)));
-  for (int status : {200, 404, 501, 505}) EXPECT_FALSE(may_hide(status, stored(0, kStoredStaleErrorSaid)));
-  EXPECT_FALSE(may_hide(500, stored(0))) << "the app is up, and has something to say";
+  for (int status : {500, 502, 503, 504})
+    EXPECT_TRUE(may_serve_stale_for_status(status, stored(0, kStoredHasStaleIfError)));
+  for (int status : {502, 503, 504}) EXPECT_TRUE(may_serve_stale_for_status(status, stored(0)));
+  for (int status : {200, 404, 501, 505})
+    EXPECT_FALSE(may_serve_stale_for_status(status, stored(0, kStoredHasStaleIfError)));
+  EXPECT_FALSE(may_serve_stale_for_status(500, stored(0))) << "the app is up, and has something to say";
 }
 
 }  // namespace

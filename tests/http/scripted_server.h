@@ -27,7 +27,7 @@ class ScriptedServer {
           Connection* const key = made.get();
           open_.emplace(key, std::move(made));
         }) {}
-  ClientServer address() const { return {"127.0.0.1", socket_.address().port(), nullptr}; }
+  ServerEndpoint address() const { return {"127.0.0.1", socket_.address().port(), nullptr}; }
   // How many requests were for this path.
   std::size_t asked_for(const std::string& path) const {
     return static_cast<std::size_t>(std::count_if(
@@ -44,7 +44,7 @@ class ScriptedServer {
     Connection(ScriptedServer& server, std::unique_ptr<Stream> stream)
         : server_(server), stream_(std::move(stream)) {
       stream_->set_handler(this);
-      stream_->want(true, false);
+      stream_->set_interest(true, false);
     }
     void on_readable() override {
       char bytes[4096];

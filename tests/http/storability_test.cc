@@ -19,19 +19,19 @@ StorePolicy widest() {
 
 StoreDecision decide(const RequestHead& request, const ResponseHead& response,
                      const StorePolicy& policy = widest(), bool has_body = false) {
-  return decide_store({request, response, has_body, kNow, 0}, policy);
+  return decide_storability({request, response, has_body, kNow, 0}, policy);
 }
 
 struct StorabilityCase {
   Lines request;
   int status;
   Lines response;
-  NotStored reason;
+  NotStoredReason reason;
 };
 
 // RFC 9111 sections 3, 3.5 and 5.2.2.
 TEST(Storability, GetRules) {
-  using enum NotStored;
+  using enum NotStoredReason;
   const StorabilityCase cases[] = {
       {{}, 200, {{"Cache-Control", "max-age=60"}}, kNone},
       {{}, 200, {{"Expires", "Thu, 18 Aug 2050 02:01:18 GMT"}}, kNone},
@@ -121,7 +121,7 @@ TEST(Storability, GetRules) {
 
 // A response that says nothing of caches may be for one visitor; by default only what the origin says counts.
 TEST(Storability, DefaultsKeepWhatIsMeantForAll) {
-  using enum NotStored;
+  using enum NotStoredReason;
   const StorabilityCase cases[] = {
       {{}, 200, {{"Cache-Control", "max-age=60"}}, kNone},
       {{}, 200, {{"Last-Modified", kModified}}, kNoFreshness},
@@ -153,12 +153,12 @@ TEST(Storability, DefaultsKeepWhatIsMeantForAll) {
 TEST(Storability, Methods) {
   const ResponseHead ok = response(200, {{"Cache-Control", "max-age=60"}});
   for (std::string_view method : {"HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "M-SEARCH"}) {
-    EXPECT_EQ(decide(request(method), ok).reason, NotStored::kMethod) << method;
+    EXPECT_EQ(decide(request(method), ok).reason, NotStoredReason::kMethod) << method;
   }
-  EXPECT_EQ(decide(get(), ok, {}, true).reason, NotStored::kRequestBody);
+  EXPECT_EQ(decide(get(), ok, {}, true).reason, NotStoredReason::kRequestBody);
   // Storing a POST's answer for later GETs is optional, and not done whatever it says.
   const ResponseHead same = response(200, {{"Cache-Control", "max-age=60"}, {"Content-Location", "/a"}});
-  EXPECT_EQ(decide(request("POST"), same).reason, NotStored::kMethod);
+  EXPECT_EQ(decide(request("POST"), same).reason, NotStoredReason::kMethod);
 }
 
 // RFC 9111 sections 4.3.4 and 4.3.5: what a HEAD or a 304 has updated is judged as what it is, the answer to
@@ -166,13 +166,13 @@ TEST(Storability, Methods) {
 TEST(Storability, Updates) {
   const ResponseHead ok = response(200, {{"Cache-Control", "max-age=60, no-cache=\"x\""}});
   const RequestHead head = request("HEAD");
-  EXPECT_TRUE(decide_store({head, ok, false, kNow, 0, true}, {}).store());
-  EXPECT_FALSE(decide_store({head, ok, false, kNow, 0, false}, {}).store());
+  EXPECT_TRUE(decide_storability({head, ok, false, kNow, 0, true}, {}).is_storable());
+  EXPECT_FALSE(decide_storability({head, ok, false, kNow, 0, false}, {}).is_storable());
   const RequestHead post = request("POST");
-  EXPECT_FALSE(decide_store({post, ok, false, kNow, 0, true}, {}).store());
+  EXPECT_FALSE(decide_storability({post, ok, false, kNow, 0, true}, {}).is_storable());
   const ResponseHead part =
       response(206, {{"Cache-Control", "max-age=60"}, {"Content-Range", "bytes 0-1/9"}});
-  EXPECT_TRUE(decide_store({get(), part, false, kNow, 0, true}, {}).store());
+  EXPECT_TRUE(decide_storability({get(), part, false, kNow, 0, true}, {}).is_storable());
   // What to strip is said of any response: a 304's own fields are merged by it.
   EXPECT_EQ(decide(get(), response(304, {{"Cache-Control", "no-cache=\"x\""}})).strip,
             std::vector<std::string>{"x"});
@@ -198,8 +198,8 @@ TEST(Storability, SetCookie) {
     const ResponseHead head = response(
         200, {{"Cache-Control", c.cache_control}, {"Set-Cookie", "a=b"}, {"Last-Modified", kModified}});
     const StoreDecision decision = decide(get(), head, policy);
-    EXPECT_EQ(decision.store(), c.stored) << c.cache_control;
-    EXPECT_EQ(decision.reason, c.stored ? NotStored::kNone : NotStored::kSetCookie);
+    EXPECT_EQ(decision.is_storable(), c.stored) << c.cache_control;
+    EXPECT_EQ(decision.reason, c.stored ? NotStoredReason::kNone : NotStoredReason::kSetCookie);
     EXPECT_EQ(decision.strip.size(), c.policy == kStrip ? 1U : 0U);
   }
 }
@@ -208,17 +208,17 @@ TEST(Storability, SetCookie) {
 TEST(Storability, SuspectRequests) {
   const std::string large(1025, 'x');
   const ResponseHead missing = response(404, {{"Cache-Control", "max-age=60"}});
-  EXPECT_EQ(decide(get({{"X-A", large}}), missing).reason, NotStored::kSuspectRequest);
-  EXPECT_TRUE(decide(get({{"X-A", large}}), response(200, {{"Cache-Control", "max-age=60"}})).store());
+  EXPECT_EQ(decide(get({{"X-A", large}}), missing).reason, NotStoredReason::kSuspectRequest);
+  EXPECT_TRUE(decide(get({{"X-A", large}}), response(200, {{"Cache-Control", "max-age=60"}})).is_storable());
   RequestHead many = get();
   for (int i = 0; i < 9; ++i) many.fields.add("X-A", std::string_view(large).substr(0, 1000));
-  EXPECT_EQ(decide(many, missing).reason, NotStored::kSuspectRequest);
+  EXPECT_EQ(decide(many, missing).reason, NotStoredReason::kSuspectRequest);
 }
 
 TEST(Storability, BadRequestIsKeptShortly) {
   const StoreDecision decision =
       decide(get(), response(400, {{"Cache-Control", "max-age=36000"}, {"Age", "10"}}));
-  EXPECT_TRUE(decision.store());
+  EXPECT_TRUE(decision.is_storable());
   EXPECT_EQ(decision.times.ttl_at(kNow), 60);
 }
 
@@ -229,7 +229,7 @@ TEST(Storability, TimesAndFlags) {
                                     "must-revalidate, no-cache=\"a\", private=\"b\", immutable"},
                                    {"ETag", "\"x\""},
                                    {"Age", "10"}}));
-  ASSERT_TRUE(d.store());
+  ASSERT_TRUE(d.is_storable());
   EXPECT_EQ(d.times.lifetime_s, 60U);
   EXPECT_EQ(d.times.initial_age_s, 10U);
   EXPECT_EQ(d.times.stale_revalidate_s, 5U);
@@ -238,25 +238,26 @@ TEST(Storability, TimesAndFlags) {
   EXPECT_EQ(d.times.age_at(kNow + 3), 13);
   EXPECT_EQ(d.times.age_at(kNow - 3), 10) << "a clock set back makes nothing younger";
   EXPECT_EQ(d.times.flags, kStoredSMaxage | kStoredMustRevalidate | kStoredHasValidator | kStoredImmutable |
-                               kStoredStaleErrorSaid | kStoredStaleRevalidateSaid);
+                               kStoredHasStaleIfError | kStoredHasStaleRevalidate);
   EXPECT_EQ(d.strip, (std::vector<std::string>{"a", "b"}));
   EXPECT_EQ(decide(get(), response(200, {{"Last-Modified", kModified}})).times.flags,
-            kStoredGuessed | kStoredHasValidator);
+            kStoredAssumedPublic | kStoredHasValidator);
 }
 
 TEST(Storability, NegativeCachingByPolicy) {
   StorePolicy policy;
   policy.freshness.by_status = {{503, 5}};
   EXPECT_EQ(decide(get(), response(503), policy).times.lifetime_s, 5U);
-  EXPECT_TRUE(decide(get(), response(503), policy).store());
+  EXPECT_TRUE(decide(get(), response(503), policy).is_storable());
   EXPECT_EQ(decide(get(), response(503, {{"Cache-Control", "no-store"}}), policy).reason,
-            NotStored::kNoStore);
-  EXPECT_EQ(decide(get(), response(503, {{"Set-Cookie", "a=b"}}), policy).reason, NotStored::kSetCookie);
+            NotStoredReason::kNoStore);
+  EXPECT_EQ(decide(get(), response(503, {{"Set-Cookie", "a=b"}}), policy).reason,
+            NotStoredReason::kSetCookie);
 }
 
 // The site's own lifetimes are for what is the same for all, as far as one can see.
 TEST(Storability, NoGuessForWhatMayBePersonal) {
-  using enum NotStored;
+  using enum NotStoredReason;
   StorePolicy by_status;
   by_status.freshness.by_status = {{200, 60}};
   by_status.ignored_cookies = {"_ga*"};
@@ -265,7 +266,7 @@ TEST(Storability, NoGuessForWhatMayBePersonal) {
   by_heuristics.freshness.heuristics = true;
   const struct {
     Lines request, response;
-    NotStored reason;
+    NotStoredReason reason;
   } cases[] = {
       {{}, {}, kNone},
       {{{"Cookie", "_ga=1; _ga_X=2"}}, {}, kNone},
@@ -283,17 +284,17 @@ TEST(Storability, NoGuessForWhatMayBePersonal) {
       head.fields.add("Last-Modified", kModified);
       const StoreDecision decision = decide(get(c.request), head, policy);
       EXPECT_EQ(decision.reason, c.reason) << &c - cases;
-      if (!decision.store()) continue;
-      EXPECT_EQ(decision.times.has(kStoredGuessed), c.response.size() == 0) << &c - cases;
+      if (!decision.is_storable()) continue;
+      EXPECT_EQ(decision.times.has(kStoredAssumedPublic), c.response.size() == 0) << &c - cases;
     }
   }
   EXPECT_EQ(decide(get({{"Cookie", "sid=2"}}), response(404), by_status).reason, kNoFreshness);
 }
 
 TEST(Storability, EveryReasonHasWords) {
-  EXPECT_EQ(token_of(NotStored::kVaryStar), "vary-star");
-  EXPECT_EQ(token_of(NotStored::kInvalidated), "invalidated");
-  EXPECT_FALSE(explanation_of(NotStored::kUseless).empty());
+  EXPECT_EQ(token_of(NotStoredReason::kVaryStar), "vary-star");
+  EXPECT_EQ(token_of(NotStoredReason::kInvalidated), "invalidated");
+  EXPECT_FALSE(explanation_of(NotStoredReason::kUseless).empty());
 }
 
 }  // namespace

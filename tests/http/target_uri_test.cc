@@ -15,12 +15,12 @@ namespace {
 std::string key_of(std::string_view scheme, std::string_view authority, std::string_view path,
                    const UriPolicy& policy = {}) {
   TargetKey key;
-  const UriError error = make_key(scheme, authority, path, policy, key);
+  const UriError error = make_cache_key(scheme, authority, path, policy, key);
   return error == UriError::kNone ? key.text : std::string(token_of(error));
 }
 std::string path_key(std::string_view path, const UriPolicy& policy = {}) {
   TargetKey key;
-  const UriError error = make_key("http", "h", path, policy, key);
+  const UriError error = make_cache_key("http", "h", path, policy, key);
   return error == UriError::kNone ? std::string(key.path()) : std::string(token_of(error));
 }
 
@@ -67,9 +67,9 @@ TEST(TargetKey, Authority) {
   };
   for (const AuthorityCase& c : kCases) EXPECT_EQ(key_of(c.scheme, c.authority, "/"), c.key) << c.authority;
   std::string host;
-  EXPECT_TRUE(host_of("WWW.Example.test.:80", host));
+  EXPECT_TRUE(extract_host("WWW.Example.test.:80", host));
   EXPECT_EQ(host, "www.example.test");
-  EXPECT_FALSE(host_of("a b", host));
+  EXPECT_FALSE(extract_host("a b", host));
 }
 
 struct PathCase {
@@ -199,25 +199,25 @@ TEST(TargetKey, SpellingsAreKeptApart) {
   };
   for (const auto& c : cases) {
     TargetKey key;
-    ASSERT_EQ(make_key("http", "h", c.sent, c.policy, key), UriError::kNone);
+    ASSERT_EQ(make_cache_key("http", "h", c.sent, c.policy, key), UriError::kNone);
     EXPECT_EQ(key.path(), c.normal);
-    EXPECT_EQ(key.target(), c.target);
+    EXPECT_EQ(key.origin_target(), c.target);
     EXPECT_EQ(key.spelled.empty(), c.normal == c.target) << c.sent;
-    EXPECT_EQ(key.entry().substr(0, key.text.size()), key.text);
+    EXPECT_EQ(key.storage_key().substr(0, key.text.size()), key.text);
     // Whoever is asked with these words comes to the same key.
     TargetKey again;
-    ASSERT_EQ(make_key("http", "h", key.target(), c.policy, again), UriError::kNone);
-    EXPECT_EQ(again.entry(), key.entry()) << c.sent;
+    ASSERT_EQ(make_cache_key("http", "h", key.origin_target(), c.policy, again), UriError::kNone);
+    EXPECT_EQ(again.storage_key(), key.storage_key()) << c.sent;
   }
 }
 
 TEST(TargetKey, Parts) {
   TargetKey key;
-  ASSERT_EQ(make_key("https", "H:444", "/p?q", {}, key), UriError::kNone);
+  ASSERT_EQ(make_cache_key("https", "H:444", "/p?q", {}, key), UriError::kNone);
   EXPECT_EQ(key.scheme(), "https");
   EXPECT_EQ(key.authority(), "h:444");
   EXPECT_EQ(key.path(), "/p?q");
-  ASSERT_EQ(make_key(get({}, "/z"), {}, key), UriError::kNone);
+  ASSERT_EQ(make_cache_key(get({}, "/z"), {}, key), UriError::kNone);
   EXPECT_EQ(key.text, "http://example.test/z");
 }
 
@@ -256,9 +256,9 @@ TEST(TargetKey, IdempotentAndInjective) {
     const auto [at, fresh] = meaning_of_key.emplace(key, meaning(path));
     ASSERT_TRUE(fresh || at->second == meaning(path)) << path << " -> " << key;
     TargetKey target;
-    ASSERT_EQ(make_key("http", "h", path, {}, target), UriError::kNone);
-    ASSERT_EQ(target.target(), path);
-    ASSERT_EQ(path_of_entry.emplace(target.entry(), path).first->second, path);
+    ASSERT_EQ(make_cache_key("http", "h", path, {}, target), UriError::kNone);
+    ASSERT_EQ(target.origin_target(), path);
+    ASSERT_EQ(path_of_entry.emplace(target.storage_key(), path).first->second, path);
   }
 }
 
@@ -298,7 +298,7 @@ TEST(UriReference, Resolve) {
   base.authority = "a";
   for (const ResolveCase& c : kCases) {
     ResolvedUri uri;
-    ASSERT_EQ(resolve(base, c.reference, uri), !c.key.empty()) << c.reference;
+    ASSERT_EQ(resolve_reference(base, c.reference, uri), !c.key.empty()) << c.reference;
     const std::string key = c.key.empty() ? "" : key_of(uri.scheme, uri.authority, uri.path);
     EXPECT_EQ(key, c.key) << c.reference;
   }

@@ -16,8 +16,8 @@ std::string_view view(const TraceParentText& text) { return {text.data(), text.s
 TEST(TraceContext, ReadsWhatTheStandardShows) {
   const auto parent = parse_traceparent(kParent);
   ASSERT_TRUE(parent);
-  EXPECT_EQ(parent->trace(), kTrace);
-  EXPECT_EQ(parent->span(), kSpan);
+  EXPECT_EQ(parent->trace_id_view(), kTrace);
+  EXPECT_EQ(parent->span_id_view(), kSpan);
   EXPECT_TRUE(parent->is_sampled);
   EXPECT_EQ(view(write_traceparent(*parent)), kParent);
 }

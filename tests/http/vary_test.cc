@@ -46,7 +46,7 @@ TEST(Vary, Parse) {
 
 std::string variant(std::string_view names, Lines request, const VaryPolicy& policy = {}) {
   std::string key = "k";
-  append_variant(names, fields(request), policy, key);
+  append_variant_key(names, fields(request), policy, key);
   return key;
 }
 
@@ -124,10 +124,10 @@ TEST(Vary, ReducesAcceptEncoding) {
   const VaryPolicy policy;
   for (const EncodingCase& c : kCases) {
     std::string out;
-    append_reduced_encoding(c.in, policy, out);
+    append_normalized_encoding(c.in, policy, out);
     EXPECT_EQ(out, c.out) << c.in;
     std::string again;
-    append_reduced_encoding(out, policy, again);
+    append_normalized_encoding(out, policy, again);
     EXPECT_EQ(again, out) << "an origin that is sent the reduced form sees the same set";
   }
   EXPECT_EQ(variant("accept-encoding", {{"Accept-Encoding", "gzip"}, {"Accept-Encoding", "br"}}),
@@ -143,7 +143,7 @@ TEST(Vary, CookiesThatDoNotMatter) {
   policy.ignored_cookies = {"_ga*"};
   const auto variant = [&](Lines lines) {
     std::string key;
-    append_variant("cookie", fields(lines), policy, key);
+    append_variant_key("cookie", fields(lines), policy, key);
     return key;
   };
   EXPECT_EQ(variant({{"Cookie", "_ga=1"}}), variant({}));

@@ -40,25 +40,25 @@ sites:
     rules: [ { path: /api/*, origins: [ { url: "https://api.real.example/v1" } ] } ]
 )";
 
-FleetInput user_fleet(std::string_view sites = kUserSite) {
-  FleetInput input;
+FleetLabInput user_fleet(std::string_view sites = kUserSite) {
+  FleetLabInput input;
   input.fleet = std::string(kUserRegions).append(sites);
   input.fleet_name = "fleet.yaml";
   input.exists = [](const std::string& path) { return path == "/present"; };
   return input;
 }
 
-std::string refusal_of(const FleetInput& input) {
-  const Result<Layout> layout = lay_out_fleet(input);
+std::string refusal_of(const FleetLabInput& input) {
+  const Result<LabLayout> layout = build_layout_for_fleet(input);
   return layout ? "" : layout.error().context;
 }
 
 TEST(FleetLayout, KeepsSettingsAndReplacesEveryAddress) {
-  const Result<Layout> layout = lay_out_fleet(user_fleet());
+  const Result<LabLayout> layout = build_layout_for_fleet(user_fleet());
   ASSERT_TRUE(layout) << layout.error().context;
   for (const char* outside : {"real.example", "192.0.2.", "203.0.113.", "example.net"})
-    EXPECT_THAT(fleet_document(*layout), Not(HasSubstr(outside)));
-  const auto fleet = config::load_fleet_text(fleet_document(*layout), "lab");
+    EXPECT_THAT(fleet_config_text(*layout), Not(HasSubstr(outside)));
+  const auto fleet = config::parse_fleet_config(fleet_config_text(*layout), "lab");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_FALSE(fleet->health);
   EXPECT_EQ(fleet->steering->ttl_s, 7);
@@ -67,17 +67,17 @@ TEST(FleetLayout, KeepsSettingsAndReplacesEveryAddress) {
   EXPECT_EQ(fleet->sites[0].shield, "us");
   EXPECT_TRUE(fleet->sites[0].origins.at(1).backup);
   EXPECT_EQ(fleet->sites[0].rules.at(0).settings->values.origins.at(0).url, "http://198.18.2.82:8000");
-  EXPECT_THAT(layout->addresses_of(0), ElementsAre("198.18.1.100", "198.18.1.101"));
+  EXPECT_THAT(layout->region_addresses(0), ElementsAre("198.18.1.100", "198.18.1.101"));
   EXPECT_THAT(layout->world.origins, ElementsAre("us", "eu", "us"));
   EXPECT_THAT(layout->world.name_servers, ElementsAre("us", "eu", "near-eu"));
   EXPECT_EQ(fleet->steering->name_servers.at(0).addresses.size(), 2U);
   EXPECT_TRUE(fleet->steering->name_servers.at(1).addresses.empty());
   EXPECT_EQ(layout->world.places.at(1).country.text(), "US");
-  EXPECT_THAT(root_zone(*layout), HasSubstr("*.example.com. 300 IN CNAME shop.cdn.lab.test."));
+  EXPECT_THAT(root_zone_text(*layout), HasSubstr("*.example.com. 300 IN CNAME shop.cdn.lab.test."));
 }
 
 TEST(FleetLayout, OffersOnlyPossibleFaults) {
-  const Result<Layout> layout = lay_out_fleet(user_fleet());
+  const Result<LabLayout> layout = build_layout_for_fleet(user_fleet());
   ASSERT_TRUE(layout) << layout.error().context;
   EXPECT_THAT(possible_faults(*layout, 0), Contains("control-kill"));
   for (const char* kind : {"control-kill", "ipv4-loss", "observer-ipv6-loss", "expired-certificate"})
@@ -85,7 +85,7 @@ TEST(FleetLayout, OffersOnlyPossibleFaults) {
 }
 
 TEST(FleetLayout, DropsWhatCannotRunWithANote) {
-  const Result<Layout> layout = lay_out_fleet(user_fleet(R"(
+  const Result<LabLayout> layout = build_layout_for_fleet(user_fleet(R"(
 acme: {}
 site_defaults:
   origins: [ { url: "https://app.real.example" } ]
@@ -107,7 +107,7 @@ sites:
   for (const char* gone : {"real.example", "/absent", "acme"})
     EXPECT_THAT(layout->fleet, Not(HasSubstr(gone)));
   EXPECT_THAT(layout->notes, Contains(HasSubstr("site all: rules[0].require.login is dropped")));
-  const auto fleet = config::load_fleet_text(layout->fleet, "lab");
+  const auto fleet = config::parse_fleet_config(layout->fleet, "lab");
   ASSERT_TRUE(fleet) << fleet.error().context;
   const config::SiteConfig& site = fleet->sites.at(0);
   EXPECT_EQ(site.upstream.retries, 5U);
@@ -118,10 +118,10 @@ sites:
 }
 
 TEST(FleetLayout, AppsAndWorldPlaceTheOrigins) {
-  FleetInput input = user_fleet();
-  input.apps = {*parse_app_option("eu=https://localhost:3000/app/")};
+  FleetLabInput input = user_fleet();
+  input.apps = {*parse_origin_option("eu=https://localhost:3000/app/")};
   input.world = "{ origins: [us, us], control: [paris], places: [ { name: paris, country: FR } ] }";
-  const Result<Layout> layout = lay_out_fleet(input);
+  const Result<LabLayout> layout = build_layout_for_fleet(input);
   ASSERT_TRUE(layout) << layout.error().context;
   EXPECT_THAT(layout->world.origins, ElementsAre("eu", "us", "us"));
   for (const OriginRole& role : layout->origins) EXPECT_TRUE(role.app);
@@ -131,12 +131,12 @@ TEST(FleetLayout, AppsAndWorldPlaceTheOrigins) {
 }
 
 TEST(FleetLayout, ErrorsNameTheFileOrOption) {
-  FleetInput input = user_fleet();
+  FleetLabInput input = user_fleet();
   input.site = "blog";
   EXPECT_THAT(refusal_of(input), HasSubstr("no site 'blog'; the sites are shop"));
   input.site = "www.example.com";
   EXPECT_EQ(refusal_of(input), "");
-  input.apps = {*parse_app_option("mars=http://localhost")};
+  input.apps = {*parse_origin_option("mars=http://localhost")};
   EXPECT_THAT(refusal_of(input), HasSubstr("no region 'mars'"));
   input.world = "regions: [ { name: ap, country: SG } ]";
   EXPECT_THAT(refusal_of(input), HasSubstr("regions: must not be set with --fleet"));
@@ -147,14 +147,14 @@ TEST(FleetLayout, ErrorsNameTheFileOrOption) {
 }
 
 TEST(AppOption, ParsesUrlsAndRejectsMalformedOnes) {
-  const auto option = parse_app_option("http://[::1]:81/a=b");
+  const auto option = parse_origin_option("http://[::1]:81/a=b");
   ASSERT_TRUE(option);
   EXPECT_EQ(option->region + "|" + option->app.host + "|" + option->app.path, "|::1|/a=b");
   EXPECT_EQ(option->app.port, 81);
   for (const char* text :
        {"", "eu", "eu=", "=http://a", "a:3000", "ftp://a", "http://", "http://a:0",
         "http://a:", "http://a:65536", "http://::1", "http://u@a", "http://a/?q", "http://a b"})
-    EXPECT_FALSE(parse_app_option(text)) << text;
+    EXPECT_FALSE(parse_origin_option(text)) << text;
 }
 
 TEST(YamlTree, RandomScalarsSurviveARoundTrip) {

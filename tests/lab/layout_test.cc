@@ -20,23 +20,23 @@ config::WorldConfig world_of(std::string_view text) {
   return *std::move(world);
 }
 
-const Folders kFolders{"/state", "/bin"};
+const LabPaths kFolders{"/state", "/bin"};
 
 TEST(Layout, ProgramsHaveNamesAndAddressesOfTheirOwn) {
-  const Layout layout = lay_out(world_of(kExampleWorld));
-  EXPECT_EQ(layout.all(Job::kControl).size(), 3U);
-  EXPECT_EQ(layout.all(Job::kEdge).size(), 6U);
-  EXPECT_EQ(layout.all(Job::kResolver).size(), 18U);
+  const LabLayout layout = build_layout(world_of(kExampleWorld));
+  EXPECT_EQ(layout.find_services(ServiceRole::kControl).size(), 3U);
+  EXPECT_EQ(layout.find_services(ServiceRole::kEdge).size(), 6U);
+  EXPECT_EQ(layout.find_services(ServiceRole::kResolver).size(), 18U);
   std::set<std::string> names, addresses;
   for (const Service& service : layout.services) {
     EXPECT_TRUE(names.insert(service.name).second) << service.name;
     // An etcd server stands beside its node of the control plane.
-    if (service.job != Job::kEtcd) {
-      EXPECT_TRUE(addresses.insert(service.v4()).second) << service.name;
+    if (service.service_role != ServiceRole::kEtcd) {
+      EXPECT_TRUE(addresses.insert(service.ipv4()).second) << service.name;
     }
   }
-  EXPECT_EQ(layout.all(Job::kEdge, 1).front()->v4(), "198.18.2.100");
-  EXPECT_EQ(layout.all(Job::kEdge, 1).front()->v6(), "2001:db8:2::100");
+  EXPECT_EQ(layout.find_services(ServiceRole::kEdge, 1).front()->ipv4(), "198.18.2.100");
+  EXPECT_EQ(layout.find_services(ServiceRole::kEdge, 1).front()->ipv6(), "2001:db8:2::100");
 }
 
 TEST(Layout, DelaysFollowFromTheDistanceUnlessTheFileSaysMore) {
@@ -44,17 +44,18 @@ TEST(Layout, DelaysFollowFromTheDistanceUnlessTheFileSaysMore) {
       "regions: [ { name: eu, country: IE }, { name: us, country: US, location: [39, -77.5] } ]\n"
       "places: [ { name: berlin, country: DE }, { name: tokyo, country: JP } ]\n"
       "links: [ { between: [berlin], rate: 10mbit }, { between: [us, berlin], delay: 7ms, loss: 0.5 } ]\n");
-  const LinkShape atlantic = shape_between(world, 0, 1);
+  const LinkShape atlantic = link_shape_between(world, 0, 1);
   EXPECT_GT(atlantic.delay_ns, 35'000'000);
   EXPECT_LT(atlantic.delay_ns, 55'000'000);
-  EXPECT_EQ(shape_between(world, 1, 0), atlantic);
-  EXPECT_LT(shape_between(world, 0, 2).delay_ns, 20'000'000);
-  EXPECT_EQ(shape_between(world, 0, 2).rate, 10'000'000U);
-  EXPECT_EQ(shape_between(world, 2, 1), (LinkShape{7'000'000, 0, 0.5, 0}));
+  EXPECT_EQ(link_shape_between(world, 1, 0), atlantic);
+  EXPECT_LT(link_shape_between(world, 0, 2).delay_ns, 20'000'000);
+  EXPECT_EQ(link_shape_between(world, 0, 2).rate, 10'000'000U);
+  EXPECT_EQ(link_shape_between(world, 2, 1), (LinkShape{7'000'000, 0, 0.5, 0}));
 }
 
 TEST(Configurations, TheFleetsDocumentIsValid) {
-  const auto fleet = config::load_fleet_text(fleet_document(lay_out(world_of(kExampleWorld))), "fleet.yaml");
+  const auto fleet =
+      config::parse_fleet_config(fleet_config_text(build_layout(world_of(kExampleWorld))), "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_EQ(fleet->regions.size(), 3U);
   EXPECT_EQ(fleet->places.size(), 6U);
@@ -62,46 +63,47 @@ TEST(Configurations, TheFleetsDocumentIsValid) {
 }
 
 TEST(Configurations, OnlyOneKindOfResolverTellsTheSubnet) {
-  const Layout layout = lay_out(world_of(kExampleWorld));
-  for (const Service* resolver : layout.all(Job::kResolver)) {
-    const std::string text = configuration_of(layout, *resolver, kFolders);
+  const LabLayout layout = build_layout(world_of(kExampleWorld));
+  for (const Service* resolver : layout.find_services(ServiceRole::kResolver)) {
+    const std::string text = service_config_text(layout, *resolver, kFolders);
     EXPECT_EQ(text.find("send-client-subnet: 198.18.1.53") != text.npos, resolver->kind == "subnet") << text;
     EXPECT_EQ(text.find("cache-min-ttl: 300") != text.npos, resolver->kind == "late") << text;
   }
 }
 
 TEST(Bgp, RegionsAnnounceTheSameAddressesToAllPlaces) {
-  const Layout layout = lay_out(world_of(
+  const LabLayout layout = build_layout(world_of(
       "regions: [ { name: eu, country: IE, bgp: true }, { name: us, country: US, edges: 1, bgp: true },\n"
       "           { name: ap, country: SG, edges: 9 } ]\n"
       "places: [ { name: berlin, country: DE }, { name: boston, country: US, location: [42, -71] } ]\n"));
-  ASSERT_EQ(all_anycasts(layout).size(), 2U);
-  const Service& eu = *layout.all(Job::kEdge, 0).back();
-  EXPECT_EQ(anycast_of(eu).v4, "198.19.0.2");
-  EXPECT_EQ(anycast_of(*layout.all(Job::kEdge, 1).front()).v6, "2001:db8:ffff::1");
-  const std::string said = announcement(layout, eu);
+  ASSERT_EQ(all_anycast_addresses(layout).size(), 2U);
+  const Service& eu = *layout.find_services(ServiceRole::kEdge, 0).back();
+  EXPECT_EQ(edge_anycast_addresses(eu).v4, "198.19.0.2");
+  EXPECT_EQ(edge_anycast_addresses(*layout.find_services(ServiceRole::kEdge, 1).front()).v6,
+            "2001:db8:ffff::1");
+  const std::string said = edge_announce_config(layout, eu);
   EXPECT_NE(said.find("{ as: 64516, addresses: [\"198.18.5.1\", \"2001:db8:5::1\"] }"), said.npos) << said;
-  EXPECT_EQ(announcement(layout, *layout.all(Job::kEdge, 2).front()), "");
+  EXPECT_EQ(edge_announce_config(layout, *layout.find_services(ServiceRole::kEdge, 2).front()), "");
 
   // Each place prefers the nearest one.
   const auto preference = [&](const Service* router, const std::string& neighbour) {
-    const std::string text = configuration_of(layout, *router, kFolders);
+    const std::string text = service_config_text(layout, *router, kFolders);
     const std::string_view key = "bgp_local_pref = ";
     const std::size_t at = text.find(key, text.find("neighbor " + neighbour + " as "));
     return std::stoll(text.substr(at + key.size()));
   };
-  const auto routers = layout.all(Job::kRouter);
+  const auto routers = layout.find_services(ServiceRole::kRouter);
   ASSERT_EQ(routers.size(), 2U);
   EXPECT_GT(preference(routers[0], "198.18.1.1"), preference(routers[0], "198.18.2.1"));
   EXPECT_LT(preference(routers[1], "2001:db8:1::1"), preference(routers[1], "2001:db8:2::1"));
-  const auto fleet = config::load_fleet_text(fleet_document(layout), "fleet.yaml");
+  const auto fleet = config::parse_fleet_config(fleet_config_text(layout), "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
   EXPECT_EQ(fleet->steering->anycast.size(), 4U);
 }
 
 TEST(WorldJson, SaysWhatRunsWhere) {
-  const Layout layout = lay_out(world_of(kExampleWorld));
-  const std::string text = world_json(
+  const LabLayout layout = build_layout(world_of(kExampleWorld));
+  const std::string text = format_world_json(
       layout, kFolders, [](std::size_t place) { return "/proc/7/fd/" + std::to_string(place); },
       [](const Service& service) { return static_cast<pid_t>(service.host); });
   const auto json = wire::Json::parse(text);

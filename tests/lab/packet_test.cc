@@ -11,15 +11,15 @@ TEST(Packet, FindsItsNetworkByTheAddress) {
   for (const bool is_v4 : {true, false}) {
     for (const unsigned network : {1U, 9U, 10U, 123U, 254U}) {
       const std::string packet = packet_of({.is_v4 = is_v4, .to = network});
-      EXPECT_EQ(place_of_destination(packet, 254), network - 1);
-      EXPECT_EQ(place_of_destination(packet, network - 1), network - 1) << "there is no such network";
-      EXPECT_EQ(place_of_destination(packet.substr(0, 12), 254), 254U) << "cut short";
+      EXPECT_EQ(destination_network_index(packet, 254), network - 1);
+      EXPECT_EQ(destination_network_index(packet, network - 1), network - 1) << "there is no such network";
+      EXPECT_EQ(destination_network_index(packet.substr(0, 12), 254), 254U) << "cut short";
     }
   }
   std::string elsewhere = packet_of({});
   elsewhere[16] = 10;
-  EXPECT_EQ(place_of_destination(elsewhere, 254), 254U);
-  EXPECT_EQ(place_of_destination("", 254), 254U);
+  EXPECT_EQ(destination_network_index(elsewhere, 254), 254U);
+  EXPECT_EQ(destination_network_index("", 254), 254U);
 }
 
 TEST(Segment, ANewPortMendsTheChecksum) {
@@ -27,7 +27,7 @@ TEST(Segment, ANewPortMendsTheChecksum) {
     std::string packet =
         packet_of({.is_v4 = is_v4, .source_port = 40'001, .destination_port = 80, .data = "hello"});
     ASSERT_EQ(tcp_sum(packet), 0xFFFFU);
-    auto segment = Segment::of(packet);
+    auto segment = TcpSegment::from_packet(packet);
     ASSERT_TRUE(segment);
     segment->set_destination_port(8099);
     segment->set_source_port(1);
@@ -41,24 +41,24 @@ TEST(Segment, TellsWhatItIsFor) {
   const auto of = [](unsigned flags, std::string_view data) {
     static std::string packet;
     packet = packet_of({.flags = flags, .data = data});
-    return *Segment::of(packet);
+    return *TcpSegment::from_packet(packet);
   };
-  EXPECT_TRUE(of(kSynFlag, "").begins_connection());
-  EXPECT_FALSE(of(kSynFlag | kAckFlag, "").begins_connection());
-  EXPECT_FALSE(of(kAckFlag, "").says_something());
-  EXPECT_TRUE(of(kAckFlag, "x").says_something());
-  EXPECT_TRUE(of(kAckFlag | kFinFlag, "").says_something());
+  EXPECT_TRUE(of(kSynFlag, "").is_initial_syn());
+  EXPECT_FALSE(of(kSynFlag | kAckFlag, "").is_initial_syn());
+  EXPECT_FALSE(of(kAckFlag, "").has_data_or_closes());
+  EXPECT_TRUE(of(kAckFlag, "x").has_data_or_closes());
+  EXPECT_TRUE(of(kAckFlag | kFinFlag, "").has_data_or_closes());
 }
 
 TEST(Segment, OtherPacketsHaveNone) {
   std::string udp = packet_of({});
   udp[9] = 17;
-  EXPECT_FALSE(Segment::of(udp));
+  EXPECT_FALSE(TcpSegment::from_packet(udp));
   std::string piece = packet_of({});
   piece[7] = 1;  // not the first fragment
-  EXPECT_FALSE(Segment::of(piece));
+  EXPECT_FALSE(TcpSegment::from_packet(piece));
   std::string cut = packet_of({}).substr(0, 39);
-  EXPECT_FALSE(Segment::of(cut));
+  EXPECT_FALSE(TcpSegment::from_packet(cut));
 }
 
 }  // namespace

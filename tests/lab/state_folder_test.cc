@@ -34,8 +34,8 @@ TEST_F(StateFolder, OtherFilesStay) {
 TEST_F(StateFolder, IsEmptiedOnlyAfterItsLabHasEnded) {
   EXPECT_EQ(why_not(), "");
   {
-    Console console({});
-    ASSERT_TRUE(console.listen(control_socket(folder_)));
+    CommandConsole console({});
+    ASSERT_TRUE(console.listen(control_socket_path(folder_)));
     std::ofstream(folder_ + "/world.json") << "{}";
     EXPECT_NE(why_not().find("is in use by a running lab"), std::string::npos) << why_not();
     EXPECT_TRUE(std::filesystem::exists(folder_ + "/world.json"));

@@ -6,17 +6,17 @@ namespace meridian::live {
 namespace {
 
 RequestFilter filter(std::vector<FilterText> texts) {
-  Result<RequestFilter> made = RequestFilter::make(texts);
+  Result<RequestFilter> made = RequestFilter::compile(texts);
   EXPECT_TRUE(made) << (made ? "" : made.error().context);
   return *std::move(made);
 }
 
 std::string refusal(const std::string& name, const std::string& value) {
-  const Result<RequestFilter> made = RequestFilter::make({{FilterText{name, value}}});
+  const Result<RequestFilter> made = RequestFilter::compile({{FilterText{name, value}}});
   return made ? "" : made.error().context;
 }
 
-const SeenRequest kSeen{"shop", "GET", "/cart/7?token=1", 502, stats::CacheResult::kMiss, 300};
+const FinishedRequest kSeen{"shop", "GET", "/cart/7?token=1", 502, stats::CacheResult::kMiss, 300};
 
 TEST(RequestFilter, TakesWhatAllFiltersTake) {
   struct Case {
@@ -41,20 +41,20 @@ TEST(RequestFilter, TakesWhatAllFiltersTake) {
                                             {"cache", "hit-for-miss", false},
                                             {"slower_ms", "299", true},
                                             {"slower_ms", "300", false}}) {
-    EXPECT_EQ(filter({{each.name, each.value}}).takes(kSeen), each.takes) << each.name << " " << each.value;
+    EXPECT_EQ(filter({{each.name, each.value}}).matches(kSeen), each.takes) << each.name << " " << each.value;
   }
-  EXPECT_TRUE(filter({}).takes(kSeen));
-  EXPECT_TRUE(filter({{"site", "shop"}, {"status", "5xx"}}).takes(kSeen));
-  EXPECT_FALSE(filter({{"site", "shop"}, {"status", "4xx"}}).takes(kSeen));
+  EXPECT_TRUE(filter({}).matches(kSeen));
+  EXPECT_TRUE(filter({{"site", "shop"}, {"status", "5xx"}}).matches(kSeen));
+  EXPECT_FALSE(filter({{"site", "shop"}, {"status", "4xx"}}).matches(kSeen));
 }
 
 TEST(RequestFilter, TakesClientsOfANetwork) {
   const SocketAddress client = *SocketAddress::from_ip("192.0.2.7", 0);
-  EXPECT_TRUE(filter({}).takes_client(client));
-  EXPECT_TRUE(filter({{"client", "192.0.2.7"}}).takes_client(client));
-  EXPECT_TRUE(filter({{"client", "192.0.2.0/24"}}).takes_client(client));
-  EXPECT_FALSE(filter({{"client", "2001:db8::/32"}}).takes_client(client));
-  EXPECT_FALSE(filter({{"client", "192.0.2.7"}}).takes_client(SocketAddress()));
+  EXPECT_TRUE(filter({}).matches_client(client));
+  EXPECT_TRUE(filter({{"client", "192.0.2.7"}}).matches_client(client));
+  EXPECT_TRUE(filter({{"client", "192.0.2.0/24"}}).matches_client(client));
+  EXPECT_FALSE(filter({{"client", "2001:db8::/32"}}).matches_client(client));
+  EXPECT_FALSE(filter({{"client", "192.0.2.7"}}).matches_client(SocketAddress()));
 }
 
 TEST(RequestFilter, NamesWhatIsWrongAndWhatIsAllowed) {

@@ -41,11 +41,11 @@ TEST(TopKeys, FindsTheTopOfAMillionKeys) {
         ++truth[key];
         keys.add("shop.example/" + std::to_string(key));
       }
-      workers.push_back(keys.largest(512));
+      workers.push_back(keys.top_keys(512));
     }
-    edges.push_back(merged({{&workers[0], &workers[1]}}, 512));
+    edges.push_back(merge_key_counts({{&workers[0], &workers[1]}}, 512));
   }
-  const std::vector<KeyCount> top = merged({{&edges[0], &edges[1]}}, 20);
+  const std::vector<KeyCount> top = merge_key_counts({{&edges[0], &edges[1]}}, 20);
   std::vector<std::size_t> order(kKeys);
   for (std::size_t i = 0; i < kKeys; ++i) order[i] = i;
   std::partial_sort(order.begin(), order.begin() + 20, order.end(),
@@ -71,7 +71,7 @@ TEST(TopKeys, FindsWhatBecomesFrequentLater) {
     keys.add("flood");
     keys.add("other" + std::to_string(i));
   }
-  const std::vector<KeyCount> top = keys.largest(1);
+  const std::vector<KeyCount> top = keys.top_keys(1);
   ASSERT_EQ(top.size(), 1U);
   EXPECT_EQ(top[0], (KeyCount{"flood", 10'000}));
 }
@@ -82,15 +82,15 @@ TEST(TopKeys, AddsAmounts) {
   keys.add("b", 20);
   keys.add("a", 500);
   keys.add("c", 30);  // takes the place of b
-  EXPECT_EQ(keys.largest(9), (std::vector<KeyCount>{{"a", 1000}, {"c", 30}}));
+  EXPECT_EQ(keys.top_keys(9), (std::vector<KeyCount>{{"a", 1000}, {"c", 30}}));
 }
 
 TEST(TopKeys, LongKeysCountByTheirBeginning) {
   TopKeys keys(4, 1);
-  const std::string begin(TopKeys::kMostKeyBytes, 'x');
+  const std::string begin(TopKeys::kMaxKeyBytes, 'x');
   keys.add(begin + "1");
   keys.add(begin + "2");
-  EXPECT_EQ(keys.largest(9), (std::vector<KeyCount>{{begin, 2}}));
+  EXPECT_EQ(keys.top_keys(9), (std::vector<KeyCount>{{begin, 2}}));
 }
 
 }  // namespace

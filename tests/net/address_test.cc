@@ -13,7 +13,7 @@ TEST(SocketAddressTest, ParsesWhatItPrints) {
     const auto address = SocketAddress::parse(text);
     ASSERT_TRUE(address) << text;
     EXPECT_EQ(address->to_string(), text);
-    EXPECT_EQ(SocketAddress::from(address->raw(), address->raw_size()), *address);
+    EXPECT_EQ(SocketAddress::from_sockaddr(address->raw(), address->raw_size()), *address);
   }
 }
 
@@ -50,7 +50,8 @@ TEST(SocketAddressTest, ComparesFamilyAddressAndPort) {
 TEST(SocketAddressTest, OtherFamiliesAreNotValid) {
   sockaddr_storage storage{};
   storage.ss_family = AF_UNIX;
-  EXPECT_FALSE(SocketAddress::from(reinterpret_cast<const sockaddr*>(&storage), sizeof storage).valid());
+  EXPECT_FALSE(
+      SocketAddress::from_sockaddr(reinterpret_cast<const sockaddr*>(&storage), sizeof storage).valid());
   EXPECT_FALSE(SocketAddress().valid());
   EXPECT_EQ(SocketAddress().to_string(), "");
 }

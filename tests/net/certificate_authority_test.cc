@@ -8,15 +8,15 @@ namespace {
 constexpr std::int64_t kNowMs = 1'800'000'000'000;
 constexpr std::int64_t kHourMs = 3'600'000;
 
-Validity days(int count) { return {kNowMs - kHourMs, kNowMs + count * 24 * kHourMs}; }
-SigningAuthority authority(const std::string& name, int lives_days = 3650) {
-  return make_authority(name, days(lives_days)).value();
+ValidityPeriod days(int count) { return {kNowMs - kHourMs, kNowMs + count * 24 * kHourMs}; }
+SigningCa authority(const std::string& name, int lives_days = 3650) {
+  return make_self_signed_ca(name, days(lives_days)).value();
 }
 std::string request(const std::string& name) {
   return make_certificate_request(make_private_key().value(), name).value();
 }
-CertificatePurpose purpose(const std::string& name) {
-  CertificatePurpose purpose;
+CertificateProfile purpose(const std::string& name) {
+  CertificateProfile purpose;
   purpose.common_name = name;
   purpose.names = {name, "192.0.2.1", "2001:db8::1"};
   purpose.validity = days(30);
@@ -24,10 +24,10 @@ CertificatePurpose purpose(const std::string& name) {
 }
 
 TEST(Certificates, AnAuthoritySignsWhatIsAskedFor) {
-  const SigningAuthority ca = authority("Test CA");
+  const SigningCa ca = authority("Test CA");
   const auto self = read_certificate(ca.certificate);
   ASSERT_TRUE(self) << self.error().context;
-  EXPECT_TRUE(self->is_authority);
+  EXPECT_TRUE(self->is_ca);
   EXPECT_EQ(self->common_name, "Test CA");
   const std::string asked = request("whoever");
   const auto made = sign_certificate(ca, asked, purpose("fra-1"));
@@ -38,7 +38,7 @@ TEST(Certificates, AnAuthoritySignsWhatIsAskedFor) {
   EXPECT_EQ(info->common_name, "fra-1");
   EXPECT_EQ(info->public_key, read_certificate_request(asked)->public_key);
   EXPECT_EQ(info->names, (std::vector<std::string>{"fra-1", "192.0.2.1", "2001:db8::1"}));
-  EXPECT_FALSE(info->is_authority);
+  EXPECT_FALSE(info->is_ca);
   EXPECT_EQ(info->not_before_ms, kNowMs - kHourMs);
   EXPECT_EQ(info->not_after_ms, kNowMs + 30 * 24 * kHourMs);
   EXPECT_EQ(info->fingerprint.size(), 64U);
@@ -49,14 +49,14 @@ TEST(Certificates, AnAuthoritySignsWhatIsAskedFor) {
 }
 
 TEST(Certificates, NoneOutlivesItsAuthority) {
-  const SigningAuthority ca = authority("short", 10);
+  const SigningCa ca = authority("short", 10);
   EXPECT_EQ(read_certificate(*sign_certificate(ca, request("a"), purpose("a")))->not_after_ms,
             kNowMs + 10 * 24 * kHourMs);
 }
 
 TEST(Certificates, WhoTrustsTheOldAuthorityTrustsTheNewOneByItsCrossSignature) {
-  const SigningAuthority old = authority("one");
-  const SigningAuthority fresh = authority("two");
+  const SigningCa old = authority("one");
+  const SigningCa fresh = authority("two");
   const auto cross = cross_sign(old, fresh.certificate);
   ASSERT_TRUE(cross) << cross.error().context;
   const std::string leaf = sign_certificate(fresh, request("a"), purpose("a")).value();
@@ -70,7 +70,7 @@ TEST(Certificates, WhoTrustsTheOldAuthorityTrustsTheNewOneByItsCrossSignature) {
 }
 
 TEST(Certificates, ACertificateOfAnEdgeSignsNothing) {
-  const SigningAuthority ca = authority("ca");
+  const SigningCa ca = authority("ca");
   const std::string key = make_private_key().value();
   const std::string edge =
       sign_certificate(ca, make_certificate_request(key, "edge").value(), purpose("edge")).value();
@@ -95,8 +95,7 @@ TEST(CertificateRequest, IsStrict) {
        {std::string(), std::string("x"), forged, good + good, "x" + good, good + "x", key + good,
         good.substr(0, good.size() / 2), good.substr(0, good.size() / 2) + "\n" + end,
         std::string("-----BEGIN CERTIFICATE REQUEST-----\n") + end,
-        std::string("-----BEGIN CERTIFICATE REQUEST-----\n\n") + std::string(kMostRequestBytes, 'A') + "\n" +
-            end,
+        std::string("-----BEGIN CERTIFICATE REQUEST-----\n\n") + std::string(kMaxCsrBytes, 'A') + "\n" + end,
         authority("ca").certificate, good + std::string(1, '\0')})
     EXPECT_FALSE(read_certificate_request(bad)) << bad;
 }
@@ -108,7 +107,7 @@ TEST(CertificateRequest, NamesThatMeanMoreThanOneThingAreNone) {
   // A zero byte would end a name for some readers.
   EXPECT_EQ(read_certificate_request(request(std::string("a\0b", 3)))->common_name, "");
   // No syntax of OpenSSL's comes through in a name.
-  CertificatePurpose odd = purpose("a");
+  CertificateProfile odd = purpose("a");
   odd.names = {"a,DNS:evil.test"};
   const auto made = sign_certificate(authority("ca"), request("a"), odd);
   ASSERT_TRUE(made);
@@ -123,10 +122,10 @@ TEST(Certificates, AreReadOneByOneAndNotWithoutEnd) {
   EXPECT_FALSE(split_certificates(""));
   EXPECT_FALSE(split_certificates(a + "-----BEGIN CERTIFICATE-----\nAA==\n-----END CERTIFICATE-----\n"));
   std::string many;
-  for (std::size_t i = 0; i <= kMostCertificatesInChain; ++i) many += a;
+  for (std::size_t i = 0; i <= kMaxCertificatesInChain; ++i) many += a;
   EXPECT_FALSE(split_certificates(many));
   EXPECT_FALSE(read_certificate(""));
-  EXPECT_FALSE(read_certificate(std::string(kMostPemBytes + 1, ' ')));
+  EXPECT_FALSE(read_certificate(std::string(kMaxPemBytes + 1, ' ')));
 }
 
 TEST(Fingerprint, InAnySpelling) {

@@ -22,7 +22,7 @@ class Servers final : public Network {
   std::vector<std::string> asked;
 
   std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, Connected done) override {
+                                     const ConnectOptions& options, ConnectCallback done) override {
     const Server server = servers[address.ip()];
     asked.push_back(address.ip());
     const bool in_time = server.after_ms >= 0 && server.after_ms < options.timeout_ms;
@@ -75,17 +75,17 @@ class ConnectAnyTest : public testing::Test {
   ManualClock clock_;
   Servers servers_;
   std::unique_ptr<EventLoop> loop_ = EventLoop::create(clock_, servers_).value();
-  UnansweredAddresses unanswered_;
+  UnresponsiveAddresses unanswered_;
 };
 
 TEST_F(ConnectAnyTest, ASilentAddressHoldsNobodyUpAndIsAvoidedForAWhile) {
   servers_.servers["10.0.0.1"] = {.after_ms = -1};
-  EXPECT_EQ(connect_to({"10.0.0.1", "10.0.0.2", "10.0.0.3"}), std::to_string(kNextAfterMs));
+  EXPECT_EQ(connect_to({"10.0.0.1", "10.0.0.2", "10.0.0.3"}), std::to_string(kAttemptDelayMs));
   EXPECT_EQ(servers_.asked, (std::vector<std::string>{"10.0.0.1", "10.0.0.2"}));
   EXPECT_EQ(connect_to({"10.0.0.1", "10.0.0.2", "10.0.0.3"}), "0");
   EXPECT_EQ(servers_.asked, (std::vector<std::string>{"10.0.0.2"}));
   servers_.servers["10.0.0.1"] = {};
-  clock_.advance_ms(UnansweredAddresses::kKeepMs);
+  clock_.advance_ms(UnresponsiveAddresses::kKeepMs);
   loop_->run_once();
   EXPECT_EQ(connect_to({"10.0.0.1", "10.0.0.2"}), "0");
   EXPECT_EQ(servers_.asked, (std::vector<std::string>{"10.0.0.1"}));
@@ -103,13 +103,13 @@ TEST_F(ConnectAnyTest, ManyAddressesFarAwayAreReached) {
 
 TEST_F(ConnectAnyTest, MoreDeadAddressesThanAreTriedAtOnceAreFoundOverTime) {
   std::vector<std::string> ips;
-  for (std::size_t i = 1; i <= kMostAtOnce; ++i) {
+  for (std::size_t i = 1; i <= kMaxParallelAttempts; ++i) {
     ips.push_back("10.0.0." + std::to_string(i));
     servers_.servers[ips.back()] = {.after_ms = -1};
   }
   ips.emplace_back("10.0.1.1");
   EXPECT_EQ(connect_to(ips), "10.0.0.4 is silent");
-  EXPECT_EQ(servers_.asked.size(), kMostAtOnce);
+  EXPECT_EQ(servers_.asked.size(), kMaxParallelAttempts);
   EXPECT_EQ(connect_to(ips), "0");
 }
 

@@ -193,7 +193,7 @@ TEST_F(ConnectTlsTest, TheClientsCertificateReachesAServerThatAsks) {
     client_.send("certain\n");
     ASSERT_TRUE(drive(*loop_, [&] { return !client_.received().empty() || client_.failed(); }));
     EXPECT_EQ(client_.received(), with_certificate ? "niatrec\n" : "");
-    EXPECT_EQ(client_.failed(), !with_certificate) << client_.stream().failure();
+    EXPECT_EQ(client_.failed(), !with_certificate) << client_.stream().error_detail();
     client_.drop();
   }
 }

@@ -32,7 +32,7 @@ class DnsServer final : private FdHandler {
   enum class Mood { kAnswer, kSilent, kServerFailure, kRefuse };
 
   explicit DnsServer(EventLoop& loop) : tcp_(open_both()), watch_(loop, fd_, *this) {
-    watch_.want(true, false);
+    watch_.set_interest(true, false);
     listener_ = std::make_unique<Listener>(loop, tcp_, nullptr, [this](std::unique_ptr<Stream> stream) {
       clients_.push_back(std::make_unique<TcpClient>(*this, std::move(stream)));
     });
@@ -93,7 +93,7 @@ class DnsServer final : private FdHandler {
     }
   }
 
-  void on_fd(bool, bool) override {
+  void on_fd_ready(bool, bool) override {
     char packet[512];
     sockaddr_storage from{};
     socklen_t from_size = sizeof from;

@@ -27,7 +27,7 @@ struct Ends {
 
 class Counter final : public FdHandler {
  public:
-  void on_fd(bool readable, bool writable) override {
+  void on_fd_ready(bool readable, bool writable) override {
     reads += readable ? 1 : 0;
     writes += writable ? 1 : 0;
     if (then) then();
@@ -105,7 +105,7 @@ TEST(EventLoopTest, EndOfTurnComesAfterTheEventsAndOnce) {
   auto loop = make_loop();
   std::vector<std::string> order;
   loop->post([&] {
-    loop->at_end_of_turn([&] { order.push_back("end"); });
+    loop->at_end_of_iteration([&] { order.push_back("end"); });
     order.push_back("first");
   });
   loop->post([&] { order.push_back("second"); });
@@ -119,9 +119,9 @@ TEST(EventLoopTest, EndOfTurnWorkAddedByItselfDoesNotHoldTheTurn) {
   int ran = 0;
   std::function<void()> again = [&] {
     if (++ran == 3) loop->stop();
-    loop->at_end_of_turn(again);
+    loop->at_end_of_iteration(again);
   };
-  loop->at_end_of_turn(again);
+  loop->at_end_of_iteration(again);
   loop->run_once();
   EXPECT_EQ(ran, 1);
   loop->run();
@@ -145,7 +145,7 @@ TEST(EventLoopTest, TimeIsReadOnceATurn) {
 TEST(SoonTest, RunsOnceAfterTheEventsOfTheTurnThatAsked) {
   auto loop = make_loop();
   std::vector<std::string> order;
-  Soon soon(*loop, [&] { order.push_back("soon"); });
+  DeferredCall soon(*loop, [&] { order.push_back("soon"); });
   loop->post([&] {
     soon.schedule();
     soon.schedule();
@@ -159,7 +159,7 @@ TEST(SoonTest, RunsOnceAfterTheEventsOfTheTurnThatAsked) {
 TEST(SoonTest, ReschedulingItselfTakesTurns) {
   auto loop = make_loop();
   int ran = 0;
-  std::optional<Soon> soon;
+  std::optional<DeferredCall> soon;
   soon.emplace(*loop, [&] {
     ++ran;
     soon->schedule();
@@ -174,8 +174,8 @@ TEST(SoonTest, ReschedulingItselfTakesTurns) {
 TEST(SoonTest, DestroyingCancelsAlsoInsideTheRun) {
   auto loop = make_loop();
   int ran = 0;
-  std::optional<Soon> first;
-  std::optional<Soon> second;
+  std::optional<DeferredCall> first;
+  std::optional<DeferredCall> second;
   first.emplace(*loop, [&] {
     ++ran;
     second.reset();
@@ -191,7 +191,7 @@ TEST(SoonTest, DestroyingCancelsAlsoInsideTheRun) {
 
 TEST(SoonTest, WakesALoopThatWouldWait) {
   auto loop = make_loop();
-  Soon soon(*loop, [&] { loop->stop(); });
+  DeferredCall soon(*loop, [&] { loop->stop(); });
   soon.schedule();
   loop->run();
 }
@@ -201,7 +201,7 @@ TEST(FdWatchTest, TellsReadinessAsLongAsItLasts) {
   Ends ends;
   Counter counter;
   FdWatch watch(*loop, ends.fds[0], counter);
-  watch.want(true, false);
+  watch.set_interest(true, false);
   loop->run_once();
   EXPECT_EQ(counter.reads, 0);
   ASSERT_EQ(::write(ends.fds[1], "x", 1), 1);
@@ -216,15 +216,15 @@ TEST(FdWatchTest, WhatIsNotWantedIsNotTold) {
   Ends ends;
   Counter counter;
   FdWatch watch(*loop, ends.fds[0], counter);
-  watch.want(true, true);
-  watch.want(false, false);
+  watch.set_interest(true, true);
+  watch.set_interest(false, false);
   ASSERT_EQ(::write(ends.fds[1], "x", 1), 1);
   for (int i = 0; i < 3; ++i) loop->run_once();
   EXPECT_EQ(counter.reads + counter.writes, 0);
-  watch.want(true, false);
+  watch.set_interest(true, false);
   loop->run_once();
   EXPECT_EQ(counter.reads, 1);
-  watch.want(false, true);
+  watch.set_interest(false, true);
   loop->run_once();
   EXPECT_EQ(counter.reads, 1);
   EXPECT_EQ(counter.writes, 1);
@@ -237,8 +237,8 @@ TEST(FdWatchTest, HandlerMayDestroyItsWatchAndAnother) {
   Counter counter;
   auto first = std::make_unique<FdWatch>(*loop, a.fds[0], counter);
   auto second = std::make_unique<FdWatch>(*loop, b.fds[0], counter);
-  first->want(true, true);
-  second->want(true, true);
+  first->set_interest(true, true);
+  second->set_interest(true, true);
   ASSERT_EQ(::write(a.fds[1], "x", 1), 1);
   ASSERT_EQ(::write(b.fds[1], "x", 1), 1);
   counter.then = [&] {
@@ -255,12 +255,12 @@ TEST(FdWatchTest, HangupOfAnUnwantedDescriptorDoesNotSpin) {
   Ends ends;
   Counter counter;
   FdWatch watch(*loop, ends.fds[0], counter);
-  watch.want(true, false);
-  watch.want(false, false);
+  watch.set_interest(true, false);
+  watch.set_interest(false, false);
   ::shutdown(ends.fds[1], SHUT_RDWR);
   for (int i = 0; i < 3; ++i) loop->run_once();
   EXPECT_EQ(counter.reads, 0);
-  watch.want(true, false);
+  watch.set_interest(true, false);
   loop->run_once();
   EXPECT_EQ(counter.reads, 1);
 }

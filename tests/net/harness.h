@@ -43,7 +43,7 @@ class Peer : public StreamHandler {
     received_.clear();
     last_ = {};
     stream_->set_handler(this);
-    stream_->want(true, false);
+    stream_->set_interest(true, false);
   }
   Stream& stream() { return *stream_; }
   bool connected() const { return stream_ != nullptr; }
@@ -67,7 +67,7 @@ class Peer : public StreamHandler {
       received_.append(buffer, last_.bytes);
       if (last_.bytes < sizeof buffer) return;
     }
-    if (last_.kind != IoResult::Kind::kWouldBlock) stream_->want(false, false);
+    if (last_.kind != IoResult::Kind::kWouldBlock) stream_->set_interest(false, false);
   }
   void on_writable() override { flush(); }
 
@@ -79,13 +79,13 @@ class Peer : public StreamHandler {
       if (result.kind == IoResult::Kind::kError) {
         last_ = result;
         unsent_.clear();
-        stream_->want(false, false);
+        stream_->set_interest(false, false);
         return;
       }
       if (result.kind == IoResult::Kind::kWouldBlock) break;
       unsent_.erase(0, result.bytes);
     }
-    stream_->want(true, !unsent_.empty());
+    stream_->set_interest(true, !unsent_.empty());
   }
 
   std::unique_ptr<Stream> stream_;

@@ -26,7 +26,7 @@ class HeartbeatTest : public testing::Test {
 };
 
 TEST_F(HeartbeatTest, BeatsThriceInTheTimeThatSystemdAllows) {
-  const Heartbeat heartbeat(*main_loop_, {}, 3000);
+  const SystemdWatchdog heartbeat(*main_loop_, {}, 3000);
   for (int second = 0; second < 3; ++second) {
     EXPECT_EQ(systemd_.heard(), "WATCHDOG=1");
     EXPECT_EQ(systemd_.heard(), "nothing");
@@ -35,7 +35,7 @@ TEST_F(HeartbeatTest, BeatsThriceInTheTimeThatSystemdAllows) {
 }
 
 TEST_F(HeartbeatTest, StopsForALoopThatHangs) {
-  const Heartbeat heartbeat(*main_loop_, {other_.get()}, 3000);
+  const SystemdWatchdog heartbeat(*main_loop_, {other_.get()}, 3000);
   EXPECT_EQ(systemd_.heard(), "WATCHDOG=1");
   pass_a_second();
   EXPECT_EQ(systemd_.heard(), "nothing");
@@ -46,7 +46,7 @@ TEST_F(HeartbeatTest, StopsForALoopThatHangs) {
 
 TEST_F(HeartbeatTest, StopsForAThreadWithoutALoop) {
   bool works = false;
-  const Heartbeat heartbeat(*main_loop_, {}, 3000, [&works] { return works; });
+  const SystemdWatchdog heartbeat(*main_loop_, {}, 3000, [&works] { return works; });
   pass_a_second();
   EXPECT_EQ(systemd_.heard(), "nothing");
   works = true;
@@ -55,7 +55,7 @@ TEST_F(HeartbeatTest, StopsForAThreadWithoutALoop) {
 }
 
 TEST_F(HeartbeatTest, IsSilentWhereNobodyWaits) {
-  const Heartbeat heartbeat(*main_loop_, {}, 0);
+  const SystemdWatchdog heartbeat(*main_loop_, {}, 0);
   pass_a_second();
   EXPECT_EQ(systemd_.heard(), "nothing");
 }

@@ -40,12 +40,12 @@ TEST_F(MemoryStreamTest, CarriesBothWays) {
 
 TEST_F(MemoryStreamTest, WindowHoldsTheWriterBack) {
   open(100);
-  b_.stream().want(false, false);
+  b_.stream().set_interest(false, false);
   const std::string sent = pattern(1000);
   a_.send(sent);
   loop_->run_once();
   EXPECT_FALSE(a_.sent_all());
-  b_.stream().want(true, false);
+  b_.stream().set_interest(true, false);
   EXPECT_TRUE(drive(*loop_, [&] { return b_.received().size() == sent.size(); }));
   EXPECT_EQ(b_.received(), sent);
   EXPECT_TRUE(a_.sent_all());
@@ -116,7 +116,7 @@ TEST_F(MemoryStreamTest, HandlerMayDestroyItsStream) {
   } handler;
   handler.peer = &b_;
   b_.stream().set_handler(&handler);
-  b_.stream().want(true, true);
+  b_.stream().set_interest(true, true);
   a_.send("x");
   EXPECT_TRUE(drive(*loop_, [&] { return a_.ended(); }));
 }

@@ -218,7 +218,7 @@ TEST(ResolvConf, IsReadAsItsManualSays) {
   EXPECT_EQ(conf.servers[1].to_string(), "[2001:db8::53]:53");
   EXPECT_EQ(conf.servers[2].to_string(), "10.0.0.3:53");
   EXPECT_EQ(conf.domains, (std::vector<std::string>{"a.test", "b.test"}));
-  EXPECT_EQ(conf.dots, ResolvConf::kMostDots);
+  EXPECT_EQ(conf.dots, ResolvConf::kMaxDots);
   EXPECT_FALSE(conf.tcp_only);
 }
 
@@ -226,7 +226,7 @@ TEST(ResolvConf, AnEmptyFileMeansThisMachine) {
   const ResolvConf conf = ResolvConf::parse("");
   ASSERT_EQ(conf.servers.size(), 1U);
   EXPECT_EQ(conf.servers[0].to_string(), "127.0.0.1:53");
-  EXPECT_EQ(conf.full_names("shop"), (std::vector<std::string>{"shop"}));
+  EXPECT_EQ(conf.expand_search_list("shop"), (std::vector<std::string>{"shop"}));
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ TEST(ProxyHeader, NamesTheClient) {
       {binary_header('\x21', '\0', ""), ""}};
   for (const auto& [bytes, client] : cases) {
     const ProxyHeader header = parse_proxy_header(bytes + "GET /\r\n");
-    ASSERT_EQ(header.kind, ProxyKind::kWhole) << bytes;
+    ASSERT_EQ(header.kind, ProxyKind::kComplete) << bytes;
     EXPECT_EQ(header.size, bytes.size());
     EXPECT_EQ(header.client.valid() ? header.client.to_string() : "", client);
   }
@@ -37,27 +37,26 @@ TEST(ProxyHeader, NamesTheClient) {
 TEST(ProxyHeader, RefusesWhatIsNone) {
   for (const char* bytes : {"GET / HTTP/1.1\r\n", "\x16\x03\x01", "proxy ", "PROXY\r\n", "\r\nGET"})
     EXPECT_EQ(parse_proxy_header(bytes).kind, ProxyKind::kMissing) << bytes;
-  const std::string broken[] = {
-      "PROXY \r\n",
-      "PROXY \n",
-      "PROXY TCP4 192.0.2.7 192.0.2.1 1 2\n",
-      "PROXY TCP4 192.0.2.7 192.0.2.1 1\r\n",
-      "PROXY TCP4 192.0.2.7 192.0.2.1 1 2 3\r\n",
-      "PROXY TCP4 192.0.2.7  192.0.2.1 1 2\r\n",
-      "PROXY TCP4 192.0.2.7 192.0.2.1 01 2\r\n",
-      "PROXY TCP4 192.0.2.7 192.0.2.1 1 65536\r\n",
-      "PROXY TCP4 ::1 ::1 1 2\r\n",
-      "PROXY UDP4 192.0.2.7 192.0.2.1 1 2\r\n",
-      std::string("PROXY TCP4 192.0.2.7") + '\0' + "x 192.0.2.1 1 2\r\n",
-      "PROXY UNKNOWN " + std::string(92, 'x') + "\r\n",
-      binary_header('\x11', '\x11', std::string(12, 'a')),
-      binary_header('\x22', '\x11', std::string(12, 'a')),
-      binary_header('\x21', '\x41', std::string(12, 'a')),
-      binary_header('\x21', '\x11', std::string(11, 'a')),
-      binary_header('\x21', '\x21', std::string(35, 'a')),
-      binary_header('\x21', '\x11', std::string(ProxyHeader::kMostBytes - 15, 'a'))};
+  const std::string broken[] = {"PROXY \r\n",
+                                "PROXY \n",
+                                "PROXY TCP4 192.0.2.7 192.0.2.1 1 2\n",
+                                "PROXY TCP4 192.0.2.7 192.0.2.1 1\r\n",
+                                "PROXY TCP4 192.0.2.7 192.0.2.1 1 2 3\r\n",
+                                "PROXY TCP4 192.0.2.7  192.0.2.1 1 2\r\n",
+                                "PROXY TCP4 192.0.2.7 192.0.2.1 01 2\r\n",
+                                "PROXY TCP4 192.0.2.7 192.0.2.1 1 65536\r\n",
+                                "PROXY TCP4 ::1 ::1 1 2\r\n",
+                                "PROXY UDP4 192.0.2.7 192.0.2.1 1 2\r\n",
+                                std::string("PROXY TCP4 192.0.2.7") + '\0' + "x 192.0.2.1 1 2\r\n",
+                                "PROXY UNKNOWN " + std::string(92, 'x') + "\r\n",
+                                binary_header('\x11', '\x11', std::string(12, 'a')),
+                                binary_header('\x22', '\x11', std::string(12, 'a')),
+                                binary_header('\x21', '\x41', std::string(12, 'a')),
+                                binary_header('\x21', '\x11', std::string(11, 'a')),
+                                binary_header('\x21', '\x21', std::string(35, 'a')),
+                                binary_header('\x21', '\x11', std::string(ProxyHeader::kMaxBytes - 15, 'a'))};
   for (const std::string& bytes : broken)
-    EXPECT_EQ(parse_proxy_header(bytes).kind, ProxyKind::kBroken) << bytes;
+    EXPECT_EQ(parse_proxy_header(bytes).kind, ProxyKind::kMalformed) << bytes;
 }
 
 // Both versions say the same of random addresses, with any additions, however the bytes are cut.

@@ -125,9 +125,9 @@ TEST_F(ResolverTest, OldAddressesServeWhileTheServerIsSilent) {
 }
 
 TEST_F(ResolverTest, WhoeverWantsToHearsHowLookupsEnd) {
-  using End = Resolver::Lookup::End;
+  using End = Resolver::LookupOutcome::Status;
   std::vector<std::pair<End, std::int64_t>> told;
-  options_.on_lookup = [&](const Resolver::Lookup& lookup) {
+  options_.on_lookup = [&](const Resolver::LookupOutcome& lookup) {
     EXPECT_EQ(lookup.name, "a.test");
     EXPECT_EQ(lookup.why.empty(), lookup.end == End::kFound);
     told.emplace_back(lookup.end, lookup.out_of_date_ms.value_or(-1));
@@ -147,10 +147,10 @@ TEST_F(ResolverTest, WhoeverWantsToHearsHowLookupsEnd) {
   run_until_asked("a.test", 4);
   pass_ms(options_.timeout_ms + 10);
   ASSERT_EQ(told.size(), 4U) << "what is known is not asked for";
-  EXPECT_EQ(told[0], std::pair(End::kGone, std::int64_t{-1}));
+  EXPECT_EQ(told[0], std::pair(End::kNoSuchName, std::int64_t{-1}));
   EXPECT_EQ(told[1], std::pair(End::kFound, std::int64_t{-1}));
   EXPECT_EQ(told[2], std::pair(End::kRefused, std::int64_t{5000}));
-  EXPECT_EQ(told[3].first, End::kSilent);
+  EXPECT_EQ(told[3].first, End::kTimedOut);
   EXPECT_GT(told[3].second, 5000);
 }
 
@@ -174,7 +174,7 @@ TEST_F(ResolverTest, ANameThatIsGoneForAMomentKeepsItsAddresses) {
   server_.clear();
   pass_ms(10'000);
   EXPECT_EQ(resolve("a.test"), "192.0.2.1:80");
-  pass_ms(Resolver::kMostGoneMs - 10);
+  pass_ms(Resolver::kMaxStaleAfterNegativeMs - 10);
   EXPECT_EQ(ask("a.test")->text(), "192.0.2.1:80");
   pass_ms(10);
   EXPECT_EQ(resolve("a.test"), "cannot resolve a.test: no such name");
@@ -218,7 +218,7 @@ TEST_F(ResolverTest, OldAddressesServeForABoundedTime) {
   server_.set("a.test", DnsServer::kA, {{"192.0.2.1"}, 10});
   resolve("a.test");
   server_.set_mood(DnsServer::Mood::kSilent);
-  pass_ms(10'000 + Resolver::kMostStaleMs);
+  pass_ms(10'000 + Resolver::kMaxStaleMs);
   const auto asked = ask("a.test");
   pass_ms(options_.timeout_ms + 10);
   ASSERT_TRUE(asked->known());
@@ -274,7 +274,7 @@ TEST_F(ResolverTest, AnAnswerMayDestroyTheResolverAndOtherOperations) {
 }
 
 TEST_F(ResolverTest, ManyNamesAreForgottenInsteadOfKept) {
-  for (std::size_t i = 0; i < Resolver::kNames + 10; ++i) {
+  for (std::size_t i = 0; i < Resolver::kMaxCachedNames + 10; ++i) {
     const std::string name = "n" + std::to_string(i) + ".test";
     server_.set(name, DnsServer::kA, {{"192.0.2.1"}});
     clock_.advance_ms(1);

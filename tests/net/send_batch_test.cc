@@ -52,7 +52,7 @@ class Sender final : private BatchedSend::Owner {
   std::function<void()> then;
 
  private:
-  BatchedSend::Message to_send() override {
+  BatchedSend::Message pending_message() override {
     const std::string_view all = text_;
     return {all.substr(0, first_bytes_), all.substr(first_bytes_)};
   }
@@ -70,7 +70,7 @@ class Sender final : private BatchedSend::Owner {
 
 class SendBatchTest : public testing::Test {
  protected:
-  SendBatchTest() { loop_->batch_sends(); }
+  SendBatchTest() { loop_->enable_send_batching(); }
   std::vector<std::unique_ptr<Sender>> senders(std::size_t count) {
     std::vector<std::unique_ptr<Sender>> all;
     for (std::size_t i = 0; i < count; ++i)  // every second one in two pieces
@@ -117,7 +117,7 @@ TEST_F(SendBatchTest, AnOwnerMayEndOthers) {
   IoResult withdrawn;
   all[0]->then = [&] {
     all[1].reset();
-    withdrawn = all[2]->send().withdraw();
+    withdrawn = all[2]->send().cancel();
   };
   for (const auto& sender : all) sender->send().schedule();
   loop_->run_once();
@@ -130,7 +130,7 @@ TEST_F(SendBatchTest, AnOwnerMayEndOthers) {
 TEST_F(SendBatchTest, WhatIsWithdrawnIsNotSent) {
   const auto all = senders(2);
   for (const auto& sender : all) sender->send().schedule();
-  EXPECT_EQ(all[0]->send().withdraw().kind, IoResult::Kind::kWouldBlock);
+  EXPECT_EQ(all[0]->send().cancel().kind, IoResult::Kind::kWouldBlock);
   loop_->run_once();
   EXPECT_EQ(all[0]->received(), "");
   EXPECT_EQ(all[1]->received(), "message 1");
@@ -151,7 +151,7 @@ TEST_F(SendBatchTest, WhatFollowsGoesOutInTheNextTurn) {
 
 TEST(BatchedSendTest, IsNotPossibleOnALoopWithoutABatch) {
   const std::unique_ptr<EventLoop> loop = test::make_loop();
-  EXPECT_FALSE(Sender(*loop, "x").send().possible());
+  EXPECT_FALSE(Sender(*loop, "x").send().can_batch());
 }
 
 }  // namespace

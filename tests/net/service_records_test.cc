@@ -24,7 +24,7 @@ TEST(ServiceRecords, PriorityDecidesAndWeightIsTheShareAmongEquals) {
   for (int i = 0; i < 4000; ++i) {
     std::vector<ServiceRecord> records = {
         {"later", 80, 20, 1000}, {"light", 80, 10, 10}, {"heavy", 80, 10, 30}, {"never", 80, 10, 0}};
-    order_for_client(records, system_random());
+    order_srv_records(records, system_random());
     ++first[records.front().host];
     ++last[records.back().host];
   }
@@ -38,7 +38,7 @@ TEST(ServiceRecords, ServersWithoutWeightTakeTurns) {
   std::map<std::string, int> first;
   for (int i = 0; i < 3000; ++i) {
     std::vector<ServiceRecord> records = {{"a", 80, 10, 0}, {"b", 80, 10, 0}, {"c", 80, 10, 0}};
-    order_for_client(records, system_random());
+    order_srv_records(records, system_random());
     ++first[records.front().host];
   }
   for (const char* const host : {"a", "b", "c"}) EXPECT_NEAR(first[host], 1000, 200) << host;
@@ -53,7 +53,7 @@ TEST(ServiceRecords, ABrokenMessageHasNoTtl) {
       7);
   packet += std::string("\xc0\x0c\x00\x21\x00\x01\x00\x00\x01\x2c\x00\x02hi", 14);
   const auto ttl_of = [](const std::string& text) {
-    return least_ttl_s(reinterpret_cast<const unsigned char*>(text.data()), text.size());
+    return min_answer_ttl_s(reinterpret_cast<const unsigned char*>(text.data()), text.size());
   };
   EXPECT_EQ(ttl_of(packet), 300U);
   for (std::size_t size = 0; size < packet.size(); ++size)
@@ -92,7 +92,7 @@ TEST_F(ServiceTest, OldServersServeWhileNoNameServerAnswersAndForAMomentWhenTheN
   server_.set_mood(DnsServer::Mood::kServerFailure);
   pass_ms(100'000);
   EXPECT_EQ(service(), both);
-  pass_ms(Resolver::kMostStaleMs / 2);
+  pass_ms(Resolver::kMaxStaleMs / 2);
   EXPECT_EQ(service(), both);
   server_.set_mood(DnsServer::Mood::kAnswer);
   server_.clear();
@@ -100,7 +100,7 @@ TEST_F(ServiceTest, OldServersServeWhileNoNameServerAnswersAndForAMomentWhenTheN
   server_.set("two.app.test", DnsServer::kA, {{"192.0.2.2"}, 3600});
   pass_ms(2000);
   EXPECT_NE(service().find("192.0.2.1:8001"), std::string::npos);
-  pass_ms(Resolver::kMostGoneMs + 2000);
+  pass_ms(Resolver::kMaxStaleAfterNegativeMs + 2000);
   service();
   pass_ms(2000);
   EXPECT_EQ(service(), "cannot resolve _http._tcp.app.test: no such name");

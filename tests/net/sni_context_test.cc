@@ -11,7 +11,7 @@ namespace meridian {
 namespace {
 
 // A listener without files, for every host below example.test.
-class SniTest : public test::TlsTest, public RefusalWatcher {
+class SniTest : public test::TlsTest, public RejectionListener {
  protected:
   SniTest() {
     serve(store_);
@@ -21,13 +21,13 @@ class SniTest : public test::TlsTest, public RefusalWatcher {
   void TearDown() override { server_.drop(); }
 
   void serve(std::shared_ptr<CertificateStore> store) {
-    auto offer = std::make_shared<SniOffer>();
+    auto offer = std::make_shared<SniSettings>();
     offer->files = std::make_shared<CertificateIndex>(std::vector<CertificateFiles>(), nullptr);
     offer->find_host = [](std::string_view host) {
-      return host.ends_with(".example.test") ? std::optional(SniOffer::Host()) : std::nullopt;
+      return host.ends_with(".example.test") ? std::optional(SniSettings::Host()) : std::nullopt;
     };
     const auto context = SniContext::create({}, std::move(store), [](const std::string&) {}).value();
-    context->use(offer);
+    context->set_settings(offer);
     const auto on_socket = [this, context](int fd, const SocketAddress& peer) {
       server_.take(context->accept(*loop_, fd, peer, *this));
       return true;
@@ -40,7 +40,7 @@ class SniTest : public test::TlsTest, public RefusalWatcher {
     return all.str();
   }
   static void put(CertificateStore& store, const std::string& name = "www.example.test") {
-    store.put(name, text("server.pem"), text("server.key"));
+    store.put_certificate(name, text("server.pem"), text("server.key"));
   }
   bool resumes_at(const std::shared_ptr<CertificateStore>& store) {
     put(*store);
@@ -49,7 +49,9 @@ class SniTest : public test::TlsTest, public RefusalWatcher {
     exchange();
     return server_.stream().tls()->resumed;
   }
-  void on_refused(std::string_view reason, const SocketAddress&) override { refusals_.append(reason) += ' '; }
+  void on_rejected(std::string_view reason, const SocketAddress&) override {
+    refusals_.append(reason) += ' ';
+  }
 
   const std::shared_ptr<CertificateStore> store_ = std::make_shared<CertificateStore>(ticket_clock_);
   std::array<ManualClock, 3> clocks_;
@@ -61,7 +63,7 @@ TEST_F(SniTest, ServesManagedCertificatesUntilTheyAreRemoved) {
     put(*store_, name);
     EXPECT_TRUE(dial());
     EXPECT_TRUE(dial("127.0.0.1")) << "a client that names no host";
-    store_->remove(name);
+    store_->remove_certificate(name);
     EXPECT_FALSE(dial());
   }
   EXPECT_FALSE(dial("other.test"));
@@ -86,7 +88,7 @@ TEST_F(SniTest, OnlyAnAuthorityGetsTheChallenge) {
 
 TEST_F(SniTest, AHandshakeWaitsForACertificateOnDemand) {
   std::thread orderer;
-  store_->set_demand([&](const std::string& host) {
+  store_->set_on_demand_hook([&](const std::string& host) {
     orderer = std::thread([this, host] { put(*store_, host); });
     return true;
   });
@@ -97,10 +99,10 @@ TEST_F(SniTest, AHandshakeWaitsForACertificateOnDemand) {
 
 TEST_F(SniTest, ADemandMayFail) {
   std::string asked;
-  store_->set_demand([&](const std::string& host) {
+  store_->set_on_demand_hook([&](const std::string& host) {
     asked += host + " ";
     if (host == "no.example.test") return false;
-    loop_->post([this, host] { store_->give_up(host); });
+    loop_->post([this, host] { store_->release_waiting_handshakes(host); });
     return true;
   });
   for (const char* name : {"no.example.test", "www.example.test", "other.test", "a/b.example.test"})
@@ -111,7 +113,7 @@ TEST_F(SniTest, ADemandMayFail) {
 
 TEST_F(SniTest, AClientThatLeavesEndsItsWait) {
   int demands = 0;
-  store_->set_demand([&](const std::string&) { return ++demands > 0; });
+  store_->set_on_demand_hook([&](const std::string&) { return ++demands > 0; });
   for (int i = 1; i <= 2; ++i) {
     auto dialling =
         connect(*loop_, socket_.address(), {.tls = client_context_, .server_name = "www.example.test"},
@@ -125,15 +127,15 @@ TEST_F(SniTest, AClientThatLeavesEndsItsWait) {
 TEST_F(SniTest, WaitersAreBoundedAndShareOneDemand) {
   int demands = 0;
   std::size_t woken = 0;
-  store_->set_demand([&](const std::string&) { return ++demands > 0; });
-  const CertificateStore::Waiter waiter{loop_.get(), [&] { ++woken; }};
-  for (std::size_t i = 0; i < CertificateStore::kMostWaiting; ++i)
-    ASSERT_EQ(store_->begin_wait("a.example.test", waiter), CertificateStore::Wait::kBegun);
+  store_->set_on_demand_hook([&](const std::string&) { return ++demands > 0; });
+  const CertificateStore::WaitingHandshake waiter{loop_.get(), [&] { ++woken; }};
+  for (std::size_t i = 0; i < CertificateStore::kMaxWaiting; ++i)
+    ASSERT_EQ(store_->begin_wait("a.example.test", waiter), CertificateStore::WaitResult::kBegun);
   EXPECT_FALSE(dial());
   EXPECT_EQ(refusals_, "tls-too-many-waiting ");
   EXPECT_EQ(demands, 1);
   put(*store_, "*.example.test");
-  EXPECT_TRUE(test::drive(*loop_, [&] { return woken == CertificateStore::kMostWaiting; }));
+  EXPECT_TRUE(test::drive(*loop_, [&] { return woken == CertificateStore::kMaxWaiting; }));
 }
 
 TEST_F(SniTest, TicketsAreValidWhereTheSecretIsWithinOnePeriod) {
@@ -149,18 +151,18 @@ TEST_F(SniTest, TicketsAreValidWhereTheSecretIsWithinOnePeriod) {
   EXPECT_FALSE(resumes_at(edges[2]));
   clocks_[0].advance_ms(2 * TlsServerContext::kTicketKeyLifeMs);
   EXPECT_TRUE(resumes_at(edges[0])) << "its keys have followed its clock";
-  edges[2]->use_files({}, "of a file");
+  edges[2]->set_certificate_files({}, "of a file");
   EXPECT_FALSE(resumes_at(edges[2]));
 }
 
 TEST_F(SniTest, KnowsWhichHostsFilesCover) {
   certificates_->issue("wild", "DNS:*.Wild.test,DNS:one.test");
   const std::vector<CertificateFiles> files = {{path("wild.pem"), path("wild.key")}};
-  store_->use_files({std::make_shared<CertificateIndex>(files, nullptr)}, "");
+  store_->set_certificate_files({std::make_shared<CertificateIndex>(files, nullptr)}, "");
   for (const char* host : {"a.wild.test", "*.wild.test", "one.test"})
-    EXPECT_TRUE(store_->file_covers(host)) << host;
+    EXPECT_TRUE(store_->has_file_certificate_for(host)) << host;
   for (const char* host : {"wild.test", "a.b.wild.test", "wild", "*.test", ""})
-    EXPECT_FALSE(store_->file_covers(host)) << host;
+    EXPECT_FALSE(store_->has_file_certificate_for(host)) << host;
 }
 
 // OpenSSL's own reading is the oracle.

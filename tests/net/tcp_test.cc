@@ -75,32 +75,32 @@ TEST_F(TcpTest, PagesOnTheirWayStayAsTheyWere) {
   const std::shared_ptr<PageFile> pages = PageFile::create();
   if (!pages) GTEST_SKIP() << "memfd_create() is refused here";
   open();
-  client_.stream().want(false, false);  // it does not read yet: all of this waits in sockets
+  client_.stream().set_interest(false, false);  // it does not read yet: all of this waits in sockets
   std::string expected;
   for (int round = 0;; ++round) {
     std::string body = pattern(200'000);
     body[0] = static_cast<char>(round);
-    Slice slice = pages->reserve(body.size())->append(body);
+    SharedBytes slice = pages->reserve(body.size())->append(body);
     std::string head = "head " + std::to_string(round) + "\r\n";
     const iovec part{head.data(), head.size()};
     const IoResult result =
-        server_.stream().write_file(&part, 1, slice.owner->file_place(slice.data), slice.size);
+        server_.stream().write_file(&part, 1, slice.owner->file_location(slice.data), slice.size);
     if (result.kind == IoResult::Kind::kWouldBlock) break;
     ASSERT_EQ(result.kind, IoResult::Kind::kOk);
     expected.append((head + body).substr(0, result.bytes));
     if (result.bytes < head.size() + body.size()) break;
   }
   ASSERT_GT(expected.size(), 30'000u);
-  std::vector<Slice> others;
+  std::vector<SharedBytes> others;
   for (int i = 0; i < 40; ++i) others.push_back(pages->reserve(200'000)->append(std::string(200'000, 'x')));
-  client_.stream().want(true, false);
+  client_.stream().set_interest(true, false);
   EXPECT_TRUE(drive(*loop_, [&] { return client_.received().size() >= expected.size(); }));
   EXPECT_TRUE(client_.received() == expected);
 }
 
 // What is cheaper depends on the host; that it can be measured does not.
 TEST(SendCost, FindsFromWhichSizeOnFilesAreCheaper) {
-  const std::size_t least = measure_least_file_bytes();
+  const std::size_t least = measure_sendfile_threshold();
   EXPECT_GE(least, 16U * 1024);
   EXPECT_LE(least, 512U * 1024);
 }
@@ -171,7 +171,7 @@ TEST_F(TcpTest, WriteToAResetConnectionIsAnErrorAndNoSignal) {
 
 TEST_F(TcpTest, StaleWhenThePeerSentOrLeft) {
   open();
-  server_.stream().want(false, false);
+  server_.stream().set_interest(false, false);
   EXPECT_FALSE(server_.stream().stale());
   client_.send("x");
   EXPECT_TRUE(drive(*loop_, [&] { return server_.stream().stale(); }));
@@ -191,7 +191,7 @@ TEST_F(TcpTest, HandlerMayDestroyItsStream) {
   } handler;
   handler.peer = &server_;
   server_.stream().set_handler(&handler);
-  server_.stream().want(true, false);
+  server_.stream().set_interest(true, false);
   client_.send("x");
   EXPECT_TRUE(drive(*loop_, [&] { return client_.ended() || client_.failed(); }));
 }
@@ -199,7 +199,7 @@ TEST_F(TcpTest, HandlerMayDestroyItsStream) {
 TEST(ListenSocketTest, TwoShareAPortAndSayWhichTheKernelChose) {
   const ListenSocket first = listen_on();
   EXPECT_NE(first.address().port(), 0);
-  const auto second = ListenSocket::open(first.address(), 128, ListenSocket::Port::kShared);
+  const auto second = ListenSocket::open(first.address(), 128, ListenSocket::PortSharing::kShared);
   ASSERT_TRUE(second) << second.error().context;
   EXPECT_EQ(second->address(), first.address());
 }

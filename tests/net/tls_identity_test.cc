@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::int64_t kDayMs = 86'400'000;
 
-Validity valid(int days = 30) {
+ValidityPeriod valid(int days = 30) {
   const std::int64_t now = system_clock().wall_ms();
   return {now - kDayMs, now + days * kDayMs};
 }
@@ -15,11 +15,11 @@ Validity valid(int days = 30) {
 struct Owned {
   std::string key, certificate;
 };
-Owned issue(const SigningAuthority& ca, const std::string& name, std::vector<std::string> names,
-            const Validity& validity = valid()) {
+Owned issue(const SigningCa& ca, const std::string& name, std::vector<std::string> names,
+            const ValidityPeriod& validity = valid()) {
   Owned owned;
   owned.key = make_private_key().value();
-  CertificatePurpose purpose;
+  CertificateProfile purpose;
   purpose.common_name = name;
   purpose.names = std::move(names);
   purpose.validity = validity;
@@ -35,7 +35,7 @@ class TlsIdentity : public TlsTest {
     options.certificate_pem = server_cert_.certificate + ca_.certificate;
     options.key_pem = server_cert_.key;
     options.client_ca_pem = ca_.certificate;
-    options.client_may_be_unknown = true;
+    options.allow_unverified_clients = true;
     return options;
   }
   TlsClientOptions trusting() const {
@@ -55,7 +55,7 @@ class TlsIdentity : public TlsTest {
     return *server_.stream().tls();
   }
 
-  const SigningAuthority ca_ = make_authority("Test cluster", valid(3650)).value();
+  const SigningCa ca_ = make_self_signed_ca("Test cluster", valid(3650)).value();
   const Owned server_cert_ = issue(ca_, "control", {"www.example.test", "127.0.0.1"});
   const Owned edge_ = issue(ca_, "fra-1", {"fra-1"});
 };
@@ -76,7 +76,7 @@ TEST_F(TlsIdentity, AClientMayShowACertificateOrNot) {
 }
 
 TEST_F(TlsIdentity, WhoeverShowsACertificateOfAnotherAuthorityIsNobody) {
-  const Owned stranger = issue(make_authority("Test cluster", valid(3650)).value(), "fra-1", {"fra-1"});
+  const Owned stranger = issue(make_self_signed_ca("Test cluster", valid(3650)).value(), "fra-1", {"fra-1"});
   listen(memory_options());
   trust(as(stranger));
   for (int i = 0; i < 2; ++i) {
@@ -89,8 +89,8 @@ TEST_F(TlsIdentity, WhoeverShowsACertificateOfAnotherAuthorityIsNobody) {
   }
   // Where everybody has to be known, nobody is let in by it.
   TlsServerOptions strict = memory_options();
-  strict.client_may_be_unknown = false;
-  ASSERT_TRUE(server_context_->replace(strict));
+  strict.allow_unverified_clients = false;
+  ASSERT_TRUE(server_context_->replace_options(strict));
   trust(as(stranger));
   // TLS 1.3 lets the client end its handshake before the server has looked.
   (void)dial();
@@ -107,18 +107,18 @@ TEST_F(TlsIdentity, WhomAServerTrustsChangesForNewConnectionsAndNoTicketGoesArou
   ASSERT_TRUE(dial());
   EXPECT_TRUE(seen().resumed);
   TlsServerOptions changed = memory_options();
-  changed.client_ca_pem = make_authority("Another", valid(3650))->certificate + ca_.certificate;
-  ASSERT_TRUE(server_context_->replace(changed));
+  changed.client_ca_pem = make_self_signed_ca("Another", valid(3650))->certificate + ca_.certificate;
+  ASSERT_TRUE(server_context_->replace_options(changed));
   ASSERT_TRUE(dial());
   const TlsInfo info = seen();
   EXPECT_FALSE(info.resumed);
   EXPECT_EQ(info.client_name, "fra-1");
   // What cannot be used changes nothing.
   changed.key_pem = edge_.key;
-  EXPECT_FALSE(server_context_->replace(changed));
+  EXPECT_FALSE(server_context_->replace_options(changed));
   changed = memory_options();
   changed.client_ca_pem = "nothing";
-  EXPECT_FALSE(server_context_->replace(changed));
+  EXPECT_FALSE(server_context_->replace_options(changed));
   ASSERT_TRUE(dial());
 }
 
@@ -128,7 +128,7 @@ TEST_F(TlsIdentity, AResumedClientIsJudgedAgainWhenTheFileOfAuthoritiesChanges) 
   TlsServerOptions options = memory_options();
   options.client_ca_pem.clear();
   options.client_ca_file = file;
-  options.client_may_be_unknown = false;
+  options.allow_unverified_clients = false;
   listen(options);
   trust(as(edge_));
   ASSERT_TRUE(dial());
@@ -136,7 +136,7 @@ TEST_F(TlsIdentity, AResumedClientIsJudgedAgainWhenTheFileOfAuthoritiesChanges) 
   ASSERT_TRUE(server_context_->reload());
   ASSERT_TRUE(dial());
   EXPECT_TRUE(seen().resumed) << "the same authorities";
-  std::ofstream(file) << make_authority("Another", valid())->certificate;
+  std::ofstream(file) << make_self_signed_ca("Another", valid())->certificate;
   ASSERT_TRUE(server_context_->reload());
   (void)dial();
   client_.send("question");
@@ -159,7 +159,7 @@ TEST_F(TlsIdentity, NoSessionOutlivesItsClientsCertificate) {
 }
 
 TEST_F(TlsIdentity, AContextKnowsHowLongItsWholeChainIsValid) {
-  const SigningAuthority brief = make_authority("Brief", valid(5)).value();
+  const SigningCa brief = make_self_signed_ca("Brief", valid(5)).value();
   TlsServerOptions options = memory_options();
   EXPECT_EQ(TlsServerContext::create(options).value()->certificate_validity().not_after_ms,
             read_certificate(server_cert_.certificate)->not_after_ms);
@@ -173,7 +173,7 @@ TEST_F(TlsIdentity, AServerWithoutACertificateYetClosesConnections) {
   listen(TlsServerOptions());
   trust(trusting());
   EXPECT_FALSE(dial());
-  ASSERT_TRUE(server_context_->replace(memory_options()));
+  ASSERT_TRUE(server_context_->replace_options(memory_options()));
   EXPECT_TRUE(dial());
 }
 
@@ -183,14 +183,14 @@ TEST_F(TlsIdentity, AClientTakesAnotherCertificateWhileItLives) {
   ASSERT_TRUE(dial());
   exchange();
   const Owned renewed = issue(ca_, "fra-1", {"fra-1"});
-  ASSERT_TRUE(client_context_->replace(as(renewed)));
+  ASSERT_TRUE(client_context_->replace_options(as(renewed)));
   ASSERT_TRUE(dial());
   const TlsInfo info = seen();
   EXPECT_FALSE(info.resumed);
   EXPECT_EQ(info.client_serial, read_certificate(renewed.certificate)->serial);
   TlsClientOptions broken = as(renewed);
   broken.key_pem = edge_.key;
-  EXPECT_FALSE(client_context_->replace(broken));
+  EXPECT_FALSE(client_context_->replace_options(broken));
 }
 
 TEST_F(TlsIdentity, APinTrustsAnAuthorityThatIsNotKnownYet) {
@@ -203,16 +203,16 @@ TEST_F(TlsIdentity, APinTrustsAnAuthorityThatIsNotKnownYet) {
   // The name is checked all the same.
   EXPECT_FALSE(dial("other.example.test"));
   // Another one's fingerprint, and that of nothing.
-  options.pin = read_certificate(make_authority("Test cluster", valid())->certificate)->fingerprint;
+  options.pin = read_certificate(make_self_signed_ca("Test cluster", valid())->certificate)->fingerprint;
   trust(options);
   EXPECT_FALSE(dial());
   // A server that only has the pinned certificate with it, and is not signed by it.
-  const SigningAuthority other = make_authority("Other", valid(3650)).value();
+  const SigningCa other = make_self_signed_ca("Other", valid(3650)).value();
   const Owned liar = issue(other, "control", {"www.example.test"});
   TlsServerOptions lying = memory_options();
   lying.certificate_pem = liar.certificate + ca_.certificate;
   lying.key_pem = liar.key;
-  ASSERT_TRUE(server_context_->replace(lying));
+  ASSERT_TRUE(server_context_->replace_options(lying));
   options.pin = read_certificate(ca_.certificate)->fingerprint;
   trust(options);
   EXPECT_FALSE(dial());

@@ -36,7 +36,7 @@ TEST_F(TlsStreamTest, CarriesBothWays) {
   open();
   exchange();
   EXPECT_EQ(server_.stream().peer(), client_.stream().local());
-  EXPECT_EQ(server_.stream().failure(), "");
+  EXPECT_EQ(server_.stream().error_detail(), "");
 }
 
 TEST_F(TlsStreamTest, LargeTransferSurvivesFullBuffers) {
@@ -60,7 +60,7 @@ TEST_F(TlsStreamTest, ARefusedRecordMayComeAgainMovedGrownAndCutAnew) {
   open();
   exchange();
   shrink_buffer(server_.stream());
-  client_.stream().want(false, false);
+  client_.stream().set_interest(false, false);
   const std::string sent = pattern(600'000);
   std::size_t done = 0;
   std::size_t refusals = 0;
@@ -78,7 +78,7 @@ TEST_F(TlsStreamTest, ARefusedRecordMayComeAgainMovedGrownAndCutAnew) {
     if (offered < moved.size())
       parts.push_back({const_cast<char*>(moved.data()) + offered, moved.size() - offered});
     const IoResult result = server_.stream().write(parts.data(), static_cast<int>(parts.size()));
-    ASSERT_NE(result.kind, IoResult::Kind::kError) << server_.stream().failure();
+    ASSERT_NE(result.kind, IoResult::Kind::kError) << server_.stream().error_detail();
     done += result.bytes;
     if (result.kind == IoResult::Kind::kWouldBlock) ++refusals;
     if (done < sent.size()) {
@@ -86,7 +86,7 @@ TEST_F(TlsStreamTest, ARefusedRecordMayComeAgainMovedGrownAndCutAnew) {
       loop_->run_once();
     }
   }
-  client_.stream().want(true, false);
+  client_.stream().set_interest(true, false);
   ASSERT_TRUE(drive(*loop_, [&] { return client_.received().size() >= sent.size() + 6; }));
   EXPECT_TRUE(client_.received() == "answer" + sent);
   EXPECT_GT(refusals, 0u) << "nothing was refused: this test no longer tests what it says";
@@ -119,10 +119,10 @@ TEST_F(TlsStreamTest, APauseLosesNothingThatOpenSslHolds) {
   exchange();
   client_.send("first");
   ASSERT_TRUE(drive(*loop_, [&] { return server_.stream().stale(); }));
-  server_.stream().want(false, false);
+  server_.stream().set_interest(false, false);
   for (int i = 0; i < 5; ++i) loop_->run_once();
   EXPECT_EQ(server_.received(), "question");
-  server_.stream().want(true, false);
+  server_.stream().set_interest(true, false);
   EXPECT_TRUE(drive(*loop_, [&] { return server_.received() == "questionfirst"; }));
 }
 
@@ -154,8 +154,8 @@ TEST_F(TlsStreamTest, AnEndWithoutCloseNotifyIsAnError) {
   ASSERT_TRUE(drive(*loop_, [&] { return client_.failed() || client_.ended(); }));
   EXPECT_TRUE(client_.failed());
   EXPECT_EQ(client_.last().error, EPROTO);
-  EXPECT_NE(client_.stream().failure().find("unexpected eof"), std::string_view::npos)
-      << client_.stream().failure();
+  EXPECT_NE(client_.stream().error_detail().find("unexpected eof"), std::string_view::npos)
+      << client_.stream().error_detail();
 }
 
 TEST_F(TlsStreamTest, ResetOnCloseIsAnError) {
@@ -197,7 +197,7 @@ TEST_F(TlsStreamTest, APlainClientFailsTheHandshake) {
   dial_plain();
   client_.send("GET / HTTP/1.1\r\nHost: www.example.test\r\n\r\n");
   ASSERT_TRUE(drive(*loop_, [&] { return server_.connected() && server_.failed(); }));
-  EXPECT_EQ(server_.stream().failure(), "http request");
+  EXPECT_EQ(server_.stream().error_detail(), "http request");
 }
 
 TEST_F(TlsStreamTest, AClientThatLeavesInTheHandshakeFailsIt) {
@@ -214,12 +214,12 @@ TEST_F(TlsStreamTest, AFailureWaitsForAHandler) {
   listen(server_options());
   dial_plain();
   ASSERT_TRUE(drive(*loop_, [&] { return server_.connected(); }));
-  server_.stream().want(false, false);
+  server_.stream().set_interest(false, false);
   client_.send("no TLS at all");
   for (int i = 0; i < 20; ++i) loop_->run_once();
   EXPECT_FALSE(server_.failed());
-  server_.stream().want(false, true);
-  server_.stream().want(true, false);
+  server_.stream().set_interest(false, true);
+  server_.stream().set_interest(true, false);
   EXPECT_TRUE(drive(*loop_, [&] { return server_.failed(); }));
 }
 
@@ -234,7 +234,7 @@ TEST_F(TlsStreamTest, HandlerMayDestroyItsStreamInEveryCall) {
     open();
     exchange();
     server_.stream().set_handler(&handler);
-    server_.stream().want(!writable, writable);
+    server_.stream().set_interest(!writable, writable);
     client_.send("x");
     EXPECT_TRUE(drive(*loop_, [&] { return !server_.connected(); }));
     EXPECT_TRUE(drive(*loop_, [&] { return client_.ended() || client_.failed(); }));
@@ -243,49 +243,49 @@ TEST_F(TlsStreamTest, HandlerMayDestroyItsStreamInEveryCall) {
 
 TEST_F(TlsStreamTest, TicketsDoNotMakeAConnectionStale) {
   open();
-  client_.stream().want(false, false);
+  client_.stream().set_interest(false, false);
   server_.send("");
   for (int i = 0; i < 20; ++i) loop_->run_once();
   EXPECT_FALSE(client_.stream().stale());
   server_.send("unasked");
   EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().stale(); }));
-  client_.stream().want(true, false);
+  client_.stream().set_interest(true, false);
   ASSERT_TRUE(drive(*loop_, [&] { return client_.received() == "unasked"; }));
-  client_.stream().want(false, false);
+  client_.stream().set_interest(false, false);
   EXPECT_FALSE(client_.stream().stale());
   server_.drop();
   EXPECT_TRUE(drive(*loop_, [&] { return client_.stream().stale(); }));
 }
 
 TEST(RecordSourceTest, GathersSmallPartsAndTakesLargeOnesWhereTheyLie) {
-  constexpr std::size_t kFull = RecordSource::kRecordBytes;
+  constexpr std::size_t kFull = TlsRecordSplitter::kRecordBytes;
   const std::string head = pattern(300);
   const std::string body = pattern(2 * kFull + 1000);
   std::vector<char> scratch(kFull);
   const iovec parts[] = {{const_cast<char*>(head.data()), head.size()},
                          {nullptr, 0},
                          {const_cast<char*>(body.data()), body.size()}};
-  RecordSource source(parts, 3, scratch.data());
+  TlsRecordSplitter source(parts, 3, scratch.data());
   const auto first = source.peek(0);
   EXPECT_EQ(first.data, scratch.data());
   EXPECT_EQ(first.size, 1300u);
-  source.take(first.size);
+  source.consume(first.size);
   const auto second = source.peek(0);
   EXPECT_EQ(second.data, body.data() + 1000);
   EXPECT_EQ(second.size, kFull);
-  source.take(second.size);
+  source.consume(second.size);
   EXPECT_EQ(source.peek(0).size, kFull);
-  source.take(kFull);
+  source.consume(kFull);
   EXPECT_EQ(source.peek(0).size, 0u);
 }
 
 TEST(RecordSourceTest, OffersNoLessThanItIsAskedFor) {
   const std::string bytes = pattern(40'000);
-  std::vector<char> scratch(RecordSource::kRecordBytes);
+  std::vector<char> scratch(TlsRecordSplitter::kRecordBytes);
   const iovec parts[] = {{const_cast<char*>(bytes.data()), 100},
-                         {const_cast<char*>(bytes.data()) + 100, 2 * RecordSource::kRecordBytes + 10}};
-  EXPECT_EQ(RecordSource(parts, 2, scratch.data()).peek(0).size, 110u);
-  const auto record = RecordSource(parts, 2, scratch.data()).peek(5000);
+                         {const_cast<char*>(bytes.data()) + 100, 2 * TlsRecordSplitter::kRecordBytes + 10}};
+  EXPECT_EQ(TlsRecordSplitter(parts, 2, scratch.data()).peek(0).size, 110u);
+  const auto record = TlsRecordSplitter(parts, 2, scratch.data()).peek(5000);
   ASSERT_GE(record.size, 5000u);
   EXPECT_EQ(std::memcmp(record.data, bytes.data(), record.size), 0);
 }

@@ -10,8 +10,8 @@ constexpr const char* kModified = "Tue, 14 Nov 2023 10:00:00 GMT";
 
 class AnswerTest : public ::testing::Test {
  protected:
-  Answer get(std::vector<std::pair<std::string, std::string>> fields,
-             http::Method method = http::Method::kGet) {
+  PreparedResponse get(std::vector<std::pair<std::string, std::string>> fields,
+                       http::Method method = http::Method::kGet) {
     http::RequestHead request;
     request.method = method;
     for (const auto& [name, value] : fields) request.fields.add(name, value);
@@ -23,12 +23,12 @@ class AnswerTest : public ::testing::Test {
     representation.headers.set("Vary", "Accept-Encoding");
     representation.headers.set("Content-Encoding", "br");
     representation.content = std::make_unique<MemoryContent>("0123456789");
-    return select_answer(request, std::move(representation), kNow, "BOUNDARY");
+    return respond_with_representation(request, std::move(representation), kNow, "BOUNDARY");
   }
-  static std::string body(Answer& answer) {
+  static std::string body(PreparedResponse& answer) {
     std::string bytes;
     for (bool more = answer.body != nullptr; more;) {
-      answer.body->next([&](Result<Slice> piece) {
+      answer.body->read_next([&](Result<SharedBytes> piece) {
         more = piece->size > 0;
         bytes += piece->view();
       });
@@ -38,7 +38,7 @@ class AnswerTest : public ::testing::Test {
 };
 
 TEST_F(AnswerTest, GivesTheWhole) {
-  Answer answer = get({});
+  PreparedResponse answer = get({});
   EXPECT_EQ(answer.status, 200);
   EXPECT_EQ(answer.length, 10U);
   EXPECT_EQ(body(answer), "0123456789");
@@ -50,7 +50,7 @@ TEST_F(AnswerTest, GivesTheWhole) {
 
 // RFC 9110 section 15.4.5: what guides caching stays, what describes the missing body does not.
 TEST_F(AnswerTest, NotModifiedKeepsWhatCachesNeed) {
-  const Answer answer = get({{"If-None-Match", "W/\"v1\""}});
+  const PreparedResponse answer = get({{"If-None-Match", "W/\"v1\""}});
   EXPECT_EQ(answer.status, 304);
   EXPECT_EQ(answer.body, nullptr);
   EXPECT_EQ(answer.headers.value("ETag"), "\"v1\"");
@@ -86,17 +86,17 @@ TEST_F(AnswerTest, Preconditions) {
 }
 
 TEST_F(AnswerTest, SingleRange) {
-  Answer answer = get({{"Range", "bytes=2-4"}});
+  PreparedResponse answer = get({{"Range", "bytes=2-4"}});
   EXPECT_EQ(answer.status, 206);
   EXPECT_EQ(answer.headers.value("Content-Range"), "bytes 2-4/10");
   EXPECT_EQ(answer.length, 3U);
   EXPECT_EQ(body(answer), "234");
-  Answer suffix = get({{"Range", "bytes=-3"}});
+  PreparedResponse suffix = get({{"Range", "bytes=-3"}});
   EXPECT_EQ(body(suffix), "789");
 }
 
 TEST_F(AnswerTest, SeveralRanges) {
-  Answer answer = get({{"Range", "bytes=0-1,5-6"}});
+  PreparedResponse answer = get({{"Range", "bytes=0-1,5-6"}});
   EXPECT_EQ(answer.status, 206);
   EXPECT_EQ(answer.headers.value("Content-Type"), "multipart/byteranges; boundary=BOUNDARY");
   EXPECT_FALSE(answer.headers.has("Content-Range"));
@@ -107,7 +107,7 @@ TEST_F(AnswerTest, SeveralRanges) {
 }
 
 TEST_F(AnswerTest, RangesThatDoNotHold) {
-  const Answer beyond = get({{"Range", "bytes=10-"}});
+  const PreparedResponse beyond = get({{"Range", "bytes=10-"}});
   EXPECT_EQ(beyond.status, 416);
   EXPECT_EQ(beyond.headers.value("Content-Range"), "bytes */10");
   EXPECT_EQ(get({{"Range", "lines=1-2"}}).status, 200);
@@ -121,10 +121,10 @@ TEST_F(AnswerTest, RangesThatDoNotHold) {
 }
 
 TEST_F(AnswerTest, NamesTheMethodsThatWouldDo) {
-  const Answer refused = method_answer(http::Method::kPost, "GET, HEAD");
+  const PreparedResponse refused = unsupported_method_response(http::Method::kPost, "GET, HEAD");
   EXPECT_EQ(refused.status, 405);
   EXPECT_EQ(refused.headers.value("Allow"), "GET, HEAD");
-  EXPECT_EQ(method_answer(http::Method::kOther, "GET").status, 501);
+  EXPECT_EQ(unsupported_method_response(http::Method::kOther, "GET").status, 501);
 }
 
 }  // namespace

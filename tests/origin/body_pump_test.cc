@@ -8,15 +8,15 @@
 namespace meridian::origin {
 namespace {
 
-using config::FaultCut;
+using config::FaultAbortMode;
 
 class BodyPumpTest : public ::testing::Test {
  protected:
   BodyPumpTest() : loop_(*EventLoop::create(clock_)) { loop_->run_once(); }
 
-  static std::unique_ptr<Body> text(const std::string& bytes) {
+  static std::unique_ptr<BodyProducer> text(const std::string& bytes) {
     return std::make_unique<SegmentBody>(std::make_unique<MemoryContent>(bytes),
-                                         std::vector<Segment>{{{}, 0, bytes.size()}});
+                                         std::vector<BodySegment>{{{}, 0, bytes.size()}});
   }
   void advance(std::int64_t ms) {
     clock_.advance_ms(ms);
@@ -41,27 +41,27 @@ TEST_F(BodyPumpTest, WaitsForASlowClient) {
   constexpr std::uint64_t kSize = 8 * 1024 * 1024;
   FakeExchange exchange(*loop_, "GET", "/");
   exchange.window = 0;
-  auto body = std::make_unique<SegmentBody>(std::make_unique<OracleContent>(1, kSize),
-                                            std::vector<Segment>{{{}, 0, kSize}});
+  auto body = std::make_unique<SegmentBody>(std::make_unique<GeneratedContent>(1, kSize),
+                                            std::vector<BodySegment>{{{}, 0, kSize}});
   BodyPump pump(exchange, std::move(body), "", {});
   pump.run();
   std::size_t turns = 0;
   while (exchange.end == FakeExchange::End::kOpen && turns++ < 1000) {
-    EXPECT_LE(exchange.queued_bytes(), http::Exchange::kHighWater + Content::kBlockBytes);
+    EXPECT_LE(exchange.queued_bytes(), http::Exchange::kHighWater + SeekableContent::kBlockBytes);
     exchange.take();
     pump.run();
   }
   EXPECT_EQ(exchange.end, FakeExchange::End::kFinished);
   EXPECT_EQ(exchange.body.size(), kSize);
-  EXPECT_TRUE(oracle_matches(1, 0, exchange.body));
+  EXPECT_TRUE(matches_generated_body(1, 0, exchange.body));
 }
 
-class FailingBody final : public Body {
+class FailingBody final : public BodyProducer {
  public:
-  void next(Done done) override {
+  void read_next(ReadCallback done) override {
     if (!given_) {
       given_ = true;
-      return done(Slice::of_static("begun"));
+      return done(SharedBytes::from_static("begun"));
     }
     done(fail(ErrorCode::kClosed, ErrorSource::kOrigin, "the file became shorter"));
   }
@@ -79,10 +79,10 @@ TEST_F(BodyPumpTest, AbortsWhenTheBodyFails) {
 }
 
 TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
-  const std::pair<FaultCut, FakeExchange::End> cases[] = {
-      {FaultCut::kTruncate, FakeExchange::End::kTruncated},
-      {FaultCut::kReset, FakeExchange::End::kAborted},
-      {FaultCut::kHang, FakeExchange::End::kOpen},
+  const std::pair<FaultAbortMode, FakeExchange::End> cases[] = {
+      {FaultAbortMode::kTruncate, FakeExchange::End::kTruncated},
+      {FaultAbortMode::kReset, FakeExchange::End::kAborted},
+      {FaultAbortMode::kHang, FakeExchange::End::kOpen},
   };
   for (const auto& [cut, end] : cases) {
     FaultPlan plan;
@@ -100,12 +100,12 @@ TEST_F(BodyPumpTest, CutsWhereThePlanSays) {
 // Even a hang is bounded: a client that is gone without a word must not be kept for ever.
 TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
   FaultPlan plan;
-  plan.cut = FaultCut::kHang;
+  plan.cut = FaultAbortMode::kHang;
   plan.cut_in_body = true;
   FakeExchange exchange(*loop_, "GET", "/");
   BodyPump pump(exchange, text("hello"), "", plan);
   pump.run();
-  advance(kLongestHangMs - 1000);
+  advance(kMaxHangMs - 1000);
   EXPECT_EQ(exchange.end, FakeExchange::End::kOpen);
   advance(1100);
   EXPECT_EQ(exchange.end, FakeExchange::End::kAborted);
@@ -114,7 +114,7 @@ TEST_F(BodyPumpTest, AHangEndsInTheEnd) {
 
 TEST_F(BodyPumpTest, ACutBehindTheEndDoesNotHit) {
   FaultPlan plan;
-  plan.cut = FaultCut::kTruncate;
+  plan.cut = FaultAbortMode::kTruncate;
   plan.cut_in_body = true;
   plan.cut_at = 100;
   FakeExchange exchange(*loop_, "GET", "/");

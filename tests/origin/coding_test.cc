@@ -11,7 +11,7 @@ namespace {
 
 std::string chosen(std::string_view accept) {
   std::string names;
-  for (const Coding& coding : acceptable_codings(accept))
+  for (const PrecompressedCoding& coding : acceptable_codings(accept))
     names.append(names.empty() ? "" : " ").append(coding.name);
   return names;
 }

@@ -19,7 +19,7 @@ class FakeExchange : public http::Exchange {
         target_(std::move(target)),
         field_strings_(std::move(fields)) {
     request_.method_name = method_;
-    request_.method = http::method_of(method_);
+    request_.method = http::parse_method(method_);
     request_.path = target_;
     for (const auto& [name, value] : field_strings_) request_.fields.add(name, value);
     peer_ = *SocketAddress::parse("192.0.2.7:4000");
@@ -46,7 +46,7 @@ class FakeExchange : public http::Exchange {
   }
   http::FieldList fields() const {
     http::FieldList list;
-    http::parse_block(head, list);
+    http::parse_header_block(head, list);
     return list;
   }
   void close(bool completed) {
@@ -71,7 +71,7 @@ class FakeExchange : public http::Exchange {
     for (const std::string_view block : start.blocks) head += block;
     if (start.has_length) length = start.length;
   }
-  void send_body(Slice bytes) override {
+  void send_body(SharedBytes bytes) override {
     queued_ += bytes.view();
     if (window == SIZE_MAX) body += std::exchange(queued_, "");
   }
@@ -81,10 +81,10 @@ class FakeExchange : public http::Exchange {
     over(End::kFinished, true);
   }
   std::size_t queued_bytes() const override { return queued_.size(); }
-  void wait_for_room(std::size_t) override {}
+  void notify_when_drained_to(std::size_t) override {}
   void abort() override { over(End::kAborted, false); }
-  void truncate() override { over(End::kTruncated, false); }
-  void close_after() override {}
+  void truncate_response() override { over(End::kTruncated, false); }
+  void close_after_response() override {}
   Tunnel upgrade(const http::ResponseStart&) override { return {}; }
   std::uint64_t bytes_sent() const override { return head.size() + body.size(); }
   std::uint64_t body_bytes_sent() const override { return body.size(); }

@@ -9,7 +9,7 @@
 namespace meridian::origin {
 namespace {
 
-using config::Symlinks;
+using config::SymlinkPolicy;
 
 class FileRootTest : public ::testing::Test {
  protected:
@@ -26,12 +26,12 @@ class FileRootTest : public ::testing::Test {
     std::filesystem::create_directory_symlink(outside_.path(), folder_.path("away"));
     ::mkfifo(folder_.path("pipe").c_str(), 0600);
   }
-  FileRoot root(Symlinks policy) {
-    auto root = FileRoot::create(folder_.path(), policy);
+  DocumentRoot root(SymlinkPolicy policy) {
+    auto root = DocumentRoot::create(folder_.path(), policy);
     EXPECT_TRUE(root.has_value());
     return *std::move(root);
   }
-  static bool opens(const FileRoot& root, const std::string& path) {
+  static bool opens(const DocumentRoot& root, const std::string& path) {
     const auto file = root.open(path);
     EXPECT_TRUE(file.has_value() || file.error().code == ErrorCode::kNotFound) << path;
     return file.has_value();
@@ -42,7 +42,7 @@ class FileRootTest : public ::testing::Test {
 };
 
 TEST_F(FileRootTest, OpensFilesAndFolders) {
-  const FileRoot root = this->root(Symlinks::kNever);
+  const DocumentRoot root = this->root(SymlinkPolicy::kNever);
   const auto file = root.open("sub/b.txt");
   ASSERT_TRUE(file.has_value());
   EXPECT_EQ(file->stamp.size, 2U);
@@ -54,9 +54,9 @@ TEST_F(FileRootTest, OpensFilesAndFolders) {
 }
 
 TEST_F(FileRootTest, FollowsLinksByPolicy) {
-  const FileRoot never = root(Symlinks::kNever);
-  const FileRoot inside = root(Symlinks::kInside);
-  const FileRoot all = root(Symlinks::kAll);
+  const DocumentRoot never = root(SymlinkPolicy::kNever);
+  const DocumentRoot inside = root(SymlinkPolicy::kInside);
+  const DocumentRoot all = root(SymlinkPolicy::kAll);
   for (const char* link : {"inside", "sub/up"}) {
     EXPECT_FALSE(opens(never, link)) << link;
     EXPECT_TRUE(opens(inside, link)) << link;
@@ -71,7 +71,7 @@ TEST_F(FileRootTest, FollowsLinksByPolicy) {
 
 // The kernel refuses it even if a path with dots ever got this far.
 TEST_F(FileRootTest, StaysBeneathItself) {
-  for (const Symlinks policy : {Symlinks::kNever, Symlinks::kInside}) {
+  for (const SymlinkPolicy policy : {SymlinkPolicy::kNever, SymlinkPolicy::kInside}) {
     EXPECT_FALSE(opens(root(policy),
                        "../" + std::filesystem::path(outside_.path()).filename().string() + "/secret.txt"));
     EXPECT_FALSE(opens(root(policy), outside_.path("secret.txt")));
@@ -80,13 +80,13 @@ TEST_F(FileRootTest, StaysBeneathItself) {
 
 // Opening a pipe for reading would wait for, or wake, whoever writes to it.
 TEST_F(FileRootTest, NeverOpensSpecialFiles) {
-  EXPECT_FALSE(opens(root(Symlinks::kAll), "pipe"));
+  EXPECT_FALSE(opens(root(SymlinkPolicy::kAll), "pipe"));
   EXPECT_LT(::open(folder_.path("pipe").c_str(), O_WRONLY | O_NONBLOCK), 0) << "somebody reads the pipe";
 }
 
 TEST_F(FileRootTest, ListsWhatItWouldServe) {
   folder_.write(".hidden", "");
-  const FileRoot root = this->root(Symlinks::kInside);
+  const DocumentRoot root = this->root(SymlinkPolicy::kInside);
   const auto names = [&](bool hidden, std::size_t limit) {
     std::string joined;
     const auto folder = root.open("");
@@ -100,7 +100,7 @@ TEST_F(FileRootTest, ListsWhatItWouldServe) {
 }
 
 TEST_F(FileRootTest, TagsTellStatesApart) {
-  const FileRoot root = this->root(Symlinks::kNever);
+  const DocumentRoot root = this->root(SymlinkPolicy::kNever);
   const std::string before = entity_tag(root.open("a.txt")->stamp, "");
   EXPECT_EQ(before, entity_tag(root.open("a.txt")->stamp, ""));
   EXPECT_EQ(before.front(), '"');
@@ -114,7 +114,7 @@ TEST_F(FileRootTest, TagsTellStatesApart) {
 }
 
 TEST_F(FileRootTest, NoticesAFileThatBecameShorter) {
-  const auto file = root(Symlinks::kNever).open("sub/b.txt");
+  const auto file = root(SymlinkPolicy::kNever).open("sub/b.txt");
   char bytes[2];
   EXPECT_TRUE(read_exactly(file->fd.get(), 0, bytes, 2).has_value());
   std::filesystem::resize_file(folder_.path("sub/b.txt"), 1);
@@ -124,7 +124,7 @@ TEST_F(FileRootTest, NoticesAFileThatBecameShorter) {
 }
 
 TEST(FileRoot, SaysWhatIsWrongWithAFolder) {
-  const auto root = FileRoot::create("/nonexistent/folder", Symlinks::kNever);
+  const auto root = DocumentRoot::create("/nonexistent/folder", SymlinkPolicy::kNever);
   ASSERT_FALSE(root.has_value());
   EXPECT_EQ(root.error().context, "cannot serve '/nonexistent/folder': No such file or directory");
 }

@@ -9,12 +9,12 @@ namespace {
 
 std::string bytes(std::uint64_t key, std::uint64_t offset, std::size_t size) {
   std::string filled(size, '\0');
-  oracle_fill(key, offset, filled.data(), size);
+  fill_generated_body(key, offset, filled.data(), size);
   return filled;
 }
 
 TEST(Oracle, IsTheSameWhateverTheCuts) {
-  const std::uint64_t key = oracle_key({"/_bytes/100", 1, 2});
+  const std::uint64_t key = generated_body_key({"/_bytes/100", 1, 2});
   const std::string whole = bytes(key, 0, 100);
   for (std::size_t first = 0; first < 20; ++first) {
     for (std::size_t size = 0; size < 30; ++size) {
@@ -24,11 +24,11 @@ TEST(Oracle, IsTheSameWhateverTheCuts) {
 }
 
 TEST(Oracle, DiffersByNameSeedAndVersion) {
-  const std::string one = bytes(oracle_key({"/_bytes/64", 0, 0}), 0, 64);
-  EXPECT_NE(one, bytes(oracle_key({"/_bytes/65", 0, 0}), 0, 64));
-  EXPECT_NE(one, bytes(oracle_key({"/_bytes/64", 1, 0}), 0, 64));
-  EXPECT_NE(one, bytes(oracle_key({"/_bytes/64", 0, 1}), 0, 64));
-  EXPECT_NE(bytes(oracle_key({"x", 1, 0}), 0, 64), bytes(oracle_key({"x", 0, 1}), 0, 64));
+  const std::string one = bytes(generated_body_key({"/_bytes/64", 0, 0}), 0, 64);
+  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/65", 0, 0}), 0, 64));
+  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/64", 1, 0}), 0, 64));
+  EXPECT_NE(one, bytes(generated_body_key({"/_bytes/64", 0, 1}), 0, 64));
+  EXPECT_NE(bytes(generated_body_key({"x", 1, 0}), 0, 64), bytes(generated_body_key({"x", 0, 1}), 0, 64));
 }
 
 // The same values are in tests/scenario/oracle.py: whoever changes the function changes both.
@@ -40,11 +40,11 @@ TEST(Oracle, IsTheFunctionThatIsDocumented) {
 }
 
 TEST(Oracle, NoticesOneWrongBit) {
-  const std::uint64_t key = oracle_key({"/_bytes/9000", 0, 0});
+  const std::uint64_t key = generated_body_key({"/_bytes/9000", 0, 0});
   std::string body = bytes(key, 3, 9000);
-  EXPECT_TRUE(oracle_matches(key, 3, body));
+  EXPECT_TRUE(matches_generated_body(key, 3, body));
   body[8999] = static_cast<char>(body[8999] ^ 1);
-  EXPECT_FALSE(oracle_matches(key, 3, body));
+  EXPECT_FALSE(matches_generated_body(key, 3, body));
 }
 
 }  // namespace

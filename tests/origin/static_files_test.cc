@@ -11,11 +11,11 @@ namespace {
 
 class StaticFilesTest : public ::testing::Test {
  protected:
-  StaticFiles files() { return {*FileRoot::create(folder_.path(), config_.symlinks), config_}; }
+  StaticFiles files() { return {*DocumentRoot::create(folder_.path(), config_.symlinks), config_}; }
   static FileQuery query(const std::string& relative, std::string_view accept = "") {
     return {relative, false, "/" + relative, acceptable_codings(accept), true};
   }
-  Result<Found> folder(const std::string& relative) {
+  Result<FileLookupResult> folder(const std::string& relative) {
     FileQuery asked = query(relative);
     asked.wants_directory = true;
     asked.display_path += '/';
@@ -87,11 +87,11 @@ TEST_F(StaticFilesTest, ListsWhenAskedTo) {
 
 TEST_F(StaticFilesTest, ReadsNothingThatHasChanged) {
   folder_.write("a", "hello");
-  const FileRoot root = *FileRoot::create(folder_.path(), config::Symlinks::kNever);
+  const DocumentRoot root = *DocumentRoot::create(folder_.path(), config::SymlinkPolicy::kNever);
   const OpenFile file = *root.open("a");
-  EXPECT_TRUE(read_unchanged(file, 0, 5).has_value());
+  EXPECT_TRUE(read_if_unchanged(file, 0, 5).has_value());
   folder_.write("a", "hello, world");
-  EXPECT_EQ(read_unchanged(file, 0, 5).error().code, ErrorCode::kClosed);
+  EXPECT_EQ(read_if_unchanged(file, 0, 5).error().code, ErrorCode::kClosed);
 }
 
 TEST(FileErrors, HaveTheirStatus) {
@@ -100,7 +100,7 @@ TEST(FileErrors, HaveTheirStatus) {
                                              {ErrorCode::kUnavailable, 503},
                                              {ErrorCode::kIo, 500}};
   for (const auto& [code, status] : cases) {
-    EXPECT_EQ(file_error_answer({code, ErrorSource::kOrigin, false, ""}).status, status);
+    EXPECT_EQ(file_error_response({code, ErrorSource::kOrigin, false, ""}).status, status);
   }
 }
 
@@ -121,8 +121,8 @@ TEST(HeaderRules, AddWhatMatches) {
 }
 
 TEST(AccessLog, LinesCannotBeForged) {
-  const std::string line =
-      combined_line({"192.0.2.1", 1'700'000'000'123, "GET", "/a\"b\n", "HTTP/1.1", 200, 7, "", "x\\y"});
+  const std::string line = format_combined_log_line(
+      {"192.0.2.1", 1'700'000'000'123, "GET", "/a\"b\n", "HTTP/1.1", 200, 7, "", "x\\y"});
   EXPECT_EQ(
       line,
       "192.0.2.1 - - [14/Nov/2023:22:13:20 +0000] \"GET /a\\x22b\\x0a HTTP/1.1\" 200 7 \"-\" \"x\\x5cy\"\n");

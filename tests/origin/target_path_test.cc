@@ -24,36 +24,36 @@ TEST(TargetPath, Decodes) {
   };
   for (const Decoded& c : cases) {
     TargetPath path;
-    EXPECT_EQ(decode_target(c.target, path), PathFault::kNone) << c.target;
+    EXPECT_EQ(decode_target(c.target, path), PathError::kNone) << c.target;
     EXPECT_EQ(path.relative, c.relative) << c.target;
     EXPECT_EQ(path.wants_directory, c.wants_directory) << c.target;
   }
 }
 
 TEST(TargetPath, Refuses) {
-  const std::pair<const char*, PathFault> cases[] = {
-      {"", PathFault::kMalformed},
-      {"*", PathFault::kMalformed},
-      {"a", PathFault::kMalformed},
-      {"/%", PathFault::kMalformed},
-      {"/%4", PathFault::kMalformed},
-      {"/%zz", PathFault::kMalformed},
-      {"/%00", PathFault::kMalformed},
-      {"/a%00.txt", PathFault::kMalformed},
-      {"/..", PathFault::kEscape},
-      {"/a/../..", PathFault::kEscape},
-      {"/%2e%2e/etc", PathFault::kEscape},
-      {"/./../x", PathFault::kEscape},
-      {"/..%2f..%2fetc", PathFault::kNoSuch},
-      {"/a%2fb", PathFault::kNoSuch},
+  const std::pair<const char*, PathError> cases[] = {
+      {"", PathError::kMalformed},
+      {"*", PathError::kMalformed},
+      {"a", PathError::kMalformed},
+      {"/%", PathError::kMalformed},
+      {"/%4", PathError::kMalformed},
+      {"/%zz", PathError::kMalformed},
+      {"/%00", PathError::kMalformed},
+      {"/a%00.txt", PathError::kMalformed},
+      {"/..", PathError::kEscape},
+      {"/a/../..", PathError::kEscape},
+      {"/%2e%2e/etc", PathError::kEscape},
+      {"/./../x", PathError::kEscape},
+      {"/..%2f..%2fetc", PathError::kInvalidFileName},
+      {"/a%2fb", PathError::kInvalidFileName},
   };
   for (const auto& [target, fault] : cases) {
     TargetPath path;
     EXPECT_EQ(decode_target(target, path), fault) << target;
   }
   TargetPath path;
-  EXPECT_EQ(decode_target("/" + std::string(256, 'a'), path), PathFault::kNoSuch);
-  EXPECT_EQ(decode_target("/" + std::string(255, 'a'), path), PathFault::kNone);
+  EXPECT_EQ(decode_target("/" + std::string(256, 'a'), path), PathError::kInvalidFileName);
+  EXPECT_EQ(decode_target("/" + std::string(255, 'a'), path), PathError::kNone);
 }
 
 TEST(TargetPath, KnowsHiddenNames) {
@@ -63,7 +63,7 @@ TEST(TargetPath, KnowsHiddenNames) {
   };
   for (const auto& [target, hidden] : cases) {
     TargetPath path;
-    ASSERT_EQ(decode_target(target, path), PathFault::kNone) << target;
+    ASSERT_EQ(decode_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(path.hidden, hidden) << target;
   }
 }
@@ -79,7 +79,7 @@ TEST(TargetPath, EncodesWithOneSlash) {
   };
   for (const auto& [target, encoded] : cases) {
     TargetPath path;
-    ASSERT_EQ(decode_target(target, path), PathFault::kNone) << target;
+    ASSERT_EQ(decode_target(target, path), PathError::kNone) << target;
     EXPECT_EQ(encode_path(path, true), encoded) << target;
   }
 }

@@ -15,77 +15,78 @@ using wire::RegionState;
 
 const std::string kSecret(32, 'a'), kOther(32, 'b');
 
-MessageSeal seal_of(const std::string& secrets) { return *MessageSeal::parse(secrets); }
+MessageCipher seal_of(const std::string& secrets) { return *MessageCipher::parse(secrets); }
 
 NeighbourMessage message(std::size_t regions) {
-  NeighbourMessage message{.from = {"ns1", "eu"}, .run = 7, .sent_us = 1'000'000, .sight = {}};
-  message.sight.again_ms = 500;
+  NeighbourMessage message{.from = {"ns1", "eu"}, .run_id = 7, .sent_us = 1'000'000, .view = {}};
+  message.view.next_report_within_ms = 500;
   for (std::size_t i = 0; i < regions; ++i)
-    message.sight.regions.push_back(
+    message.view.regions.push_back(
         {"region-" + std::to_string(i), RegionState::kDead, std::string(500, 'x')});
   return message;
 }
 
 TEST(MessageSeal, OpensWhatWasSealed) {
-  const std::vector<std::string> sealed = seal_of(kSecret).seal(message(0));
+  const std::vector<std::string> sealed = seal_of(kSecret).encrypt(message(0));
   ASSERT_EQ(sealed.size(), 1U);
-  EXPECT_EQ(*seal_of(kSecret).open(sealed[0]), message(0));
-  EXPECT_EQ(*seal_of(kOther + "\n" + kSecret + "\n").open(sealed[0]), message(0)) << "secrets can be changed";
-  EXPECT_THAT(seal_of(kOther).open(sealed[0]).error().context, HasSubstr("another secret"));
+  EXPECT_EQ(*seal_of(kSecret).decrypt(sealed[0]), message(0));
+  EXPECT_EQ(*seal_of(kOther + "\n" + kSecret + "\n").decrypt(sealed[0]), message(0))
+      << "secrets can be changed";
+  EXPECT_THAT(seal_of(kOther).decrypt(sealed[0]).error().context, HasSubstr("another secret"));
   EXPECT_EQ(sealed[0].find("ns1"), std::string::npos);
 }
 
 TEST(MessageSeal, RefusesWhatWasChanged) {
-  const std::string sealed = seal_of(kSecret).seal(message(1)).front();
+  const std::string sealed = seal_of(kSecret).encrypt(message(1)).front();
   for (std::size_t i = 0; i < sealed.size(); ++i) {
     std::string damaged = sealed;
     damaged[i] = static_cast<char>(damaged[i] ^ 1);
-    ASSERT_FALSE(seal_of(kSecret).open(damaged)) << i;
-    ASSERT_FALSE(seal_of(kSecret).open(std::string_view(sealed).substr(0, i))) << i;
+    ASSERT_FALSE(seal_of(kSecret).decrypt(damaged)) << i;
+    ASSERT_FALSE(seal_of(kSecret).decrypt(std::string_view(sealed).substr(0, i))) << i;
   }
 }
 
 TEST(MessageSeal, EachDatagramFitsIntoAPacket) {
-  const std::vector<std::string> sealed = seal_of(kSecret).seal(message(wire::kMostObservations));
+  const std::vector<std::string> sealed = seal_of(kSecret).encrypt(message(wire::kMaxObservations));
   std::size_t regions = 0;
   std::int64_t last_us = 0;
   for (const std::string& datagram : sealed) {
-    EXPECT_LE(datagram.size(), MessageSeal::kMostBytes);
-    const NeighbourMessage part = *seal_of(kSecret).open(datagram);
+    EXPECT_LE(datagram.size(), MessageCipher::kMaxBytes);
+    const NeighbourMessage part = *seal_of(kSecret).decrypt(datagram);
     EXPECT_GT(part.sent_us, last_us);
     last_us = part.sent_us;
-    regions += part.sight.regions.size();
+    regions += part.view.regions.size();
   }
-  EXPECT_EQ(regions, wire::kMostObservations);
+  EXPECT_EQ(regions, wire::kMaxObservations);
 }
 
 TEST(MessageSeal, WantsSecretsAsCookiesHaveThem) {
   for (const char* const bad : {"", "\n", "abc", "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"})
-    EXPECT_FALSE(MessageSeal::parse(bad)) << bad;
+    EXPECT_FALSE(MessageCipher::parse(bad)) << bad;
 }
 
 class NeighboursTest : public testing::Test {
  protected:
   static std::vector<SocketAddress> free_addresses(EventLoop& loop) {
     const auto open = [&] {
-      return *Neighbours::open({{"x", "x"}, *SocketAddress::parse("127.0.0.1:0"), {}, seal_of(kSecret)},
-                               {loop, {}, {}, {}});
+      return *NeighbourGossip::open({{"x", "x"}, *SocketAddress::parse("127.0.0.1:0"), {}, seal_of(kSecret)},
+                                    {loop, {}, {}, {}});
     };
     const auto first = open(), second = open();
     return {first->address(), second->address()};
   }
-  std::unique_ptr<Neighbours> open(const std::string& name, const SocketAddress& at,
-                                   const std::string& secret = kSecret) {
-    auto made = Neighbours::open({{name, "in-" + name}, at, both_, seal_of(secret)},
-                                 {.loop = *loop_,
-                                  .sight =
-                                      [this] {
-                                        wire::Sight sight;
-                                        sight.regions.push_back({"eu", state_, ""});
-                                        return sight;
-                                      },
-                                  .heard = [] {},
-                                  .say = [this](const std::string& text) { said_ += text + "\n"; }});
+  std::unique_ptr<NeighbourGossip> open(const std::string& name, const SocketAddress& at,
+                                        const std::string& secret = kSecret) {
+    auto made = NeighbourGossip::open({{name, "in-" + name}, at, both_, seal_of(secret)},
+                                      {.loop = *loop_,
+                                       .local_view =
+                                           [this] {
+                                             wire::HealthView sight;
+                                             sight.regions.push_back({"eu", state_, ""});
+                                             return sight;
+                                           },
+                                       .on_message = [] {},
+                                       .say = [this](const std::string& text) { said_ += text + "\n"; }});
     EXPECT_TRUE(made) << made.error().context;
     return *std::move(made);
   }
@@ -106,12 +107,12 @@ class NeighboursTest : public testing::Test {
 
 TEST_F(NeighboursTest, TellEachOther) {
   const auto a = open("a", a_), b = open("b", b_);
-  ASSERT_TRUE(until([&] { return a->heard().size() == 1 && b->heard().size() == 1; }));
-  EXPECT_EQ(a->heard()[0].member, (health::Member{"b", "in-b"}));
-  EXPECT_EQ(a->presence(), (std::vector{std::pair(b_.to_string(), true)}));
+  ASSERT_TRUE(until([&] { return a->latest_reports().size() == 1 && b->latest_reports().size() == 1; }));
+  EXPECT_EQ(a->latest_reports()[0].member, (health::ObserverCandidate{"b", "in-b"}));
+  EXPECT_EQ(a->liveness_by_address(), (std::vector{std::pair(b_.to_string(), true)}));
   state_ = RegionState::kDead;
-  b->tell();
-  ASSERT_TRUE(until([&] { return a->heard()[0].sight.regions.at(0).state == RegionState::kDead; }));
+  b->broadcast_view();
+  ASSERT_TRUE(until([&] { return a->latest_reports()[0].view.regions.at(0).state == RegionState::kDead; }));
   EXPECT_THAT(said_, HasSubstr("receiving messages from neighbour " + b_.to_string() + ": b in in-b"));
   EXPECT_THAT(said_, Not(HasSubstr("ignoring messages")));
 }
@@ -127,14 +128,15 @@ TEST_F(NeighboursTest, WhoHasAnotherSecretOrTheSameNameIsNotHeard) {
   const auto b = open("a", b_);
   ASSERT_TRUE(until([&] { return !said_.empty(); }));
   EXPECT_THAT(said_, HasSubstr("observe.name"));
-  EXPECT_THAT(a->heard(), IsEmpty());
+  EXPECT_THAT(a->latest_reports(), IsEmpty());
 }
 
 // As when a machine starts with a wrong clock, and NTP sets it.
 TEST_F(NeighboursTest, AreHeardAgainWhenTheirClocksWereSetBack) {
   const auto a = open("a", a_), b = open("b", b_);
   const auto are_heard = [&] {
-    return a->presence().front().second && b->presence().front().second && a->heard().front().age_ms < 100;
+    return a->liveness_by_address().front().second && b->liveness_by_address().front().second &&
+           a->latest_reports().front().age_ms < 100;
   };
   ASSERT_TRUE(until(are_heard));
   clock_.set_wall_ms(clock_.wall_ms() - 3'600'000);
@@ -164,19 +166,19 @@ TEST_F(NeighboursTest, NothingIsTakenTwiceOrTooLate) {
   const auto a = open("a", a_);
   const Sender b(b_);
   const auto sealed = [&](std::int64_t ago_ms, RegionState state) {
-    NeighbourMessage message{.from = {"b", "us"}, .run = 9, .sent_us = 0, .sight = {}};
+    NeighbourMessage message{.from = {"b", "us"}, .run_id = 9, .sent_us = 0, .view = {}};
     message.sent_us = (loop_->clock().wall_ms() - ago_ms) * 1000;
-    message.sight.regions.push_back({"eu", state, ""});
-    return seal_of(kSecret).seal(message).front();
+    message.view.regions.push_back({"eu", state, ""});
+    return seal_of(kSecret).encrypt(message).front();
   };
   const std::string old = sealed(100, RegionState::kDead);
   b.send(old, a_);
-  ASSERT_TRUE(until([&] { return a->heard().size() == 1; }));
+  ASSERT_TRUE(until([&] { return a->latest_reports().size() == 1; }));
   b.send(sealed(0, RegionState::kUp), a_);
   b.send(old, a_);
   b.send(sealed(60'000, RegionState::kDead), a_);
   ASSERT_TRUE(until([&] { return said_.find("clock") != std::string::npos; }));
-  EXPECT_EQ(a->heard()[0].sight.regions.at(0).state, RegionState::kUp);
+  EXPECT_EQ(a->latest_reports()[0].view.regions.at(0).state, RegionState::kUp);
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace meridian::probe {
 namespace {
 
 TEST(OriginCheck, KnowsWhereAnOriginIs) {
-  const std::pair<std::string_view, OriginCheck::Server> cases[] = {
+  const std::pair<std::string_view, OriginReachabilityCheck::Server> cases[] = {
       {"http://app.example", {"app.example", 80}},
       {"https://app.example/shop", {"app.example", 443}},
       {"http://192.0.2.1:3000", {"192.0.2.1", 3000}},
@@ -17,26 +17,28 @@ TEST(OriginCheck, KnowsWhereAnOriginIs) {
       {"http://_http._tcp.app.example:81", {"_http._tcp.app.example", 81}},
       {"app.example", {}},
   };
-  for (const auto& [url, server] : cases) EXPECT_EQ(OriginCheck::server_of(url), server) << url;
+  for (const auto& [url, server] : cases)
+    EXPECT_EQ(OriginReachabilityCheck::parse_origin_url(url), server) << url;
 }
 
 TEST(OriginCheck, AConnectionIsEnough) {
   const auto loop = test::make_loop();
   const ListenSocket socket = std::move(*ListenSocket::open(*SocketAddress::parse("127.0.0.1:0")));
   bool is_found = false;
-  OriginCheck check(*loop, [&] { is_found = true; });
-  check.use({"http://" + socket.address().to_string()},
-            std::make_shared<const AddressRules>(AddressRules::Options{.allows_loopback = true}));
-  EXPECT_FALSE(check.reaches());
-  check.want();
+  OriginReachabilityCheck check(*loop, [&] { is_found = true; });
+  check.set_origins(
+      {"http://" + socket.address().to_string()},
+      std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{.allows_loopback = true}));
+  EXPECT_FALSE(check.is_any_reachable());
+  check.check_if_due();
   ASSERT_TRUE(test::drive(*loop, [&] { return is_found; }));
-  EXPECT_TRUE(check.reaches());
+  EXPECT_TRUE(check.is_any_reachable());
 }
 
 class SilentNetwork final : public Network {
  public:
   std::unique_ptr<Operation> connect(EventLoop&, const SocketAddress&, const ConnectOptions&,
-                                     Connected) override {
+                                     ConnectCallback) override {
     ++attempts;
     return std::make_unique<Operation>();
   }
@@ -48,16 +50,16 @@ TEST(OriginCheck, MayEndWhileItAsks) {
   ManualClock clock;
   SilentNetwork network;
   const auto loop = EventLoop::create(clock, network).value();
-  OriginCheck check(*loop, [] {});
-  check.use({"http://origin.localhost"},
-            std::make_shared<const AddressRules>(AddressRules::Options{.allows_loopback = true}));
+  OriginReachabilityCheck check(*loop, [] {});
+  check.set_origins({"http://origin.localhost"}, std::make_shared<const OutboundAddressRules>(
+                                                     OutboundAddressRules::Options{.allows_loopback = true}));
   for (const int attempts : {2, 4}) {  // for each time two addresses
-    check.want();
+    check.check_if_due();
     ASSERT_TRUE(test::drive(*loop, [&] {
       clock.advance_ms(50);
       return network.attempts == attempts;
     }));
-    clock.advance_ms(OriginCheck::kTimeoutMs);
+    clock.advance_ms(OriginReachabilityCheck::kTimeoutMs);
   }
 }
 

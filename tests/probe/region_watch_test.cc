@@ -54,10 +54,13 @@ class RegionWatchTest : public testing::Test {
     allow(true);
   }
   void allow(bool loopback) {
-    context_.resolver = std::make_shared<AllowedResolver>(
-        *system_, std::make_shared<const AddressRules>(AddressRules::Options{.allows_loopback = loopback}));
+    context_.resolver = std::make_shared<FilteringResolver>(
+        *system_, std::make_shared<const OutboundAddressRules>(
+                      OutboundAddressRules::Options{.allows_loopback = loopback}));
   }
-  std::optional<wire::Observation> seen() const { return health::observe({"eu", watch_.readings()}, {}, {}); }
+  std::optional<wire::Observation> seen() const {
+    return health::summarize_region({"eu", watch_.address_readings()}, {}, {});
+  }
   std::optional<RegionState> state() const { return seen() ? std::optional(seen()->state) : std::nullopt; }
   void until(const std::function<bool()>& done) { ASSERT_TRUE(test::drive(*loop_, done)); }
   // For probes that take seconds: the loop blocks between its looks.
@@ -75,14 +78,14 @@ class RegionWatchTest : public testing::Test {
   ProbeContext context_{*loop_, "meridian-edge (observer us-1)", nullptr, nullptr};
   std::size_t probed_ = 0;
   std::string refused_;
-  RegionWatch watch_{context_,
-                     {[this] { ++probed_; }, [this](const std::string& why) { refused_ = why; },
-                      [](const std::string&, const wire::EdgeCondition&) {}}};
+  RegionProber watch_{context_,
+                      {[this] { ++probed_; }, [this](const std::string& why) { refused_ = why; },
+                       [](const std::string&, const wire::EdgeCondition&) {}}};
 };
 
 TEST_F(RegionWatchTest, AsksAsAClientDoes) {
   ScriptedEdge edge(*loop_, kGood);
-  watch_.use({edge.url()});
+  watch_.set_urls({edge.url()});
   until([&] { return probed_ >= 3; });
   EXPECT_EQ(state(), RegionState::kUp);
   EXPECT_GE(edge.asked, 3U) << "each time on a new connection";
@@ -92,16 +95,16 @@ TEST_F(RegionWatchTest, AsksAsAClientDoes) {
 
 TEST_F(RegionWatchTest, TellsDeadFromIll) {
   ScriptedEdge silent(*loop_, ""), broken(*loop_, kBad);
-  watch_.use({silent.url()});
+  watch_.set_urls({silent.url()});
   until([&] { return state() == RegionState::kDead; });
   EXPECT_THAT(seen().value_or(wire::Observation()).why, HasSubstr("no answer: 127.0.0.1"));
-  watch_.use({broken.url()});
+  watch_.set_urls({broken.url()});
   until([&] { return state() == RegionState::kIll; });
 }
 
 TEST_F(RegionWatchTest, OneLivingEdgeIsEnough) {
   ScriptedEdge one(*loop_, ""), two(*loop_, kGood), three(*loop_, "");
-  watch_.use({one.url(), two.url(), three.url()});
+  watch_.set_urls({one.url(), two.url(), three.url()});
   until([&] { return probed_ >= 40; });
   EXPECT_EQ(state(), RegionState::kUp);
 }
@@ -112,17 +115,17 @@ TEST_F(RegionWatchTest, FindsALivingEdgeAmongMoreThanAreProbed) {
   const std::string port = dead.url().substr(dead.url().rfind(':'));
   std::vector<std::string> urls = {living.url()};
   for (int i = 2; i < 150; ++i) urls.push_back("http://127.0.0." + std::to_string(i) + port);
-  watch_.use(urls);
-  EXPECT_EQ(watch_.readings().size(), RegionWatch::kMostProbed);
+  watch_.set_urls(urls);
+  EXPECT_EQ(watch_.address_readings().size(), RegionProber::kMaxProbed);
   until([&] { return state() == RegionState::kUp && living.asked >= 10; });
 }
 
 TEST_F(RegionWatchTest, AnotherAddressMayBeFartherAway) {
   ScriptedEdge near(*loop_, kGood), far(*loop_, kGood, 700);
   context_.rules.slow_ms = 400;
-  watch_.use({near.url()});
+  watch_.set_urls({near.url()});
   await_probes(3);
-  watch_.use({far.url()});
+  watch_.set_urls({far.url()});
   await_probes(8);
   EXPECT_EQ(state(), RegionState::kUp);
 }
@@ -130,10 +133,10 @@ TEST_F(RegionWatchTest, AnotherAddressMayBeFartherAway) {
 TEST_F(RegionWatchTest, AsksEarlyButNotAllTheTime) {
   ScriptedEdge edge(*loop_, kGood);
   context_.rules.interval_ms = 3'600'000;
-  watch_.use({edge.url()});
-  watch_.hurry();
+  watch_.set_urls({edge.url()});
+  watch_.probe_soon();
   until([&] { return probed_ == 1; });
-  watch_.hurry();
+  watch_.probe_soon();
   for (int i = 0; i < 3; ++i) loop_->run_once();
   EXPECT_EQ(edge.asked, 1U);
 }
@@ -141,8 +144,8 @@ TEST_F(RegionWatchTest, AsksEarlyButNotAllTheTime) {
 // The regular question comes while the early one has no answer yet.
 TEST_F(RegionWatchTest, AnEarlyQuestionIsNotBrokenOff) {
   ScriptedEdge edge(*loop_, kGood, 100);
-  watch_.use({edge.url()});
-  watch_.hurry();
+  watch_.set_urls({edge.url()});
+  watch_.probe_soon();
   until([&] { return probed_ == 1; });
   EXPECT_EQ(edge.asked, 1U);
 }
@@ -151,7 +154,7 @@ TEST_F(RegionWatchTest, AnEarlyQuestionIsNotBrokenOff) {
 TEST_F(RegionWatchTest, AForbiddenAddressIsNotAsked) {
   ScriptedEdge edge(*loop_, kGood);
   allow(false);
-  watch_.use({edge.url()});
+  watch_.set_urls({edge.url()});
   until([&] { return !refused_.empty(); });
   EXPECT_THAT(refused_, HasSubstr("loopback"));
   EXPECT_EQ(edge.asked, 0U);
@@ -161,13 +164,14 @@ TEST_F(RegionWatchTest, AForbiddenAddressIsNotAsked) {
 
 TEST(AskedAddresses, AreThoseThatClientsAreSentTo) {
   const std::vector<std::string> edges = {"http://192.0.2.1:80", "https://a.example", "http://192.0.2.2:80"};
-  EXPECT_EQ(asked_addresses(edges, {}), edges);
+  EXPECT_EQ(region_probe_urls(edges, {}), edges);
   const std::vector<SocketAddress> region = {*SocketAddress::from_ip("203.0.113.1", 0),
                                              *SocketAddress::from_ip("2001:db8::1", 0)};
-  EXPECT_THAT(asked_addresses(edges, region), ElementsAre("http://203.0.113.1:80", "http://[2001:db8::1]:80",
-                                                          "https://203.0.113.1", "https://[2001:db8::1]"));
-  EXPECT_THAT(asked_addresses({}, region), ElementsAre());
-  EXPECT_THAT(asked_addresses({"https://10.0.0.1:8443"}, {}, {"lb.test"}),
+  EXPECT_THAT(region_probe_urls(edges, region),
+              ElementsAre("http://203.0.113.1:80", "http://[2001:db8::1]:80", "https://203.0.113.1",
+                          "https://[2001:db8::1]"));
+  EXPECT_THAT(region_probe_urls({}, region), ElementsAre());
+  EXPECT_THAT(region_probe_urls({"https://10.0.0.1:8443"}, {}, {"lb.test"}),
               ElementsAre("https://lb.test:8443"));
 }
 

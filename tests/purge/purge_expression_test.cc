@@ -10,11 +10,11 @@ namespace {
 
 // "/a" is a whole path, "/a..." a beginning; "none": no purge selects this.
 std::string paths_of(std::string_view expression) {
-  const auto paths = select_paths(expression);
+  const auto paths = parse_path_expression(expression);
   if (!paths) return "none";
   std::string all;
   for (const SelectedPath& path : *paths)
-    all += (all.empty() ? "" : " ") + path.text + (path.is_beginning ? "..." : "");
+    all += (all.empty() ? "" : " ") + path.text + (path.is_prefix ? "..." : "");
   return all;
 }
 
@@ -85,11 +85,11 @@ TEST(PurgeExpression, TagsAndHosts) {
       {"cat_p_[0-9]+", "none"},
   };
   for (const auto& [expression, wanted] : kCases)
-    EXPECT_EQ(shown(select_tags(expression)), wanted) << expression;
-  EXPECT_EQ(shown(select_hosts("^(www\\.a\\.test|b.test)$")), "b.test www.a.test");
-  EXPECT_EQ(shown(select_hosts(".*")), "all");
-  EXPECT_EQ(shown(select_hosts("(.*\\.)?a\\.test")), "none");
-  EXPECT_EQ(shown(select_hosts("")), "none");
+    EXPECT_EQ(shown(parse_tag_expression(expression)), wanted) << expression;
+  EXPECT_EQ(shown(parse_host_expression("^(www\\.a\\.test|b.test)$")), "b.test www.a.test");
+  EXPECT_EQ(shown(parse_host_expression(".*")), "all");
+  EXPECT_EQ(shown(parse_host_expression("(.*\\.)?a\\.test")), "none");
+  EXPECT_EQ(shown(parse_host_expression("")), "none");
 }
 
 TEST(PurgeExpression, AlternativesThatMultiplyAreRefusedEarly) {
@@ -120,7 +120,7 @@ std::string random_expression(std::mt19937& random, int depth) {
 
 bool covers(const std::vector<SelectedPath>& paths, const std::string& path) {
   return std::any_of(paths.begin(), paths.end(), [&](const SelectedPath& one) {
-    return one.is_beginning ? path.starts_with(one.text) : path == one.text;
+    return one.is_prefix ? path.starts_with(one.text) : path == one.text;
   });
 }
 
@@ -132,7 +132,7 @@ TEST(PurgeExpression, SelectsWhatTheExpressionMatches) {
     std::mt19937 random(seed);
     const std::string expression = "^/" + random_expression(random, 2) + (random() % 2 == 0 ? "$" : "");
     SCOPED_TRACE("seed " + std::to_string(seed) + ": " + expression);
-    const auto paths = select_paths(expression);
+    const auto paths = parse_path_expression(expression);
     if (!paths) continue;
     ++read;
     const std::regex regex(expression);
@@ -159,11 +159,11 @@ TEST(PurgeExpression, AnythingCanBeAsked) {
     for (std::size_t i = random() % 24; i > 0; --i)
       expression += random() % 8 == 0 ? static_cast<char>(random()) : "()|^$.*+?\\[]{},/a "[random() % 18];
     SCOPED_TRACE("seed " + std::to_string(seed));
-    for (const SelectedPath& path : select_paths(expression).value_or(std::vector<SelectedPath>())) {
+    for (const SelectedPath& path : parse_path_expression(expression).value_or(std::vector<SelectedPath>())) {
       ASSERT_EQ(path.text.front(), '/');
       ASSERT_EQ(path.text.find_first_of("\1\2\3\4"), std::string::npos);
     }
-    for (const std::string& tag : select_tags(expression).value_or(SelectedNames{}).names) {
+    for (const std::string& tag : parse_tag_expression(expression).value_or(SelectedNames{}).names) {
       ASSERT_FALSE(tag.empty());
       ASSERT_EQ(tag.find_first_of("\1\2\3\4, "), std::string::npos);
     }

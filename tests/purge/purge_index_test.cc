@@ -42,22 +42,22 @@ wire::Purge one(PurgeMode mode, PurgeScope scope, std::string value, std::string
   return {mode, {{scope, std::move(value), std::move(site)}}};
 }
 
-Judgement judge(const PurgeIndex& index, const Thing& thing) {
-  return index.judge(thing.subject(), {thing.fill_seq, 0}).verdict;
+PurgeStatus judge(const PurgeIndex& index, const Thing& thing) {
+  return index.check_object(thing.subject(), {thing.fill_seq, 0}).status;
 }
 
 TEST(PurgeIndex, JudgesByWhatWasAskedAfterThePurge) {
   PurgeIndex index({.seed = kSeed});
   Thing before("https://h/a", "shop", {"red", "blue"}, 6);
   Thing after("https://h/a", "shop", {"red", "blue"}, 7);
-  EXPECT_EQ(judge(index, before), Judgement::kAlive);
+  EXPECT_EQ(judge(index, before), PurgeStatus::kUnpurged);
   index.apply(7, one(PurgeMode::kHard, PurgeScope::kTag, "blue"), 100);
-  EXPECT_EQ(judge(index, before), Judgement::kDead);
-  EXPECT_EQ(judge(index, after), Judgement::kAlive);
-  EXPECT_EQ(index.judge(before.subject(), {6, 0}).seq, 7U);
+  EXPECT_EQ(judge(index, before), PurgeStatus::kHardPurged);
+  EXPECT_EQ(judge(index, after), PurgeStatus::kUnpurged);
+  EXPECT_EQ(index.check_object(before.subject(), {6, 0}).seq, 7U);
   EXPECT_EQ(index.applied_seq(), 0U);
-  index.note_applied(7);
-  index.note_applied(5);
+  index.set_applied_seq(7);
+  index.set_applied_seq(5);
   EXPECT_EQ(index.applied_seq(), 7U);
 }
 
@@ -66,129 +66,132 @@ TEST(PurgeIndex, SoftOnesMakeStaleAndHardOnesWin) {
   const Thing thing("https://h/a", "shop", {"red"}, 3);
   index.apply(4, one(PurgeMode::kSoft, PurgeScope::kTag, "red"), 1000);
   index.apply(6, one(PurgeMode::kSoft, PurgeScope::kSite, "shop"), 900);
-  const Judged soft = index.judge(thing.subject(), {3, 0});
-  EXPECT_EQ(soft.verdict, Judgement::kStale);
+  const PurgeCheckResult soft = index.check_object(thing.subject(), {3, 0});
+  EXPECT_EQ(soft.status, PurgeStatus::kSoftPurged);
   EXPECT_EQ(soft.seq, 6U);
   EXPECT_EQ(soft.stale_since_s, 900);
   index.apply(5, one(PurgeMode::kHard, PurgeScope::kUrl, "https://h/a"), 0);
-  EXPECT_EQ(judge(index, thing), Judgement::kDead);
-  EXPECT_EQ(index.judge(thing.subject(), {5, 0}).verdict, Judgement::kStale);
-  EXPECT_TRUE(index.judge(thing.subject(), {6, 0}).alive());
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
+  EXPECT_EQ(index.check_object(thing.subject(), {5, 0}).status, PurgeStatus::kSoftPurged);
+  EXPECT_TRUE(index.check_object(thing.subject(), {6, 0}).is_unpurged());
 }
 
 TEST(PurgeIndex, WhatIsBelowTheFloorIsUnsure) {
   PurgeIndex index({.seed = kSeed});
   const Thing thing("https://h/a", "shop", {"red"}, 3);
-  index.raise_floor(3);
-  EXPECT_EQ(judge(index, thing), Judgement::kAlive);
-  index.raise_floor(9);
-  index.raise_floor(4);
+  index.mark_unknown_up_to(3);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
+  index.mark_unknown_up_to(9);
+  index.mark_unknown_up_to(4);
   EXPECT_EQ(index.floor(), 9U);
-  EXPECT_EQ(judge(index, thing), Judgement::kUnsure);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kUnknown);
   // Whoever handed it on had applied all of that.
-  EXPECT_TRUE(index.judge(thing.subject(), {3, 9}).alive());
+  EXPECT_TRUE(index.check_object(thing.subject(), {3, 9}).is_unpurged());
   index.apply(10, one(PurgeMode::kHard, PurgeScope::kTag, "red"), 0);
-  EXPECT_EQ(index.judge(thing.subject(), {3, 10}).verdict, Judgement::kDead);
+  EXPECT_EQ(index.check_object(thing.subject(), {3, 10}).status, PurgeStatus::kHardPurged);
 }
 
 // Who has judged something asks again when this has changed, and only then.
 TEST(PurgeIndex, CountsWhatMayChangeAJudgement) {
   PurgeIndex index({.seed = kSeed});
-  std::uint64_t changes = index.changes();
+  std::uint64_t changes = index.change_count();
   EXPECT_GT(changes, 0U);
-  const auto has_changed = [&] { return std::exchange(changes, index.changes()) != index.changes(); };
+  const auto has_changed = [&] {
+    return std::exchange(changes, index.change_count()) != index.change_count();
+  };
   index.apply(4, one(PurgeMode::kSoft, PurgeScope::kUrl, "https://h/a"), 0);
   EXPECT_TRUE(has_changed());
-  index.note_applied(4);
+  index.set_applied_seq(4);
   EXPECT_FALSE(has_changed());
-  index.raise_floor(3);
+  index.mark_unknown_up_to(3);
   EXPECT_TRUE(has_changed());
-  index.distrust(true);
+  index.set_purges_missing(true);
   EXPECT_TRUE(has_changed());
-  index.distrust(false);
+  index.set_purges_missing(false);
   EXPECT_TRUE(has_changed());
-  const SiteMark renamed[] = {{site_number("shop"), index.newest_purge()}};
-  index.forget_sites(renamed);
+  const SitePurgeCutoff renamed[] = {{site_number("shop"), index.newest_purge()}};
+  index.invalidate_sites(renamed);
   EXPECT_TRUE(has_changed());
 }
 
 TEST(PurgeIndex, WhatIsUnreadableIsEverything) {
   PurgeIndex index({.seed = kSeed});
   const Thing thing("https://h/a", "shop", {}, 3);
-  index.apply_unreadable(4);
-  EXPECT_EQ(judge(index, thing), Judgement::kDead);
+  index.apply_unparsable_purge(4);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
 }
 
 TEST(PurgeIndex, TagsThatAreNotListedMayBeAny) {
   PurgeIndex index({.seed = kSeed});
   Thing thing("https://h/a", "shop", {}, 3);
-  thing.words.set_more();
+  thing.words.set_incomplete();
   index.apply(4, one(PurgeMode::kHard, PurgeScope::kTag, "red", "blog"), 0);
   index.apply(5, one(PurgeMode::kHard, PurgeScope::kUrl, "https://h/b"), 0);
-  EXPECT_EQ(judge(index, thing), Judgement::kAlive);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
   index.apply(6, one(PurgeMode::kSoft, PurgeScope::kTag, "red", "shop"), 0);
-  EXPECT_EQ(judge(index, thing), Judgement::kStale);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kSoftPurged);
   index.apply(7, one(PurgeMode::kHard, PurgeScope::kTag, "green"), 0);
-  EXPECT_EQ(judge(index, thing), Judgement::kDead);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
 }
 
 TEST(PurgeIndex, AFloodForOneSiteMakesOnlyThatSiteUnsure) {
   for (const PurgeScope scope : {PurgeScope::kTag, PurgeScope::kUrl, PurgeScope::kPrefix}) {
-    PurgeIndex index({.most_records = 100, .seed = kSeed});
+    PurgeIndex index({.max_records = 100, .seed = kSeed});
     index.apply(2, one(PurgeMode::kHard, PurgeScope::kTag, "everywhere"), 0);
     index.apply(3, one(PurgeMode::kSoft, PurgeScope::kTag, "rates", "bank"), 77);
     for (std::uint64_t seq = 4; seq <= 1000; ++seq)
       index.apply(seq, one(PurgeMode::kHard, scope, "https://b/" + std::to_string(seq) + "/x", "blog"), 0);
-    EXPECT_LE(index.records(), 100U);
+    EXPECT_LE(index.record_count(), 100U);
     EXPECT_EQ(index.floor(), 0U);
-    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 1)), Judgement::kAlive);
-    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {"everywhere"}, 1)), Judgement::kDead);
-    EXPECT_EQ(index.judge(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0}).stale_since_s, 77);
+    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 1)), PurgeStatus::kUnpurged);
+    EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {"everywhere"}, 1)), PurgeStatus::kHardPurged);
+    EXPECT_EQ(index.check_object(Thing("https://h/a", "bank", {"rates"}, 1).subject(), {1, 0}).stale_since_s,
+              77);
     for (std::uint64_t seq = 4; seq <= 1000; ++seq) {
       const std::string name = "https://b/" + std::to_string(seq) + "/x";
       const Thing purged(name, "blog", {name}, seq - 1);
-      ASSERT_NE(judge(index, purged), Judgement::kAlive) << seq;
+      ASSERT_NE(judge(index, purged), PurgeStatus::kUnpurged) << seq;
       ASSERT_GE(index.newest_match(purged.subject(), seq - 1), seq);
     }
-    EXPECT_EQ(judge(index, Thing("https://b/other", "blog", {}, 999)), Judgement::kAlive);
+    EXPECT_EQ(judge(index, Thing("https://b/other", "blog", {}, 999)), PurgeStatus::kUnpurged);
   }
 }
 
 TEST(PurgeIndex, ASummaryMakesOnlyOlderObjectsOfItsSiteUnsure) {
   PurgeIndex index({.seed = kSeed});
-  const SeqPurge summary{5, one(PurgeMode::kHard, PurgeScope::kSite, "blog"), 0, true};
+  const SequencedPurge summary{5, one(PurgeMode::kHard, PurgeScope::kSite, "blog"), 0, true};
   index.apply(std::span(&summary, 1));
-  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 4)), Judgement::kUnsure);
-  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 5)), Judgement::kAlive);
-  EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 4)), Judgement::kAlive);
+  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 4)), PurgeStatus::kUnknown);
+  EXPECT_EQ(judge(index, Thing("https://b/a", "blog", {}, 5)), PurgeStatus::kUnpurged);
+  EXPECT_EQ(judge(index, Thing("https://h/a", "bank", {}, 4)), PurgeStatus::kUnpurged);
 }
 
 TEST(PurgeIndex, TooManyRecordsRaiseTheFloor) {
-  PurgeIndex index({.most_records = 100, .seed = kSeed});
+  PurgeIndex index({.max_records = 100, .seed = kSeed});
   for (std::uint64_t seq = 1; seq <= 1000; ++seq)
     index.apply(seq, one(PurgeMode::kHard, PurgeScope::kTag, "tag-" + std::to_string(seq)), 0);
-  EXPECT_LE(index.records(), 100U);
-  EXPECT_GT(index.overflows(), 0U);
+  EXPECT_LE(index.record_count(), 100U);
+  EXPECT_GT(index.overflow_count(), 0U);
   EXPECT_GE(index.floor(), 900U);
   EXPECT_LT(index.floor(), 1000U);
   // None is forgotten: either it is known, or what is older is not trusted.
   for (std::uint64_t seq = 1; seq <= 1000; ++seq) {
     const Thing thing("https://h/a", "shop", {"tag-" + std::to_string(seq)}, seq - 1);
-    EXPECT_NE(judge(index, thing), Judgement::kAlive) << seq;
+    EXPECT_NE(judge(index, thing), PurgeStatus::kUnpurged) << seq;
   }
   const Thing young("https://h/a", "shop", {"tag-1"}, index.floor());
-  EXPECT_EQ(judge(index, young), Judgement::kAlive);
+  EXPECT_EQ(judge(index, young), PurgeStatus::kUnpurged);
 }
 
 // Sites as an edge has them: one sorts, one drops.
-class Rules final : public UrlRules {
+class Rules final : public CacheKeyRules {
  public:
-  std::string at_own_host(std::string_view url) const override {
+  std::string canonical_host_url(std::string_view url) const override {
     constexpr std::string_view kOther = "http://eu.a.test/";
     return url.starts_with(kOther) ? "http://a.test/" + std::string(url.substr(kOther.size()))
                                    : std::string();
   }
-  bool renames(std::string_view url, std::string& key) const override {
+  bool rewrites_query(std::string_view url, std::string& key) const override {
     if (url.find('?') == std::string_view::npos) return false;
     if (url.starts_with("https://drop/")) {
       key = url.substr(0, url.find('?'));
@@ -233,7 +236,7 @@ class Dice {
 // What an edge would keep under the key that it makes of this URL.
 std::string key_of(const Rules& rules, const std::string& url) {
   std::string key;
-  return rules.renames(url, key) ? key : url;
+  return rules.rewrites_query(url, key) ? key : url;
 }
 
 TEST(PurgeIndex, EqualsWhatPurgesMean) {
@@ -242,7 +245,7 @@ TEST(PurgeIndex, EqualsWhatPurgesMean) {
     SCOPED_TRACE(seed);
     Dice dice(seed);
     PurgeIndex index({.seed = seed});
-    index.use_rules(std::make_shared<Rules>());
+    index.set_key_rules(std::make_shared<Rules>());
     struct Given {
       std::uint64_t seq;
       PurgeMode mode;
@@ -289,13 +292,14 @@ TEST(PurgeIndex, EqualsWhatPurgesMean) {
         if (dice.below(4) == 0) tags.emplace_back(tag);
       }
       const Thing thing(key_of(rules, url), dice.of({"shop", "blog", "docs"}), tags, dice.below(42));
-      Judgement least = Judgement::kAlive, most = Judgement::kAlive;
+      PurgeStatus least = PurgeStatus::kUnpurged, most = PurgeStatus::kUnpurged;
       for (const Given& each : given) {
         if (each.seq <= thing.fill_seq) continue;
-        const Judgement verdict = each.mode == PurgeMode::kHard ? Judgement::kDead : Judgement::kStale;
+        const PurgeStatus verdict =
+            each.mode == PurgeMode::kHard ? PurgeStatus::kHardPurged : PurgeStatus::kSoftPurged;
         PurgeTarget target = each.target;
         std::string renamed;
-        const bool is_renamed = rules.renames(target.value, renamed);
+        const bool is_renamed = rules.rewrites_query(target.value, renamed);
         const std::size_t query = target.value.find('?');
         if (target.scope == PurgeScope::kUrl && is_renamed) target.value = renamed;
         if (target.scope == PurgeScope::kPrefix && is_renamed && query != std::string::npos) {
@@ -313,7 +317,7 @@ TEST(PurgeIndex, EqualsWhatPurgesMean) {
           most = std::max(most, verdict);
         }
       }
-      const Judgement said = judge(index, thing);
+      const PurgeStatus said = judge(index, thing);
       EXPECT_GE(said, least) << thing.key << " asked as " << url;
       EXPECT_LE(said, most) << thing.key << " asked as " << url;
     }
@@ -322,12 +326,12 @@ TEST(PurgeIndex, EqualsWhatPurgesMean) {
 
 TEST(PurgeIndex, AnotherNameOfTheSiteIsAsGoodAsItsOwn) {
   PurgeIndex index({.seed = kSeed});
-  index.use_rules(std::make_shared<Rules>());
+  index.set_key_rules(std::make_shared<Rules>());
   index.apply(5, one(PurgeMode::kHard, PurgeScope::kUrl, "http://eu.a.test/x"), 0);
   index.apply(6, one(PurgeMode::kHard, PurgeScope::kPrefix, "http://eu.a.test/films/"), 0);
-  EXPECT_EQ(judge(index, Thing("http://a.test/x", "shop", {}, 4)), Judgement::kDead);
-  EXPECT_EQ(judge(index, Thing("http://a.test/films/y", "shop", {}, 4)), Judgement::kDead);
-  EXPECT_EQ(judge(index, Thing("http://a.test/y", "shop", {}, 4)), Judgement::kAlive);
+  EXPECT_EQ(judge(index, Thing("http://a.test/x", "shop", {}, 4)), PurgeStatus::kHardPurged);
+  EXPECT_EQ(judge(index, Thing("http://a.test/films/y", "shop", {}, 4)), PurgeStatus::kHardPurged);
+  EXPECT_EQ(judge(index, Thing("http://a.test/y", "shop", {}, 4)), PurgeStatus::kUnpurged);
 }
 
 TEST(PurgeIndex, ASiteWhoseNamesHaveChangedLosesWhatPurgesMayNotFind) {
@@ -335,18 +339,19 @@ TEST(PurgeIndex, ASiteWhoseNamesHaveChangedLosesWhatPurgesMayNotFind) {
   index.apply(5, one(PurgeMode::kHard, PurgeScope::kUrl, "https://drop/a?x"), 0);
   const Thing thing("https://drop/a", "shop", {}, 4);
   const Thing other("https://h/a", "blog", {}, 4);
-  EXPECT_EQ(judge(index, thing), Judgement::kAlive);
-  index.use_rules(std::make_shared<Rules>());
-  const SiteMark renamed[] = {{site_number("shop"), index.newest_purge()}};
-  index.forget_sites(renamed);
-  EXPECT_EQ(judge(index, thing), Judgement::kDead);
-  EXPECT_TRUE(index.judge(thing.subject(), {4, 5}).alive()) << "another edge has judged it by that purge";
-  EXPECT_EQ(judge(index, other), Judgement::kAlive);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kUnpurged);
+  index.set_key_rules(std::make_shared<Rules>());
+  const SitePurgeCutoff renamed[] = {{site_number("shop"), index.newest_purge()}};
+  index.invalidate_sites(renamed);
+  EXPECT_EQ(judge(index, thing), PurgeStatus::kHardPurged);
+  EXPECT_TRUE(index.check_object(thing.subject(), {4, 5}).is_unpurged())
+      << "another edge has judged it by that purge";
+  EXPECT_EQ(judge(index, other), PurgeStatus::kUnpurged);
 }
 
 // Readers look while one thread applies, grows, and forgets.
 TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
-  PurgeIndex index({.most_records = 4000, .seed = kSeed});
+  PurgeIndex index({.max_records = 4000, .seed = kSeed});
   constexpr std::uint64_t kLast = 20'000;
   std::atomic<bool> stop{false};
   std::atomic<std::uint64_t> missed{0}, looked{0};
@@ -363,8 +368,8 @@ TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
         const std::string key = "https://h/" + std::to_string(seq) + "/x";
         const PurgeSubject by_tag{"https://other/", 1, 2, tags.view()};
         const PurgeSubject by_prefix{key, hash_bytes(key), 2, {}};
-        if (index.judge(by_tag, {seq - 1, 0}).alive()) missed.fetch_add(1);
-        if (index.judge(by_prefix, {seq - 1, 0}).alive()) missed.fetch_add(1);
+        if (index.check_object(by_tag, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
+        if (index.check_object(by_prefix, {seq - 1, 0}).is_unpurged()) missed.fetch_add(1);
         looked.fetch_add(1);
       }
     });
@@ -373,8 +378,8 @@ TEST(PurgeIndex, ReadersNeverMissWhatWasApplied) {
     wire::Purge purge = one(PurgeMode::kHard, PurgeScope::kTag, "tag-" + std::to_string(seq));
     purge.targets.push_back({PurgeScope::kPrefix, "https://h/" + std::to_string(seq) + "/", ""});
     index.apply(seq, purge, 0);
-    index.note_applied(seq);
-    if (seq % 1500 == 0) index.raise_floor(seq - 700);
+    index.set_applied_seq(seq);
+    if (seq % 1500 == 0) index.mark_unknown_up_to(seq - 700);
   }
   while (looked.load() < 1000) std::this_thread::yield();
   stop.store(true);

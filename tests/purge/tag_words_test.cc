@@ -9,7 +9,7 @@ namespace {
 
 std::vector<std::uint64_t> hashes(const TagList& list) {
   std::vector<std::uint64_t> all;
-  for (std::size_t i = 0; i < list.view().size(); ++i) all.push_back(without_field(list.view()[i]));
+  for (std::size_t i = 0; i < list.view().size(); ++i) all.push_back(without_source_bit(list.view()[i]));
   return all;
 }
 
@@ -20,20 +20,20 @@ TEST(TagWords, BothFieldsInTheirOwnWay) {
   const std::vector<std::uint64_t> wanted = {tag_hash("red"), tag_hash("product-42"), tag_hash("blue"),
                                              tag_hash("green")};
   EXPECT_EQ(hashes(list), wanted);
-  EXPECT_EQ(field_of(list.view()[1]), TagField::kSurrogateKey);
-  EXPECT_EQ(field_of(list.view()[2]), TagField::kCacheTag);
-  EXPECT_FALSE(list.view().more());
+  EXPECT_EQ(tag_source_header(list.view()[1]), TagField::kSurrogateKey);
+  EXPECT_EQ(tag_source_header(list.view()[2]), TagField::kCacheTag);
+  EXPECT_FALSE(list.view().is_incomplete());
 }
 
 TEST(TagWords, WhatIsTooMuchIsSaidToBeThere) {
   TagList list(2);
   list.add(TagField::kSurrogateKey, "a b");
-  EXPECT_FALSE(list.view().more());
+  EXPECT_FALSE(list.view().is_incomplete());
   list.add(TagField::kSurrogateKey, "a b");
-  EXPECT_FALSE(list.view().more());
+  EXPECT_FALSE(list.view().is_incomplete());
   list.add(TagField::kSurrogateKey, "c");
-  EXPECT_TRUE(list.view().more());
-  EXPECT_TRUE(list.has_overflown());
+  EXPECT_TRUE(list.view().is_incomplete());
+  EXPECT_TRUE(list.has_overflowed());
   EXPECT_EQ(list.view().size(), 2U);
 }
 

@@ -5,20 +5,20 @@
 namespace meridian::sim {
 
 using control::ClusterLog;
+using control::ClusterState;
 using control::EdgeStreams;
-using control::Entry;
-using control::Leadership;
-using control::State;
+using control::LeaderElection;
+using control::LogEntry;
 
 constexpr std::int64_t kEdgeSilenceMs = 10'000;
 
-Entry first_entry() {
-  control::Token token;
+LogEntry first_entry() {
+  control::ApiToken token;
   token.id = "0123456789abcdef";
   token.name = "admin";
   token.role = control::Role::kAdmin;
   token.digest = sha256_hex(kAdminToken);
-  Entry entry;
+  LogEntry entry;
   entry.seq = 1;
   entry.time_ms = 1'000'000;
   entry.node = entry.author = "the simulation";
@@ -40,22 +40,24 @@ struct ControlNode::Running final : private control::LogObserver {
         streams(*loop, log, node.tuning_.streams),
         rates({}),
         rollout(*loop, log, leadership, kEdgeSilenceMs, [] { return std::vector<control::ObservedEdge>(); }),
-        handlers(control::RouteHandlers::Parts{*loop, store, log, streams, registry, rates, rollout}),
-        api(*loop, log, rates, handlers.by_group()),
+        handlers(control::RouteHandlers::Dependencies{*loop, store, log, streams, registry, rates, rollout}),
+        api(*loop, log, rates, handlers.table_by_group()),
         server(*loop, api, {}) {
-    log.add(*this);
+    log.add_observer(*this);
     store.set_cut_off(node.is_cut_off_);
     node.internet_.listen(node.machine_, kApiPort, *loop,
                           [this](std::unique_ptr<Stream> stream) { server.accept(std::move(stream)); });
     log.start();
     leadership.start();
   }
-  ~Running() { log.remove(*this); }
+  ~Running() { log.remove_observer(*this); }
 
-  void on_entries(const std::shared_ptr<const State>& state, std::span<const Entry>) override {
+  void on_entries(const std::shared_ptr<const ClusterState>& state, std::span<const LogEntry>) override {
     watcher.on_state(name, life, *state);
   }
-  void on_reset(const std::shared_ptr<const State>& state) override { watcher.on_state(name, life, *state); }
+  void on_reset(const std::shared_ptr<const ClusterState>& state) override {
+    watcher.on_state(name, life, *state);
+  }
 
   NodeWatcher& watcher;
   const std::string name;
@@ -63,12 +65,12 @@ struct ControlNode::Running final : private control::LogObserver {
   SteppedLoop loop;
   SimStore store;
   ClusterLog log;
-  Leadership leadership;
+  LeaderElection leadership;
   EdgeStreams streams;
-  control::RateLimits rates;
+  control::ApiRateLimiter rates;
   control::RolloutController rollout;
   control::RouteHandlers handlers;
-  control::Api api;
+  control::ApiDispatcher api;
   control::ApiServer server;
 };
 
@@ -101,7 +103,7 @@ void ControlNode::crash() {
 }
 
 ClusterLog* ControlNode::log() { return running_ ? &running_->log : nullptr; }
-Leadership* ControlNode::leadership() { return running_ ? &running_->leadership : nullptr; }
+LeaderElection* ControlNode::leadership() { return running_ ? &running_->leadership : nullptr; }
 
 void ControlNode::set_cut_off(bool cut_off) {
   is_cut_off_ = cut_off;

@@ -20,12 +20,12 @@ inline constexpr std::uint16_t kApiPort = 7400;
 // An administrator's token that every simulated log begins with.
 inline constexpr std::string_view kAdminToken =
     "mer_0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
-control::Entry first_entry();
+control::LogEntry first_entry();
 
 // Told of what nodes publish.
 class NodeWatcher {
  public:
-  virtual void on_state(const std::string& node, std::uint64_t life, const control::State& state) = 0;
+  virtual void on_state(const std::string& node, std::uint64_t life, const control::ClusterState& state) = 0;
 
  protected:
   ~NodeWatcher() = default;
@@ -50,7 +50,7 @@ class ControlNode {
   Machine& machine() { return machine_; }
   // Of this life; nothing while it is down.
   control::ClusterLog* log();
-  control::Leadership* leadership();
+  control::LeaderElection* leadership();
   void set_cut_off(bool cut_off);
 
  private:

@@ -66,11 +66,11 @@ void SimDisk::crash() {
   }
 }
 
-Result<std::unique_ptr<ssd::DiskFile>> SimDisk::open(const std::string& path, How how) {
+Result<std::unique_ptr<ssd::DiskFile>> SimDisk::open(const std::string& path, OpenOptions how) {
   auto& image = files_[path];
   if (image == nullptr) image = std::make_shared<Image>();
   // Another image: who still has the old one open keeps it.
-  if (how.empty) image = std::make_shared<Image>();
+  if (how.truncate) image = std::make_shared<Image>();
   if (how.allocate_bytes > image->seen.size()) {
     image->seen.resize(how.allocate_bytes);
     image->durable.resize(how.allocate_bytes);

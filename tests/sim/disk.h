@@ -23,7 +23,7 @@ class SimDisk final : public ssd::Disk {
   // Whether everything that was written is synced.
   std::uint64_t syncs() const { return syncs_; }
 
-  Result<std::unique_ptr<ssd::DiskFile>> open(const std::string& path, How how) override;
+  Result<std::unique_ptr<ssd::DiskFile>> open(const std::string& path, OpenOptions how) override;
   int rename(const std::string& from, const std::string& to) override;
 
  private:

@@ -10,12 +10,12 @@ EdgeLink::EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index,
                    const std::vector<Machine*>& nodes, Machine& machine)
     : machine_(machine),
       sink_(index),
-      state_(disk, {.folder = "/state", .journal_bytes = 4096, .has_lasting_tiers = true}, sink_),
+      state_(disk, {.folder = "/state", .journal_bytes = 4096, .has_persistent_tiers = true}, sink_),
       soon_(loop, [this] { take_lines(); }),
       retry_(loop, [this] { connect(); }) {
   for (Machine* const node : nodes) {
     clients_.push_back(std::make_unique<http::Client>(
-        loop, resolver_, http::ClientServer{node->ip().ip(), kApiPort, nullptr}));
+        loop, resolver_, http::ServerEndpoint{node->ip().ip(), kApiPort, nullptr}));
   }
   state_.open();
 }
@@ -23,13 +23,13 @@ EdgeLink::EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index,
 void EdgeLink::start() { connect(); }
 
 void EdgeLink::connect() {
-  if (state_.is_ahead()) (void)state_.try_to_save();
+  if (state_.has_unsaved_events()) (void)state_.retry_journal_write();
   http::ClientRequest request;
   const std::string query = state_.stream_query(false);
   request.target = "/v1/stream" + query;
   http::append_field(request.fields, "Authorization", "Bearer " + std::string(kAdminToken));
   request.timeout_ms = 1500;
-  request.silence_ms = 2000;
+  request.idle_timeout_ms = 2000;
   pending_.clear();
   is_first_ = true;
   says_where_ = !query.empty();
@@ -39,7 +39,7 @@ void EdgeLink::connect() {
   handlers.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); };
   handlers.on_end = [this](const Result<void>&) { again(); };
   http::Client& client = *clients_[machine_.dice().below(clients_.size())];
-  stream_ = client.stream(std::move(request), std::move(handlers));
+  stream_ = client.send_streaming(std::move(request), std::move(handlers));
 }
 
 void EdgeLink::again() { retry_.arm(machine_.dice().between(10, 200)); }
@@ -80,15 +80,15 @@ void EdgeLink::take_lines() {
   pending_.erase(0, at);
   if (mangle_permille_ != 0) mangle(events);
   if (events.empty() && !is_broken) return;
-  const edge::ControlState::Taken taken = state_.take(events, is_first_ && says_where_);
+  const edge::ControlState::ApplyResult taken = state_.apply_events(events, is_first_ && says_where_);
   is_first_ = false;
   if (machine_.world().tells()) {
     machine_.world().tell(machine_.name() + " takes " + std::to_string(events.size()) +
                           " events: " + std::string(edge::name_of(taken.follows)) + ", is at " +
-                          std::to_string(state_.durable().seq) +
-                          (state_.trouble().empty() ? "" : ", " + state_.trouble()));
+                          std::to_string(state_.durable_position().seq) +
+                          (state_.journal_error().empty() ? "" : ", " + state_.journal_error()));
   }
-  if (taken.was_all && !is_broken && !state_.is_ahead()) return;
+  if (taken.all_applied && !is_broken && !state_.has_unsaved_events()) return;
   stream_.reset();
   again();
 }

@@ -23,8 +23,8 @@ class EdgeLink {
   EdgeLink(EventLoop& loop, ssd::Disk& disk, edge::PurgeIndex& index, const std::vector<Machine*>& nodes,
            Machine& machine);
   void start();
-  const std::string& trouble() const { return state_.trouble(); }
-  edge::Position durable() const { return state_.durable(); }
+  const std::string& trouble() const { return state_.journal_error(); }
+  edge::LogPosition durable() const { return state_.durable_position(); }
   // How often this process has taken a node's history for another one.
   std::uint64_t other_histories() const { return state_.counts().other_histories; }
 
@@ -36,7 +36,7 @@ class EdgeLink {
   void again();
 
   Machine& machine_;
-  edge::IndexSink sink_;
+  edge::PurgeIndexSink sink_;
   edge::ControlState state_;
   Literals resolver_;
   std::vector<std::unique_ptr<http::Client>> clients_;
@@ -47,7 +47,7 @@ class EdgeLink {
   bool is_first_ = true;
   bool says_where_ = false;  // the request that is answered
   bool is_answered_ = false;
-  Soon soon_;
+  DeferredCall soon_;
   Timer retry_;
 };
 

@@ -69,30 +69,30 @@ struct EdgeNode::Running {
         control_loop(node.machine_, node.network_),
         link(*control_loop, node.disk_, purges, node.ground_.control, node.machine_),
         worker(*loop,
-               edge::Shared{.ram = ram,
-                            .purges = purges,
-                            .miss_ratio = miss_ratio,
-                            .cold = *cold,
-                            .fills = fills,
-                            .recalls = recalls,
-                            .fill_bytes = fill_bytes,
-                            .pages = nullptr,
-                            .local_purges = local_purges,
-                            .control = nullptr,
-                            .log =
-                                [&machine = node.machine_](const std::string& line) {
-                                  machine.world().tell(machine.name() + ": " + line);
-                                }},
+               edge::SharedWorkerState{.ram = ram,
+                                       .purges = purges,
+                                       .miss_ratio = miss_ratio,
+                                       .cold = *cold,
+                                       .fills = fills,
+                                       .cold_lookups = recalls,
+                                       .fill_bytes = fill_bytes,
+                                       .pages = nullptr,
+                                       .local_purges = local_purges,
+                                       .control = nullptr,
+                                       .log =
+                                           [&machine = node.machine_](const std::string& line) {
+                                             machine.world().tell(machine.name() + ": " + line);
+                                           }},
                node.ground_.log, connections, node.ground_.sheet, config) {
     auto table = edge::SiteTable::make(config, nullptr);
     CHECK(table);
-    worker.use_sites(*std::move(table));
+    worker.set_site_table(*std::move(table));
   }
 
   // The worker's store takes the index from there.
   static std::unique_ptr<edge::ColdTiers> with(edge::PurgeIndex& purges) {
     auto cold = std::make_unique<edge::ColdTiers>();
-    cold->use_purges(purges);
+    cold->set_purge_index(purges);
     return cold;
   }
 
@@ -102,7 +102,7 @@ struct EdgeNode::Running {
   MissRatioCurve miss_ratio{0};
   std::unique_ptr<edge::ColdTiers> cold;
   edge::FillTable fills;
-  edge::RecallTable recalls;
+  edge::ColdTierLookupTable recalls;
   std::atomic<std::uint64_t> connections{0};
   std::atomic<std::uint64_t> fill_bytes{0};
   SteppedLoop loop;
@@ -150,7 +150,7 @@ void EdgeNode::crash(bool power) {
   if (power) disk_.crash();
 }
 
-edge::Position EdgeNode::acknowledged() const { return running_->link.durable(); }
+edge::LogPosition EdgeNode::acknowledged() const { return running_->link.durable(); }
 
 std::uint64_t EdgeNode::other_histories() const {
   return other_histories_ + (running_ ? running_->link.other_histories() : 0);
@@ -168,7 +168,7 @@ Ref<const Object> EdgeNode::copy_of(const Resource& resource) const {
   const std::string key = resource.key();
   const Ref<const Object> found = running_->ram.find(hash_of_key(key), key);
   // Anew, as SSD and memcached make it: what was noted in memory is not there.
-  return found ? found->with(found->meta(), found->head()) : Ref<Object>();
+  return found ? found->with_new_head(found->meta(), found->head()) : Ref<Object>();
 }
 
 void EdgeNode::find_again(const Ref<const Object>& object) {

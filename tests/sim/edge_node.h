@@ -29,7 +29,7 @@ class EdgeNode {
   struct Ground {
     Internet& internet;
     stats::Registry& registry;
-    stats::Sheet& sheet;
+    stats::ThreadCounters& sheet;
     edge::AccessLog& log;
     std::vector<Machine*> control;
     const std::vector<Place>& places;  // of all edges
@@ -51,7 +51,7 @@ class EdgeNode {
   void be_calm();
 
   // Up to where it may acknowledge now; only while it runs.
-  edge::Position acknowledged() const;
+  edge::LogPosition acknowledged() const;
   // How often it has taken a node's history for another one, in all its lives.
   std::uint64_t other_histories() const;
   // A sentence when its disk does not do.

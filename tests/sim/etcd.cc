@@ -6,13 +6,13 @@
 
 namespace meridian::sim {
 
-using control::Appended;
-using control::AppendEnd;
-using control::Base;
-using control::Entry;
-using control::Freshness;
-using control::Head;
+using control::AppendResult;
+using control::AppendStatus;
 using control::Lease;
+using control::LogEntry;
+using control::LogHead;
+using control::LogSnapshot;
+using control::ReadConsistency;
 
 // --- the servers
 
@@ -33,20 +33,20 @@ void Etcd::change(const std::function<void(Contents&)>& how) {
   for (SimStore* watcher : watchers_) watcher->tell();
 }
 
-Appended Etcd::append(const Head& after, const std::vector<Entry>& entries) {
-  if (after.epoch != contents_.head.epoch) return {AppendEnd::kFenced, contents_.head, ""};
-  if (after.seq != contents_.head.seq) return {AppendEnd::kConflict, contents_.head, ""};
-  CHECK(!entries.empty() && entries.size() <= control::Store::kMostAppend);
+AppendResult Etcd::append(const LogHead& after, const std::vector<LogEntry>& entries) {
+  if (after.epoch != contents_.head.epoch) return {AppendStatus::kFenced, contents_.head, ""};
+  if (after.seq != contents_.head.seq) return {AppendStatus::kConflict, contents_.head, ""};
+  CHECK(!entries.empty() && entries.size() <= control::LogStore::kMaxAppend);
   all_.insert(all_.end(), entries.begin(), entries.end());
   committed_us_.resize(all_.size(), world_.now_us());
   change([entries](Contents& contents) {
     contents.entries.insert(contents.entries.end(), entries.begin(), entries.end());
     contents.head.seq += entries.size();
   });
-  return {AppendEnd::kAppended, contents_.head, ""};
+  return {AppendStatus::kAppended, contents_.head, ""};
 }
 
-void Etcd::compact(const Base& base) {
+void Etcd::compact(const LogSnapshot& base) {
   if (base.seq < contents_.head.first || base.seq > contents_.head.seq) return;
   change([base](Contents& contents) {
     contents.base = base;
@@ -56,8 +56,8 @@ void Etcd::compact(const Base& base) {
   });
 }
 
-bool Etcd::restore(const std::optional<Base>& base, std::uint64_t epoch) {
-  if (contents_.head != Head()) return false;
+bool Etcd::restore(const std::optional<LogSnapshot>& base, std::uint64_t epoch) {
+  if (contents_.head != LogHead()) return false;
   change([base, epoch](Contents& contents) {
     contents.base = base;
     contents.head.seq = base ? base->seq : 0;
@@ -166,41 +166,43 @@ void SimStore::ask(bool needs_quorum, std::function<T()> work, T lost, std::func
   });
 }
 
-const Etcd::Contents& SimStore::contents(Freshness freshness) const {
-  return freshness == Freshness::kLatest ? etcd_.leader()
-                                         : etcd_.server(static_cast<std::size_t>(machine_.name().back()));
+const Etcd::Contents& SimStore::contents(ReadConsistency freshness) const {
+  return freshness == ReadConsistency::kLatest
+             ? etcd_.leader()
+             : etcd_.server(static_cast<std::size_t>(machine_.name().back()));
 }
 
-void SimStore::append(const Head& after, std::vector<Entry> entries, std::function<void(Appended)> done) {
-  ask<Appended>(
+void SimStore::append(const LogHead& after, std::vector<LogEntry> entries,
+                      std::function<void(AppendResult)> done) {
+  ask<AppendResult>(
       true, [&etcd = etcd_, after, entries = std::move(entries)] { return etcd.append(after, entries); },
-      Appended{AppendEnd::kUnavailable, {}, "no answer in time"}, std::move(done));
+      AppendResult{AppendStatus::kUnavailable, {}, "no answer in time"}, std::move(done));
 }
 
-void SimStore::read(std::uint64_t after, std::size_t most, Freshness freshness,
-                    Done<std::vector<Entry>> done) {
-  ask<Result<std::vector<Entry>>>(
-      freshness == Freshness::kLatest,
-      [&source = contents(freshness), after, most]() -> Result<std::vector<Entry>> {
+void SimStore::read(std::uint64_t after, std::size_t most, ReadConsistency freshness,
+                    Done<std::vector<LogEntry>> done) {
+  ask<Result<std::vector<LogEntry>>>(
+      freshness == ReadConsistency::kLatest,
+      [&source = contents(freshness), after, most]() -> Result<std::vector<LogEntry>> {
         if (after < source.head.first - 1)
           return fail(ErrorCode::kNotFound, ErrorSource::kClient, "compacted");
-        std::vector<Entry> found;
-        for (const Entry& entry : source.entries) {
-          if (entry.seq > after && found.size() < std::min(most, kMostRead)) found.push_back(entry);
+        std::vector<LogEntry> found;
+        for (const LogEntry& entry : source.entries) {
+          if (entry.seq > after && found.size() < std::min(most, kMaxRead)) found.push_back(entry);
         }
         return found;
       },
-      no_answer<std::vector<Entry>>(), std::move(done));
+      no_answer<std::vector<LogEntry>>(), std::move(done));
 }
 
-void SimStore::head(Freshness freshness, Done<Head> done) {
-  ask<Result<Head>>(
-      freshness == Freshness::kLatest,
-      [&source = contents(freshness)]() -> Result<Head> { return source.head; }, no_answer<Head>(),
+void SimStore::head(ReadConsistency freshness, Done<LogHead> done) {
+  ask<Result<LogHead>>(
+      freshness == ReadConsistency::kLatest,
+      [&source = contents(freshness)]() -> Result<LogHead> { return source.head; }, no_answer<LogHead>(),
       std::move(done));
 }
 
-void SimStore::compact(Base base, Done<void> done) {
+void SimStore::compact(LogSnapshot base, Done<void> done) {
   ask<Result<void>>(
       true,
       [&etcd = etcd_, base = std::move(base)]() -> Result<void> {
@@ -210,24 +212,24 @@ void SimStore::compact(Base base, Done<void> done) {
       no_answer<void>(), std::move(done));
 }
 
-void SimStore::load_base(Freshness freshness, Done<std::optional<Base>> done) {
-  ask<Result<std::optional<Base>>>(
-      freshness == Freshness::kLatest,
-      [&source = contents(freshness)]() -> Result<std::optional<Base>> { return source.base; },
-      no_answer<std::optional<Base>>(), std::move(done));
+void SimStore::load_snapshot(ReadConsistency freshness, Done<std::optional<LogSnapshot>> done) {
+  ask<Result<std::optional<LogSnapshot>>>(
+      freshness == ReadConsistency::kLatest,
+      [&source = contents(freshness)]() -> Result<std::optional<LogSnapshot>> { return source.base; },
+      no_answer<std::optional<LogSnapshot>>(), std::move(done));
 }
 
-void SimStore::restore(std::optional<Base> base, std::uint64_t epoch, Done<Head> done) {
-  ask<Result<Head>>(
+void SimStore::restore(std::optional<LogSnapshot> base, std::uint64_t epoch, Done<LogHead> done) {
+  ask<Result<LogHead>>(
       true,
-      [&etcd = etcd_, base = std::move(base), epoch]() -> Result<Head> {
+      [&etcd = etcd_, base = std::move(base), epoch]() -> Result<LogHead> {
         if (!etcd.restore(base, epoch)) return fail(ErrorCode::kRefused, ErrorSource::kOperator, "not empty");
         return etcd.leader().head;
       },
-      no_answer<Head>(), std::move(done));
+      no_answer<LogHead>(), std::move(done));
 }
 
-void SimStore::acquire(std::string node, Done<Lease> done) {
+void SimStore::acquire_lease(std::string node, Done<Lease> done) {
   ask<Result<Lease>>(
       true,
       [&etcd = etcd_, node = std::move(node)]() -> Result<Lease> {
@@ -238,7 +240,7 @@ void SimStore::acquire(std::string node, Done<Lease> done) {
       no_answer<Lease>(), std::move(done));
 }
 
-void SimStore::keep(const Lease& lease, Done<void> done) {
+void SimStore::renew_lease(const Lease& lease, Done<void> done) {
   ask<Result<void>>(
       true,
       [&etcd = etcd_, lease]() -> Result<void> {
@@ -248,7 +250,7 @@ void SimStore::keep(const Lease& lease, Done<void> done) {
       no_answer<void>(), std::move(done));
 }
 
-void SimStore::release(const Lease& lease, Done<void> done) {
+void SimStore::release_lease(const Lease& lease, Done<void> done) {
   ask<Result<void>>(
       true,
       [&etcd = etcd_, lease]() -> Result<void> {

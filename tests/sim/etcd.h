@@ -25,9 +25,9 @@ class Etcd {
 
   // What one server has.
   struct Contents {
-    control::Head head;
-    std::deque<control::Entry> entries;  // from head.first on
-    std::optional<control::Base> base;
+    control::LogHead head;
+    std::deque<control::LogEntry> entries;  // from head.first on
+    std::optional<control::LogSnapshot> base;
     std::uint64_t revision = 0;
   };
   struct Grant {
@@ -42,7 +42,7 @@ class Etcd {
   // The truth, and the past.
   const Contents& leader() const { return contents_; }
   const Contents& server(std::size_t index) const { return servers_[index % kServers]; }
-  const std::vector<control::Entry>& all_entries() const { return all_; }
+  const std::vector<control::LogEntry>& all_entries() const { return all_; }
   std::int64_t committed_us(std::uint64_t seq) const { return committed_us_.at(seq - 1); }
   const std::vector<Grant>& grants() const { return grants_; }
 
@@ -59,9 +59,9 @@ class Etcd {
   void be_calm() { is_calm_ = true, has_quorum_ = true; }
   bool is_calm() const { return is_calm_; }
 
-  control::Appended append(const control::Head& after, const std::vector<control::Entry>& entries);
-  void compact(const control::Base& base);
-  bool restore(const std::optional<control::Base>& base, std::uint64_t epoch);
+  control::AppendResult append(const control::LogHead& after, const std::vector<control::LogEntry>& entries);
+  void compact(const control::LogSnapshot& base);
+  bool restore(const std::optional<control::LogSnapshot>& base, std::uint64_t epoch);
   std::optional<control::Lease> acquire(const std::string& node);
   bool keep(const control::Lease& lease);
   void release(const control::Lease& lease);
@@ -81,7 +81,7 @@ class Etcd {
   Contents contents_;
   std::array<Contents, kServers> servers_;
   std::array<std::int64_t, kServers> last_change_us_{};
-  std::vector<control::Entry> all_;
+  std::vector<control::LogEntry> all_;
   std::vector<std::int64_t> committed_us_;
   std::vector<Grant> grants_;
   std::int64_t lease_until_us_ = 0;
@@ -93,7 +93,7 @@ class Etcd {
 
 // How one node reaches it: requests and answers that take their time, get lost, or come when nobody waits for
 // them any more.
-class SimStore final : public control::Store {
+class SimStore final : public control::LogStore {
  public:
   struct Faults {
     std::uint64_t lose_request_percent = 0;
@@ -107,19 +107,21 @@ class SimStore final : public control::Store {
   static constexpr std::int64_t kBudgetMs = 600;
   void set_cut_off(bool cut_off) { is_cut_off_ = cut_off; }
 
-  void append(const control::Head& after, std::vector<control::Entry> entries,
-              std::function<void(control::Appended)> done) override;
-  void read(std::uint64_t after, std::size_t most, control::Freshness freshness,
-            Done<std::vector<control::Entry>> done) override;
-  void head(control::Freshness freshness, Done<control::Head> done) override;
+  void append(const control::LogHead& after, std::vector<control::LogEntry> entries,
+              std::function<void(control::AppendResult)> done) override;
+  void read(std::uint64_t after, std::size_t most, control::ReadConsistency freshness,
+            Done<std::vector<control::LogEntry>> done) override;
+  void head(control::ReadConsistency freshness, Done<control::LogHead> done) override;
   void watch(std::function<void()> changed) override { changed_ = std::move(changed); }
-  void compact(control::Base base, Done<void> done) override;
-  void load_base(control::Freshness freshness, Done<std::optional<control::Base>> done) override;
-  void restore(std::optional<control::Base> base, std::uint64_t epoch, Done<control::Head> done) override;
-  void acquire(std::string node, Done<control::Lease> done) override;
-  void keep(const control::Lease& lease, Done<void> done) override;
-  void release(const control::Lease& lease, Done<void> done) override;
-  std::int64_t lease_ms() const override { return Etcd::kLeaseMs; }
+  void compact(control::LogSnapshot base, Done<void> done) override;
+  void load_snapshot(control::ReadConsistency freshness,
+                     Done<std::optional<control::LogSnapshot>> done) override;
+  void restore(std::optional<control::LogSnapshot> base, std::uint64_t epoch,
+               Done<control::LogHead> done) override;
+  void acquire_lease(std::string node, Done<control::Lease> done) override;
+  void renew_lease(const control::Lease& lease, Done<void> done) override;
+  void release_lease(const control::Lease& lease, Done<void> done) override;
+  std::int64_t lease_ttl_ms() const override { return Etcd::kLeaseMs; }
   std::string description() const override { return "simulated etcd"; }
   void tell();
 
@@ -127,7 +129,7 @@ class SimStore final : public control::Store {
   // Asks: `work` runs at the servers and makes the answer; `lost` is the answer when none comes in time.
   template <class T>
   void ask(bool needs_quorum, std::function<T()> work, T lost, std::function<void(T)> done);
-  const Etcd::Contents& contents(control::Freshness freshness) const;
+  const Etcd::Contents& contents(control::ReadConsistency freshness) const;
   bool falls(std::uint64_t percent) { return !etcd_.is_calm() && dice_.percent(percent); }
   template <class T>
   static Result<T> no_answer() {

@@ -32,7 +32,7 @@ wire::Purge purge_of(const Resource& resource, Dice& dice) {
 Grounds::Grounds()
     : control(stats::Registry::create(stats::Program::kControl, "sim")),
       edges(stats::Registry::create(stats::Program::kEdge, "sim")),
-      sheet(edges->add_sheet()),
+      sheet(edges->add_thread_counters()),
       log(*edge::AccessLog::open({})) {}
 
 Fleet::Fleet(const Options& options, Grounds& grounds)
@@ -164,18 +164,18 @@ void Fleet::lead_now_and_then() {
   if (world_.now_us() > trouble_until_us_) return;
   world_.after(dice_.between(20'000, 300'000), [this] { lead_now_and_then(); });
   for (const auto& node : nodes_) {
-    if (!node->is_running() || node->machine().is_frozen() || !node->leadership()->leads()) continue;
-    control::Token token;
+    if (!node->is_running() || node->machine().is_frozen() || !node->leadership()->is_leader()) continue;
+    control::ApiToken token;
     token.id = std::to_string(1'000'000'000'000'000 + ++leaders_writes_);
     token.name = "x";
     token.digest = std::string(64, '0');
-    control::Command command;
+    control::LogCommand command;
     command.kind = "token";
     command.payload = control::serialize(token);
     command.author = "leader";
     command.epoch = node->leadership()->epoch();
     node->log()->append(command, [this, name = node->machine().name(),
-                                  epoch = command.epoch](const Result<control::Receipt>& receipt) {
+                                  epoch = command.epoch](const Result<control::AppendReceipt>& receipt) {
       if (receipt) log_checker_.on_leaders_write(name, epoch, receipt->seq);
     });
   }
@@ -376,7 +376,7 @@ void Fleet::check_end() {
     const std::string& name = node->machine().name();
     log_checker_.compare(name, *node->log()->state());
     if (!node->log()->is_current())
-      findings_.add("it recovers", name + " does not follow: " + node->log()->why_not());
+      findings_.add("it recovers", name + " does not follow: " + node->log()->not_current_reason());
     if (node->log()->state()->seq() != etcd_.leader().head.seq)
       findings_.add("it recovers", name + " is behind");
   }

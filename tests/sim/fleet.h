@@ -21,7 +21,7 @@ struct Grounds {
   Grounds();
   const std::unique_ptr<stats::Registry> control;
   const std::unique_ptr<stats::Registry> edges;
-  stats::Sheet& sheet;
+  stats::ThreadCounters& sheet;
   const std::unique_ptr<edge::AccessLog> log;
 };
 

@@ -6,13 +6,13 @@
 
 namespace meridian::sim {
 
-using control::Entry;
-using control::State;
+using control::ClusterState;
+using control::LogEntry;
 
 namespace {
 
 // The API puts whose key it is before it, and which part of the request behind.
-bool is_key_of(const Entry& entry, const AskedPurge& purge) {
+bool is_key_of(const LogEntry& entry, const AskedPurge& purge) {
   return entry.key.find(":" + purge.key + "/") != std::string::npos;
 }
 
@@ -25,24 +25,24 @@ void Findings::add(const std::string& check, const std::string& what) {
 
 const std::string& LogChecker::fold(std::uint64_t seq) {
   if (const auto found = folds_.find(seq); found != folds_.end()) return found->second;
-  State state = folded_.seq() <= seq ? folded_ : State();
+  ClusterState state = folded_.seq() <= seq ? folded_ : ClusterState();
   for (std::uint64_t next = state.seq(); next < seq; ++next) (void)state.apply(etcd_.all_entries()[next]);
   if (state.seq() > folded_.seq()) folded_ = state;
   return folds_[seq] = state.to_text();
 }
 
-void LogChecker::on_state(const std::string& node, std::uint64_t life, const State& state) {
+void LogChecker::on_state(const std::string& node, std::uint64_t life, const ClusterState& state) {
   Seen& seen = seen_[node];
   const std::string who = node + " at " + std::to_string(state.seq());
   if (seen.life == life && (state.seq() < seen.seq || state.epoch() < seen.epoch))
     findings_.add("versions never go back", who + " after " + std::to_string(seen.seq));
-  seen = {life, state.seq(), state.epoch(), state.chain()};
+  seen = {life, state.seq(), state.epoch(), state.chain_checksum()};
   if (state.seq() > etcd_.all_entries().size()) {
     findings_.add("state equals the log", who + " is ahead of what was ever appended");
     return;
   }
-  const auto [first, is_new] = chains_.emplace(state.seq(), state.chain());
-  if (!is_new && first->second != state.chain())
+  const auto [first, is_new] = chains_.emplace(state.seq(), state.chain_checksum());
+  if (!is_new && first->second != state.chain_checksum())
     findings_.add("state equals the log", who + " has another chain than another node");
   if (world_.seed() % 4 == 0) compare(node, state);
 }
@@ -54,13 +54,13 @@ void LogChecker::on_put_back(std::uint64_t seq) {
   put_back_us_ = world_.now_us();
 }
 
-void LogChecker::compare(const std::string& node, const State& state) {
+void LogChecker::compare(const std::string& node, const ClusterState& state) {
   if (state.to_text() != fold(state.seq()))
     findings_.add("state equals the log", node + " at " + std::to_string(state.seq()));
 }
 
 void LogChecker::on_leaders_write(const std::string& node, std::uint64_t epoch, std::uint64_t seq) {
-  const Entry& entry = etcd_.all_entries().at(seq - 1);
+  const LogEntry& entry = etcd_.all_entries().at(seq - 1);
   if (entry.epoch != epoch)
     findings_.add("a leader's writes are fenced", node + " of epoch " + std::to_string(epoch) +
                                                       " wrote entry " + std::to_string(seq) + " of epoch " +
@@ -71,7 +71,7 @@ void LogChecker::check_history() {
   std::uint64_t epoch = 0;
   std::uint64_t chain = 0;
   std::set<std::string> keys;
-  for (const Entry& entry : etcd_.all_entries()) {
+  for (const LogEntry& entry : etcd_.all_entries()) {
     const std::string what = "entry " + std::to_string(entry.seq);
     if (&entry - etcd_.all_entries().data() != static_cast<std::ptrdiff_t>(entry.seq) - 1 ||
         entry.prev + 1 != entry.seq)
@@ -80,8 +80,8 @@ void LogChecker::check_history() {
     epoch = entry.epoch;
     if (!entry.key.empty() && !keys.insert(entry.key).second)
       findings_.add("a key is used once", what + " has the key " + entry.key + " again");
-    if (State::is_for_edges(entry.kind))
-      chain = wire::next_chain(chain, entry.seq, entry.time_ms, entry.kind, entry.payload);
+    if (ClusterState::is_sent_to_edges(entry.kind))
+      chain = wire::next_chain_checksum(chain, entry.seq, entry.time_ms, entry.kind, entry.payload);
     const auto known = chains_.find(entry.seq);
     if (known != chains_.end() && known->second != chain)
       findings_.add("state equals the log", "another chain than that of the entries up to " + what);
@@ -109,7 +109,7 @@ void LogChecker::check_receipts(const std::vector<std::unique_ptr<AskedPurge>>& 
       findings_.add("acknowledged is durable", "purge " + purge->key + " is not in the log");
       continue;
     }
-    const Entry& entry = etcd_.all_entries()[purge->seq - 1];
+    const LogEntry& entry = etcd_.all_entries()[purge->seq - 1];
     if (entry.payload != wire::serialize(purge->purge) || !is_key_of(entry, *purge))
       findings_.add("acknowledged is durable",
                     "entry " + std::to_string(purge->seq) + " is not purge " + purge->key);
@@ -124,7 +124,7 @@ void LogChecker::at_end(const std::vector<std::unique_ptr<AskedPurge>>& asked) {
   check_history();
   check_receipts(asked);
   // Of one key there is one entry, whatever was answered.
-  for (const Entry& entry : etcd_.all_entries()) {
+  for (const LogEntry& entry : etcd_.all_entries()) {
     if (entry.kind != "purge") continue;
     if (std::none_of(asked.begin(), asked.end(), [&](const auto& purge) { return is_key_of(entry, *purge); }))
       findings_.add("nothing comes from nowhere", "entry " + std::to_string(entry.seq) + " " + entry.key);

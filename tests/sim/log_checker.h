@@ -27,16 +27,16 @@ class Findings {
   std::vector<std::string> found_;
 };
 
-// Holds the nodes of a control plane to their promises: "Guarantees" in docs/operate/control-plane.md, and nothing of
-// how they are kept. The checker knows the store's true history, what each node published, and what was
-// answered to whom.
+// Holds the nodes of a control plane to their promises: "Guarantees" in docs/operate/control-plane.md, and
+// nothing of how they are kept. The checker knows the store's true history, what each node published, and
+// what was answered to whom.
 class LogChecker final : public NodeWatcher {
  public:
   LogChecker(World& world, const Etcd& etcd, Findings& findings)
       : world_(world), etcd_(etcd), findings_(findings) {}
 
   // A node publishes: as often as not it is compared whole.
-  void on_state(const std::string& node, std::uint64_t life, const control::State& state) override;
+  void on_state(const std::string& node, std::uint64_t life, const control::ClusterState& state) override;
   // What only a leader may write was said to be written by `node`, which believed to lead with `epoch`.
   void on_leaders_write(const std::string& node, std::uint64_t epoch, std::uint64_t seq);
   // The log lost what came behind this entry. What was asked for until now may be in it or not.
@@ -44,7 +44,7 @@ class LogChecker final : public NodeWatcher {
   // Nothing happens any more.
   void at_end(const std::vector<std::unique_ptr<AskedPurge>>& asked);
   // A node that had time to catch up.
-  void compare(const std::string& node, const control::State& state);
+  void compare(const std::string& node, const control::ClusterState& state);
 
  private:
   // The fold of the first `seq` entries, as text: made anew from the entries alone.
@@ -64,7 +64,7 @@ class LogChecker final : public NodeWatcher {
   std::map<std::string, Seen> seen_;
   std::map<std::uint64_t, std::uint64_t> chains_;  // by seq, as the first node had it
   std::map<std::uint64_t, std::string> folds_;
-  control::State folded_;
+  control::ClusterState folded_;
   std::int64_t put_back_us_ = 0;
 };
 

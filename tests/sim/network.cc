@@ -70,7 +70,7 @@ class SimStream final : public Stream {
   }
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
-  void want(bool readable, bool writable) override {
+  void set_interest(bool readable, bool writable) override {
     want_read_ = readable;
     want_write_ = writable;
     look();
@@ -122,7 +122,7 @@ class SimStream final : public Stream {
   bool can_read() const { return !in_->bytes.empty() || in_->ended || in_->reset || out_->broken; }
   bool can_write() const { return pending() < kWindowBytes || out_->broken || in_->reset; }
   void notify() {
-    const Lifeline::Scope scope(lifeline_);
+    const DestructionGuard::Scope scope(lifeline_);
     if (handler_ != nullptr && want_read_ && can_read()) handler_->on_readable();
     if (scope.alive() && handler_ != nullptr && want_write_ && can_write()) handler_->on_writable();
     if (scope.alive()) look();
@@ -131,14 +131,14 @@ class SimStream final : public Stream {
   Internet& internet_;
   std::shared_ptr<Pipe> in_;
   std::shared_ptr<Pipe> out_;
-  Soon soon_;
+  DeferredCall soon_;
   const SocketAddress local_;
   const SocketAddress peer_;
   StreamHandler* handler_ = nullptr;
   bool want_read_ = false;
   bool want_write_ = false;
   bool reset_on_close_ = false;
-  Lifeline lifeline_;
+  DestructionGuard lifeline_;
 };
 
 // --- machines and links
@@ -286,7 +286,7 @@ struct Attempt {
 
 class Connecting final : public Operation {
  public:
-  Connecting(EventLoop& loop, std::int64_t timeout_ms, Connected done)
+  Connecting(EventLoop& loop, std::int64_t timeout_ms, ConnectCallback done)
       : done_(std::move(done)),
         timer_(loop,
                [this] {
@@ -311,21 +311,21 @@ class Connecting final : public Operation {
     attempt_->is_over = true;
     timer_.cancel();
     soon_.cancel();
-    const Connected done = std::move(done_);
+    const ConnectCallback done = std::move(done_);
     done(std::move(result));
   }
 
-  Connected done_;
+  ConnectCallback done_;
   std::shared_ptr<Attempt> attempt_ = std::make_shared<Attempt>();
   std::unique_ptr<Result<std::unique_ptr<Stream>>> known_;
   Timer timer_;
-  Soon soon_;
+  DeferredCall soon_;
 };
 
 }  // namespace
 
 std::unique_ptr<Operation> SimNetwork::connect(EventLoop& loop, const SocketAddress& address,
-                                               const ConnectOptions& options, Connected done) {
+                                               const ConnectOptions& options, ConnectCallback done) {
   auto operation = std::make_unique<Connecting>(loop, options.timeout_ms, std::move(done));
   Connecting* const connecting = operation.get();
   Internet& internet = internet_;

@@ -74,7 +74,7 @@ class SimNetwork final : public Network {
  public:
   SimNetwork(Internet& internet, Machine& machine) : internet_(internet), machine_(machine) {}
   std::unique_ptr<Operation> connect(EventLoop& loop, const SocketAddress& address,
-                                     const ConnectOptions& options, Connected done) override;
+                                     const ConnectOptions& options, ConnectCallback done) override;
 
  private:
   Internet& internet_;

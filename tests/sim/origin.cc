@@ -32,7 +32,7 @@ class Origin::Call final : public http::ExchangeHandler, public std::enable_shar
     start.has_length = true;
     start.length = answer.status == 200 ? body.size() : 0;
     exchange_->send_head(start);
-    if (answer.status == 200) exchange_->send_body(Slice::copy_of(body));
+    if (answer.status == 200) exchange_->send_body(SharedBytes::copy_of(body));
     exchange_->finish();
   }
 

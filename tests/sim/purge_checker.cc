@@ -28,9 +28,9 @@ std::uint64_t version_in(std::string_view body) {
 
 void PurgeChecker::read_log() {
   for (; read_ < etcd_.all_entries().size(); ++read_) {
-    const control::Entry& entry = etcd_.all_entries()[read_];
+    const control::LogEntry& entry = etcd_.all_entries()[read_];
     (void)state_.apply(entry);
-    chains_.push_back(state_.chain());
+    chains_.push_back(state_.chain_checksum());
     if (entry.kind == "era") {
       awaits_era_ = false;
       if (state_.era() > latest_era_) least_ = entry.seq;
@@ -78,11 +78,11 @@ void PurgeChecker::at_end() {
     findings_.add("a restored log begins a new era", "edges had been further, and it did not notice");
 }
 
-bool PurgeChecker::is_of_the_log(const edge::Position& position) const {
+bool PurgeChecker::is_of_the_log(const edge::LogPosition& position) const {
   return position.seq == 0 || (position.seq <= chains_.size() && chains_[position.seq - 1] == position.chain);
 }
 
-void PurgeChecker::look_at(std::size_t edge, const std::string& name, const edge::Position& applied) {
+void PurgeChecker::look_at(std::size_t edge, const std::string& name, const edge::LogPosition& applied) {
   read_log();
   if (!is_of_the_log(applied) && !was_put_back_)
     findings_.add("acknowledgements are of the log", name + " is at " + std::to_string(applied.seq));

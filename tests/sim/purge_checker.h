@@ -34,7 +34,7 @@ class PurgeChecker {
       : world_(world), etcd_(etcd), origin_(origin), findings_(findings), edges_(edges) {}
 
   // What an edge says to have applied now.
-  void look_at(std::size_t edge, const std::string& name, const edge::Position& applied);
+  void look_at(std::size_t edge, const std::string& name, const edge::LogPosition& applied);
   // The log lost what came behind this entry. What edges have acknowledged of that they owe all the same;
   // what they acknowledge from now on counts once an era has begun that is later than all before: where
   // clocks lie that may not be the first one.
@@ -69,7 +69,7 @@ class PurgeChecker {
   void check_purges(const Served& served, const Origin::Answer& answer);
   // False: it was served and is not to be.
   bool check_purge(const Served& served, const Origin::Answer& answer, const Purged& purge);
-  bool is_of_the_log(const edge::Position& position) const;
+  bool is_of_the_log(const edge::LogPosition& position) const;
   // What the edge had acknowledged before then.
   std::uint64_t acknowledged_before(std::size_t edge, std::int64_t at_us) const;
 
@@ -80,7 +80,7 @@ class PurgeChecker {
   std::vector<Edge> edges_;
   std::vector<Purged> purges_;
   std::vector<std::uint64_t> chains_;  // behind each entry
-  control::State state_;               // behind the last entry that was read
+  control::ClusterState state_;        // behind the last entry that was read
   bool was_put_back_ = false;
   bool awaits_era_ = false;
   std::uint64_t latest_era_ = 0;  // of all that there were when a backup was put back

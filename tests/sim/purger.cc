@@ -9,7 +9,7 @@ Purgers::Purgers(EventLoop& loop, Machine& machine, std::vector<Machine*> nodes)
     : loop_(loop), machine_(machine) {
   for (Machine* const node : nodes) {
     clients_.push_back(std::make_unique<http::Client>(
-        loop, resolver_, http::ClientServer{node->ip().ip(), kApiPort, nullptr}));
+        loop, resolver_, http::ServerEndpoint{node->ip().ip(), kApiPort, nullptr}));
   }
 }
 

@@ -16,7 +16,7 @@ Viewers::Way& Viewers::way_to(std::size_t edge, const std::string& host) {
   }
   Way way;
   way.resolver = std::make_unique<At>(edges_[edge]->ip());
-  way.client = std::make_unique<http::Client>(loop_, *way.resolver, http::ClientServer{host, 80, nullptr});
+  way.client = std::make_unique<http::Client>(loop_, *way.resolver, http::ServerEndpoint{host, 80, nullptr});
   return ways_.emplace_back(name, std::move(way)).second;
 }
 
@@ -29,14 +29,14 @@ void Viewers::look_at(std::size_t edge, std::size_t resource) {
   http::ClientRequest request;
   request.target = wanted.path;
   request.timeout_ms = 10'000;
-  request.silence_ms = 5'000;
+  request.idle_timeout_ms = 5'000;
   http::Client::StreamHandlers handlers;
   handlers.on_head = [served](const http::ResponseHead& head) {
     served->status = head.status;
     std::string scratch;
-    const std::string_view answer = head.fields.combined("X-Answer", scratch);
+    const std::string_view answer = head.fields.combined_value("X-Answer", scratch);
     std::from_chars(answer.data(), answer.data() + answer.size(), served->answer);
-    served->cache_status = head.fields.combined("Cache-Status", scratch);
+    served->cache_status = head.fields.combined_value("Cache-Status", scratch);
   };
   handlers.on_bytes = [served](std::string_view bytes) { served->body += bytes; };
   handlers.on_end = [this, served](const Result<void>& end) {
@@ -51,7 +51,8 @@ void Viewers::look_at(std::size_t edge, std::size_t resource) {
     }
     if (on_served) on_served(*served);
   };
-  operations_.push_back(way_to(edge, wanted.host).client->stream(std::move(request), std::move(handlers)));
+  operations_.push_back(
+      way_to(edge, wanted.host).client->send_streaming(std::move(request), std::move(handlers)));
 }
 
 }  // namespace meridian::sim

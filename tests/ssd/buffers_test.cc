@@ -16,11 +16,11 @@ constexpr std::uint64_t kMiB = 1 << 20;
 TEST(SsdBuffers, WhatIsInUseIsBoundedAndComesBack) {
   const auto pool = BufferPool::create(4 * 64 * kPage, 8 * kMiB);
   std::vector<Ref<AlignedBuffer>> held;
-  while (Ref<AlignedBuffer> buffer = pool->take(60 * kPage)) held.push_back(std::move(buffer));
+  while (Ref<AlignedBuffer> buffer = pool->acquire(60 * kPage)) held.push_back(std::move(buffer));
   EXPECT_EQ(held.size(), 4U);
   EXPECT_EQ(pool->used_bytes(), 4 * 64 * kPage);
   held.pop_back();
-  EXPECT_TRUE(pool->take(60 * kPage));
+  EXPECT_TRUE(pool->acquire(60 * kPage));
   held.clear();
   EXPECT_EQ(pool->used_bytes(), 0U);
 }
@@ -37,9 +37,9 @@ TEST(SsdBuffers, NoTwoShareAByteWhateverTheirSizes) {
     std::vector<Held> held;
     for (int step = 0; step < 4000; ++step) {
       // Now mostly small ones and now mostly large ones, so that slabs change their size.
-      const std::uint64_t most_pages = step / 500 % 2 == 0 ? 20 : PageClass::kMostPages;
+      const std::uint64_t most_pages = step / 500 % 2 == 0 ? 20 : PageClass::kMaxPages;
       const std::uint64_t bytes = (1 + random() % most_pages) * kPage;
-      Ref<AlignedBuffer> buffer = random() % 5 < 2 ? pool->take(bytes) : Ref<AlignedBuffer>();
+      Ref<AlignedBuffer> buffer = random() % 5 < 2 ? pool->acquire(bytes) : Ref<AlignedBuffer>();
       if (buffer) {
         ASSERT_GE(buffer->capacity(), bytes);
         ASSERT_EQ(reinterpret_cast<std::uintptr_t>(buffer->data()) % kPage, 0U);
@@ -65,23 +65,23 @@ TEST(SsdBuffers, WhatACrowdHasNeededIsGivenBackWhenItHasLeft) {
   const auto pool = BufferPool::create(64 * kMiB, 64 * kMiB);
   std::vector<Ref<AlignedBuffer>> held;
   const auto take = [&](std::size_t count) {
-    while (held.size() < count) held.push_back(pool->take(64 * kPage));
+    while (held.size() < count) held.push_back(pool->acquire(64 * kPage));
   };
   take(80);
-  EXPECT_EQ(pool->give_back_idle(), 0U);
+  EXPECT_EQ(pool->free_idle_slabs(), 0U);
   held.clear();
-  EXPECT_EQ(pool->give_back_idle(), 0U) << "a moment ago it was needed";
+  EXPECT_EQ(pool->free_idle_slabs(), 0U) << "a moment ago it was needed";
   take(16);
   held.clear();
   // Of ten slabs two were needed since then.
-  EXPECT_EQ(pool->give_back_idle(), 7 * 2 * kMiB);
+  EXPECT_EQ(pool->free_idle_slabs(), 7 * 2 * kMiB);
   take(80);
   for (Ref<AlignedBuffer>& buffer : held) std::memset(buffer->data(), 1, buffer->capacity());
 }
 
 TEST(SsdBuffers, ABufferOutlivesWhoHasThePool) {
   auto pool = BufferPool::create(8 * kMiB, 8 * kMiB);
-  Ref<AlignedBuffer> buffer = pool->take(17 * kPage);
+  Ref<AlignedBuffer> buffer = pool->acquire(17 * kPage);
   pool.reset();
   std::memset(buffer->data(), 1, buffer->capacity());
   buffer.reset();

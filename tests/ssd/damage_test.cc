@@ -64,7 +64,7 @@ class SsdDamage : public ::testing::Test {
     std::copy(part.begin(), part.end(), bytes.begin() + static_cast<std::ptrdiff_t>(at));
     return bytes;
   }
-  static std::size_t segment_at(std::size_t i) { return ssd::Geometry::kFirstSegment + i * test::kMiB; }
+  static std::size_t segment_at(std::size_t i) { return ssd::FileLayout::kFirstSegment + i * test::kMiB; }
 };
 
 TEST_F(SsdDamage, AThousandFlippedBits) {

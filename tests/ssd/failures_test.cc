@@ -10,7 +10,7 @@
 namespace meridian {
 namespace {
 
-using State = ssd::Health::State;
+using State = ssd::DiskHealth::State;
 
 class SsdFailures : public ::testing::Test {
  protected:
@@ -29,7 +29,7 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
   harness.ssd().put(test::object_of("before", 1, 1000));
   harness.settle();
   disk_.fail_write = EIO;
-  for (unsigned i = 0; i < ssd::Health::kMostWriteFailures; ++i) {
+  for (unsigned i = 0; i < ssd::DiskHealth::kMaxWriteFailures; ++i) {
     EXPECT_TRUE(harness.ssd().put(test::object_of("lost", 1, 1000)));
     EXPECT_FALSE(harness.flush());
     EXPECT_FALSE(harness.get("lost")) << "its batch was not written";
@@ -38,10 +38,10 @@ TEST_F(SsdFailures, FailedWritesAreMissesThenTheTierTakesNoMoreAndThenRecovers) 
   EXPECT_NE(harness.ssd().reason().find("write"), std::string::npos);
   EXPECT_FALSE(harness.ssd().put(test::object_of("refused", 1, 1000)));
   EXPECT_TRUE(harness.get("before")) << "reading goes on";
-  EXPECT_GE(harness.ssd().counters().write_errors, ssd::Health::kMostWriteFailures);
+  EXPECT_GE(harness.ssd().counters().write_errors, ssd::DiskHealth::kMaxWriteFailures);
   disk_.fail_write = 0;
   EXPECT_FALSE(harness.ssd().put(test::object_of("too soon", 1, 1000)));
-  clock_.advance_ms(ssd::Health::kRetryMs);
+  clock_.advance_ms(ssd::DiskHealth::kRetryMs);
   EXPECT_TRUE(harness.ssd().put(test::object_of("after", 1, 1000)));
   EXPECT_TRUE(harness.flush());
   EXPECT_EQ(harness.ssd().state(), State::kOk);
@@ -100,14 +100,14 @@ TEST_F(SsdFailures, FailedReadsAreMissesAndThenTheDiskIsLeftAlone) {
   for (int i = 0; i < 40; ++i) harness.ssd().put(test::object_of("key " + std::to_string(i), 1, 5000));
   harness.settle();
   disk_.fail_read = EIO;
-  for (unsigned i = 0; i < ssd::Health::kMostReadFailures; ++i)
+  for (unsigned i = 0; i < ssd::DiskHealth::kMaxReadFailures; ++i)
     EXPECT_FALSE(harness.get("key " + std::to_string(i)));
   EXPECT_EQ(harness.ssd().state(), State::kOff);
   EXPECT_FALSE(harness.get("key 30"));
-  EXPECT_EQ(harness.ssd().counters().read_errors, ssd::Health::kMostReadFailures);
+  EXPECT_EQ(harness.ssd().counters().read_errors, ssd::DiskHealth::kMaxReadFailures);
   EXPECT_GE(harness.ssd().counters().shed_reads, 1U);
   disk_.fail_read = 0;
-  clock_.advance_ms(ssd::Health::kRetryMs);
+  clock_.advance_ms(ssd::DiskHealth::kRetryMs);
   EXPECT_TRUE(harness.get("key 31"));
   EXPECT_EQ(harness.ssd().state(), State::kOk);
   EXPECT_TRUE(harness.get("key 0")) << "an error of the disk does not make it forget";
@@ -132,9 +132,9 @@ TEST_F(SsdFailures, ASlowReadIsAMissInTime) {
   (*loop)->run_once();
   EXPECT_EQ(misses, 1);
   EXPECT_EQ((*tier)->counters().slow_reads, 1U);
-  EXPECT_EQ(reader.under_way(), 1U) << "the disk still has it";
+  EXPECT_EQ(reader.reads_in_flight(), 1U) << "the disk still has it";
   disk_.hold_reads(false);
-  while (reader.under_way() > 0) (*loop)->run_once();
+  while (reader.reads_in_flight() > 0) (*loop)->run_once();
   EXPECT_EQ(misses, 1);
 }
 
@@ -150,7 +150,7 @@ TEST_F(SsdFailures, AReadOnlyDiskStillServes) {
   EXPECT_EQ(harness.ssd().state(), State::kReadOnly);
   EXPECT_TRUE(harness.get("key"));
   EXPECT_FALSE(harness.ssd().put(test::object_of("other", 1, 1000)));
-  EXPECT_EQ(harness.ssd().begin("other", {}, "", 5), nullptr);
+  EXPECT_EQ(harness.ssd().begin_fill("other", {}, "", 5), nullptr);
 }
 
 TEST_F(SsdFailures, AFullDiskIsNoticedAtTheStart) {

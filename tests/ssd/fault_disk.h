@@ -50,7 +50,7 @@ class FaultDisk final : public ssd::Disk {
     std::vector<Event> events GUARDED_BY(mutex);
   };
 
-  Result<std::unique_ptr<ssd::DiskFile>> open(const std::string& path, How how) override;
+  Result<std::unique_ptr<ssd::DiskFile>> open(const std::string& path, OpenOptions how) override;
   int rename(const std::string& from, const std::string& to) override {
     files_[to] = files_.at(from);
     files_.erase(from);
@@ -205,14 +205,14 @@ class FaultFile final : public ssd::DiskFile {
   std::shared_ptr<FaultDisk::Image> image_;
 };
 
-inline Result<std::unique_ptr<ssd::DiskFile>> FaultDisk::open(const std::string& path, How how) {
+inline Result<std::unique_ptr<ssd::DiskFile>> FaultDisk::open(const std::string& path, OpenOptions how) {
   if (const int error = fail_open) {
     return fail(ErrorCode::kIo, ErrorSource::kEdge, std::string("cannot open: ") + std::strerror(error));
   }
   Image& of = image(path);
   {
     MutexLock lock(of.mutex);
-    if (how.empty) {
+    if (how.truncate) {
       of.bytes.clear();
       of.allocated = 0;
     }

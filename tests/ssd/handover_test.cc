@@ -11,7 +11,7 @@ namespace meridian {
 namespace {
 
 using test::kMiB;
-using Write = SsdFill::Write;
+using Write = SsdFill::WriteResult;
 
 SsdOptions options_in(const std::string& path, test::FaultDisk* disk = nullptr) {
   SsdOptions options = test::small_options(path, SsdIo::kThreads);
@@ -37,7 +37,7 @@ bool has_whole(test::SsdHarness& harness, const std::string& key, std::uint64_t 
 }
 
 void append(SsdFill& fill, std::string_view bytes) {
-  for (const Slice& slice : test::slices_of(bytes, 7000)) ASSERT_EQ(fill.append(slice), Write::kDone);
+  for (const SharedBytes& slice : test::slices_of(bytes, 7000)) ASSERT_EQ(fill.append(slice), Write::kDone);
 }
 
 TEST(SsdHandover, TheNextProcessHasAllOfItWhileTheFirstOneReads) {
@@ -51,7 +51,7 @@ TEST(SsdHandover, TheNextProcessHasAllOfItWhileTheFirstOneReads) {
   EXPECT_FALSE(old.ssd().put(test::object_of("late", 1, 100)));
   test::SsdHarness next(held(options_in(folder.path())));
   ASSERT_TRUE(next.is_open());
-  EXPECT_FALSE(old.ssd().take_back()) << "the next process has it";
+  EXPECT_FALSE(old.ssd().reclaim_after_handover()) << "the next process has it";
   next.ssd().begin_writing();
   for (std::size_t i = 0; i < 50; ++i) {
     EXPECT_EQ(has_whole(next, test::url_of(i)), i != 7) << i;
@@ -84,8 +84,8 @@ TEST(SsdHandover, IsTakenBackAsItWas) {
   }
   EXPECT_TRUE(disk.bytes(test::kCacheFile) == before) << "it wrote before it was allowed to";
   old.ssd().remove(test::url_of(2));
-  ASSERT_TRUE(old.ssd().take_back());
-  EXPECT_EQ(old.ssd().state(), ssd::Health::State::kOk);
+  ASSERT_TRUE(old.ssd().reclaim_after_handover());
+  EXPECT_EQ(old.ssd().state(), ssd::DiskHealth::State::kOk);
   // More than the tier holds, so that the cleaner has to work too.
   for (std::size_t i = 0; i < 600; ++i) {
     old.ssd().put(test::object_of("later " + std::to_string(i), 1, 30'000));
@@ -107,7 +107,7 @@ TEST(SsdHandover, AReadFindsTheRightBytesOrNone) {
   test::SsdHarness old(options_in("disk", &disk));
   const std::string body = test::bytes_of("large", 1, "body", kMiB);
   ASSERT_TRUE(old.ssd().put(test::object_of("large", 1, kMiB)));
-  const std::shared_ptr<const SsdLarge> large = old.find("large").large;
+  const std::shared_ptr<const SsdChunkedObject> large = old.find("large").large;
   ASSERT_TRUE(large);
   hand_over(old.ssd());
   test::SsdHarness next(held(options_in("disk", &disk)));
@@ -118,7 +118,7 @@ TEST(SsdHandover, AReadFindsTheRightBytesOrNone) {
     next.ssd().put(test::object_of(test::url_of(i), 1, 30'000));
     if (i % 50 == 0) next.settle();
     const std::uint64_t chunk = i % large->chunk_count();
-    const Slice read = old.chunk(*large, chunk);
+    const SharedBytes read = old.chunk(*large, chunk);
     ++(read.data == nullptr ? missing : right);
     if (read.data == nullptr) continue;
     ASSERT_EQ(read.view(), std::string_view(body).substr(chunk * large->chunk_bytes, large->chunk_bytes));
@@ -132,16 +132,16 @@ TEST(SsdHandover, ABodyThatIsArrivingGoesOn) {
   test::SsdHarness old(options_in(folder.path()));
   const std::string body = test::bytes_of("key", 1, "body", 2 * kMiB + 5);
   const std::string_view view = body;
-  auto fill = old.ssd().begin("key", test::meta_of("key", 1), test::bytes_of("key", 1, "head", 50), {});
+  auto fill = old.ssd().begin_fill("key", test::meta_of("key", 1), test::bytes_of("key", 1, "head", 50), {});
   ASSERT_TRUE(fill);
   append(*fill, view.substr(0, kMiB));
   hand_over(old.ssd());
   test::SsdHarness next(held(options_in(folder.path())));
   next.ssd().begin_writing();
   append(*fill, view.substr(kMiB));
-  EXPECT_FALSE(fill->disk_hangs());
+  EXPECT_FALSE(fill->is_disk_stalled());
   ASSERT_EQ(fill->commit(), Write::kDone);
-  SsdLarge large = *fill->large();
+  SsdChunkedObject large = *fill->ssd_object();
   large.length = body.size();
   for (std::uint64_t chunk = 0; chunk < large.chunk_count(); ++chunk) {
     ASSERT_TRUE(old.ssd().may_have_chunk(large, chunk));

@@ -70,14 +70,14 @@ class SsdHarness {
     return durable.await();
   }
   void settle() {
-    run_until([&] { return reader_->under_way() == 0; });
+    run_until([&] { return reader_->reads_in_flight() == 0; });
     flush();
-    run_until([&] { return ssd_->at_rest(); });
+    run_until([&] { return ssd_->is_cleaner_idle(); });
   }
-  SsdFound find(std::string_view key) {
-    Answer<SsdFound> found(*loop_);
-    const SsdRead read =
-        reader_->find(hash_of_key(key), key, [&](SsdFound answer) { found.give(std::move(answer)); });
+  SsdLookupResult find(std::string_view key) {
+    Answer<SsdLookupResult> found(*loop_);
+    const SsdReadHandle read =
+        reader_->find(hash_of_key(key), key, [&](SsdLookupResult answer) { found.give(std::move(answer)); });
     return found.await();
   }
   Ref<const Object> get(std::string_view key) {
@@ -85,10 +85,10 @@ class SsdHarness {
     reader_->get(key, [&](Ref<const Object> object) { found.give(std::move(object)); });
     return found.await();
   }
-  Slice chunk(const SsdLarge& large, std::uint64_t index) {
-    Answer<Slice> bytes(*loop_);
-    const SsdRead read =
-        reader_->read_chunk(large, index, [&](Slice slice) { bytes.give(std::move(slice)); });
+  SharedBytes chunk(const SsdChunkedObject& large, std::uint64_t index) {
+    Answer<SharedBytes> bytes(*loop_);
+    const SsdReadHandle read =
+        reader_->read_chunk(large, index, [&](SharedBytes slice) { bytes.give(std::move(slice)); });
     return bytes.await();
   }
   void close() {

@@ -8,12 +8,12 @@
 namespace meridian::ssd {
 namespace {
 
-using Kind = Place::Kind;
+using Kind = RecordLocation::Kind;
 
 TEST(SsdPlace, HoldsWhatItIsToldAndReadsEnough) {
-  for (const std::uint64_t offset : {kPage, 3 * kPage + kUnit, Place::kMostBytes - kUnit}) {
-    for (std::uint64_t bytes = kUnit; bytes < (PageClass::kMostPages - 1) * kPage; bytes += 1111 * kUnit) {
-      const Place place(offset, bytes, Kind::kChunk);
+  for (const std::uint64_t offset : {kPage, 3 * kPage + kUnit, RecordLocation::kMaxBytes - kUnit}) {
+    for (std::uint64_t bytes = kUnit; bytes < (PageClass::kMaxPages - 1) * kPage; bytes += 1111 * kUnit) {
+      const RecordLocation place(offset, bytes, Kind::kChunk);
       ASSERT_EQ(place.offset(), offset);
       ASSERT_EQ(place.kind(), Kind::kChunk);
       ASSERT_EQ(place.frequency(), 0U);
@@ -26,27 +26,29 @@ TEST(SsdPlace, HoldsWhatItIsToldAndReadsEnough) {
 
 TEST(SsdPlace, UpTo32PagesNothingTooMuchIsRead) {
   for (std::uint64_t pages = 1; pages <= 32; ++pages) {
-    EXPECT_EQ(Place(kPage, pages * kPage, Kind::kObject).read_bytes(), pages * kPage);
+    EXPECT_EQ(RecordLocation(kPage, pages * kPage, Kind::kObject).read_bytes(), pages * kPage);
   }
   for (unsigned each = 0; each < PageClass::kCount; ++each) {
-    EXPECT_EQ(PageClass::of(PageClass::pages(each)), each);
+    EXPECT_EQ(PageClass::for_pages(PageClass::pages(each)), each);
   }
-  EXPECT_EQ(PageClass::pages(PageClass::kCount - 1), PageClass::kMostPages);
+  EXPECT_EQ(PageClass::pages(PageClass::kCount - 1), PageClass::kMaxPages);
 }
 
 TEST(SsdPlace, UsesSaturateAndChangeNothingElse) {
-  Place place(64 * kPage, 5000, Kind::kHead);
-  for (int i = 0; i < 10; ++i) place = place.used_once_more();
-  EXPECT_EQ(place.frequency(), Place::kMostFrequency);
+  RecordLocation place(64 * kPage, 5000, Kind::kHead);
+  for (int i = 0; i < 10; ++i) place = place.with_hit_counted();
+  EXPECT_EQ(place.frequency(), RecordLocation::kMaxFrequency);
   EXPECT_EQ(place.offset(), 64 * kPage);
   EXPECT_EQ(place.kind(), Kind::kHead);
 }
 
-Place place_of(std::uint64_t number, Kind kind = Kind::kObject) { return Place(number * kUnit, kUnit, kind); }
+RecordLocation place_of(std::uint64_t number, Kind kind = Kind::kObject) {
+  return RecordLocation(number * kUnit, kUnit, kind);
+}
 
 TEST(SsdIndex, DoesWhatAMapDoes) {
   std::mt19937_64 random(11);
-  Index index(2, 5);
+  RecordIndex index(2, 5);
   std::unordered_map<std::uint64_t, std::uint64_t> model;
   for (int i = 0; i < 300'000; ++i) {
     // Waves, so that the tables grow and shrink.
@@ -76,11 +78,11 @@ TEST(SsdIndex, DoesWhatAMapDoes) {
 }
 
 TEST(SsdIndex, ChangesOnlyWhatIsWhereItShouldBe) {
-  Index index(0, 5);
+  RecordIndex index(0, 5);
   index.put(1, place_of(10));
   EXPECT_FALSE(index.erase_at(1, 11 * kUnit));
-  EXPECT_FALSE(index.move(1, 11 * kUnit, place_of(12)));
-  EXPECT_TRUE(index.move(1, 10 * kUnit, place_of(12)));
+  EXPECT_FALSE(index.relocate(1, 11 * kUnit, place_of(12)));
+  EXPECT_TRUE(index.relocate(1, 10 * kUnit, place_of(12)));
   EXPECT_EQ(index.find(1)->offset(), 12 * kUnit);
   EXPECT_TRUE(index.erase_at(1, 12 * kUnit));
   EXPECT_FALSE(index.find(1));
@@ -88,11 +90,11 @@ TEST(SsdIndex, ChangesOnlyWhatIsWhereItShouldBe) {
 }
 
 TEST(SsdIndex, CountsUsesAndKinds) {
-  Index index(1, 5);
+  RecordIndex index(1, 5);
   index.put(1, place_of(1));
   index.put(2, place_of(2, Kind::kChunk));
-  EXPECT_EQ(index.use(1)->frequency(), 0U);
-  EXPECT_EQ(index.use(1)->frequency(), 1U);
+  EXPECT_EQ(index.find_and_count_hit(1)->frequency(), 0U);
+  EXPECT_EQ(index.find_and_count_hit(1)->frequency(), 1U);
   EXPECT_EQ(index.find(1)->frequency(), 2U);
   EXPECT_EQ(index.objects(), 1U);
   EXPECT_EQ(index.chunks(), 1U);
@@ -102,18 +104,18 @@ TEST(SsdIndex, CountsUsesAndKinds) {
 }
 
 TEST(SsdIndex, TheNewerOfTwoStaysWhateverCameFirst) {
-  const auto newer = [](Place a, Place b) { return a.offset() > b.offset(); };
-  Index index(1, 5);
-  index.put_newer(1, place_of(5), newer);
-  index.put_newer(1, place_of(4), newer);
+  const auto newer = [](RecordLocation a, RecordLocation b) { return a.offset() > b.offset(); };
+  RecordIndex index(1, 5);
+  index.put_if_newer(1, place_of(5), newer);
+  index.put_if_newer(1, place_of(4), newer);
   EXPECT_EQ(index.find(1)->offset(), 5 * kUnit);
-  index.put_newer(1, place_of(6), newer);
+  index.put_if_newer(1, place_of(6), newer);
   EXPECT_EQ(index.find(1)->offset(), 6 * kUnit);
   EXPECT_EQ(index.objects(), 1U);
 }
 
 TEST(SsdIndex, SweepsARangeAndNothingElse) {
-  Index index(3, 5);
+  RecordIndex index(3, 5);
   for (std::uint64_t i = 1; i <= 10'000; ++i) {
     index.put(i * 0x9E3779B97F4A7C15ULL, place_of(i, i % 2 == 0 ? Kind::kChunk : Kind::kObject));
   }
@@ -125,7 +127,7 @@ TEST(SsdIndex, SweepsARangeAndNothingElse) {
 }
 
 TEST(SsdIndex, StaysUnder16BytesAnObjectAtEveryCountAndGivesMemoryBack) {
-  Index index(4, 5);
+  RecordIndex index(4, 5);
   std::uint64_t most_each = 0;
   for (std::uint64_t i = 1; i <= 200'000; ++i) {
     index.put(i * 0x9E3779B97F4A7C15ULL, place_of(i));

@@ -24,7 +24,7 @@ class SsdOpen : public ::testing::Test {
   void wait_for_answer() {
     while (!answer_) loop_->run_once();
   }
-  SsdOpening::Done keep() {
+  SsdOpenOperation::Done keep() {
     return [this](Result<std::unique_ptr<SsdTier>> opened) { answer_.emplace(std::move(opened)); };
   }
   test::FaultDisk disk_;
@@ -34,7 +34,7 @@ class SsdOpen : public ::testing::Test {
 
 TEST_F(SsdOpen, DoesNotHoldUpItsLoop) {
   disk_.hold_reads(true);
-  const SsdOpening opening(*loop_, options(), keep());
+  const SsdOpenOperation opening(*loop_, options(), keep());
   for (int i = 0; i < 10; ++i) loop_->run_once();
   EXPECT_FALSE(answer_);
   EXPECT_FALSE(opening.is_recovering()) << "the file is not even looked at";
@@ -45,27 +45,28 @@ TEST_F(SsdOpen, DoesNotHoldUpItsLoop) {
 }
 
 TEST_F(SsdOpen, MayBeDestroyedByItsAnswer) {
-  std::unique_ptr<SsdOpening> opening;
-  opening = std::make_unique<SsdOpening>(*loop_, options(), [&](Result<std::unique_ptr<SsdTier>> opened) {
-    opening.reset();
-    answer_.emplace(std::move(opened));
-  });
+  std::unique_ptr<SsdOpenOperation> opening;
+  opening =
+      std::make_unique<SsdOpenOperation>(*loop_, options(), [&](Result<std::unique_ptr<SsdTier>> opened) {
+        opening.reset();
+        answer_.emplace(std::move(opened));
+      });
   wait_for_answer();
   EXPECT_TRUE(*answer_);
 }
 
 TEST_F(SsdOpen, TellsNobodyOnceItWasGivenUp) {
-  { const SsdOpening opening(*loop_, options(), keep()); }
+  { const SsdOpenOperation opening(*loop_, options(), keep()); }
   for (int i = 0; i < 10; ++i) loop_->run_once();
   EXPECT_FALSE(answer_);
-  const SsdOpening again(*loop_, options(), keep());
+  const SsdOpenOperation again(*loop_, options(), keep());
   wait_for_answer();
   EXPECT_TRUE(*answer_);
 }
 
 TEST_F(SsdOpen, SaysWhyItFailed) {
   disk_.fail_open = ENOSPC;
-  const SsdOpening opening(*loop_, options(), keep());
+  const SsdOpenOperation opening(*loop_, options(), keep());
   wait_for_answer();
   ASSERT_FALSE(*answer_);
   EXPECT_NE(answer_->error().context.find("No space"), std::string::npos);

@@ -21,15 +21,15 @@ Keyring ring_of(const std::string& text) {
 // A record in memory, as it would be written.
 struct Written {
   std::string bytes;
-  RecordSpot spot{77, 5, 3, 8192};
+  RecordAddress spot{77, 5, 3, 8192};
   ObjectMeta meta = test::meta_of("key", 3);
   std::string body = test::bytes_of("key", 3, "body", 1000);
 
   explicit Written(const Keyring& keyring, RecordKind kind = RecordKind::kObject) {
-    const Slice slice = Slice::of_static(body);
+    const SharedBytes slice = SharedBytes::from_static(body);
     RecordSource source;
     source.header.kind = static_cast<std::uint8_t>(kind);
-    source.header.key_id = keyring.current();
+    source.header.key_id = keyring.current_key_id();
     source.header.key_bytes = 3;
     source.header.key_hash = hash_of_key("key");
     source.header.fill_id = 9;
@@ -55,7 +55,7 @@ TEST_P(SsdRecord, ComesBackAsItWasWritten) {
   Written written(keyring_);
   EXPECT_EQ(written.bytes.size() % kUnit, 0U);
   EXPECT_EQ(written.bytes.find("head") == std::string::npos, GetParam()) << "encrypted, or not";
-  const auto view = open_record(written.bytes.data(), written.bytes.size(), written.spot, keyring_);
+  const auto view = decode_record(written.bytes.data(), written.bytes.size(), written.spot, keyring_);
   ASSERT_TRUE(view);
   EXPECT_EQ(view->key, "key");
   EXPECT_EQ(view->head, "head");
@@ -67,7 +67,7 @@ TEST_P(SsdRecord, ComesBackAsItWasWritten) {
 
 TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
   Written written(keyring_, RecordKind::kChunk);
-  const auto view = open_record(written.bytes.data(), written.bytes.size(), written.spot, keyring_);
+  const auto view = decode_record(written.bytes.data(), written.bytes.size(), written.spot, keyring_);
   ASSERT_TRUE(view);
   EXPECT_EQ(view->key, "key");
   EXPECT_EQ(view->body, written.body);
@@ -76,8 +76,8 @@ TEST_P(SsdRecord, AChunkHasNoHeadAndAHashOfItsOwn) {
 
 TEST_P(SsdRecord, IsValidNowhereElse) {
   const Written written(keyring_);
-  for (const RecordSpot spot : {RecordSpot{78, 5, 3, 8192}, RecordSpot{77, 6, 3, 8192},
-                                RecordSpot{77, 5, 4, 8192}, RecordSpot{77, 5, 3, 8256}}) {
+  for (const RecordAddress spot : {RecordAddress{78, 5, 3, 8192}, RecordAddress{77, 6, 3, 8192},
+                                   RecordAddress{77, 5, 4, 8192}, RecordAddress{77, 5, 3, 8256}}) {
     EXPECT_FALSE(check_record(written.bytes.data(), written.bytes.size(), spot));
   }
 }
@@ -88,7 +88,7 @@ TEST_P(SsdRecord, AnyFlippedBitAndAnyCutIsNoticed) {
   for (std::size_t bit = 0; bit < used * 8; ++bit) {
     std::string bad = written.bytes;
     bad[bit / 8] = static_cast<char>(bad[bit / 8] ^ 1 << bit % 8);
-    ASSERT_FALSE(open_record(bad.data(), bad.size(), written.spot, keyring_)) << bit;
+    ASSERT_FALSE(decode_record(bad.data(), bad.size(), written.spot, keyring_)) << bit;
   }
   for (std::size_t size = 0; size < used; ++size) {
     ASSERT_FALSE(check_record(written.bytes.data(), size, written.spot)) << size;
@@ -102,13 +102,13 @@ TEST(SsdKeyring, AnOldKeyStillReadsAndAMissingOneDoesNot) {
   const Keyring rotated = ring_of("# newest first\n2 " + std::string(64, 'b') + "\r\n\n" + kKeyLine);
   const Keyring without = ring_of("2 " + std::string(64, 'b'));
   const Keyring other = ring_of("1 " + std::string(64, 'c'));
-  EXPECT_EQ(rotated.current(), 2);
+  EXPECT_EQ(rotated.current_key_id(), 2);
   Written written(old);
   std::string copy = written.bytes;
-  EXPECT_TRUE(open_record(copy.data(), copy.size(), written.spot, rotated));
+  EXPECT_TRUE(decode_record(copy.data(), copy.size(), written.spot, rotated));
   for (const Keyring& ring : {without, other, Keyring()}) {
     copy = written.bytes;
-    EXPECT_FALSE(open_record(copy.data(), copy.size(), written.spot, ring));
+    EXPECT_FALSE(decode_record(copy.data(), copy.size(), written.spot, ring));
   }
 }
 
@@ -126,7 +126,7 @@ TEST(SsdKeyring, RefusesWhatIsNoFileOfKeys) {
 
 class SsdSegmentEnd : public ::testing::TestWithParam<bool> {
  protected:
-  Geometry geometry_{.identity = 99, .segment_bytes = 1 << 20, .chunk_bytes = 4096, .segment_count = 4};
+  FileLayout geometry_{.identity = 99, .segment_bytes = 1 << 20, .chunk_bytes = 4096, .segment_count = 4};
   Keyring keyring_ = GetParam() ? ring_of(kKeyLine) : Keyring();
   std::vector<TocEntry> entries(std::size_t count) const {
     std::vector<TocEntry> entries;
@@ -137,7 +137,8 @@ class SsdSegmentEnd : public ::testing::TestWithParam<bool> {
     return entries;
   }
   std::optional<std::vector<TocEntry>> read(std::string end, const Keyring& keyring) const {
-    const auto foot = read_segment_foot(std::string_view(end).substr(end.size() - kPage), geometry_.identity);
+    const auto foot =
+        read_segment_footer(std::string_view(end).substr(end.size() - kPage), geometry_.identity);
     if (!foot) return std::nullopt;
     return read_toc(*foot, {end.data(), end.size() - kPage}, geometry_, keyring);
   }
@@ -146,7 +147,7 @@ class SsdSegmentEnd : public ::testing::TestWithParam<bool> {
 TEST_P(SsdSegmentEnd, ComesBack) {
   for (const std::size_t count : {0U, 1U, 255U, 256U, 257U, 3000U}) {
     const auto written = entries(count);
-    const std::string end = make_segment_end({6, 2}, written, 99, keyring_, keyring_.current());
+    const std::string end = make_segment_trailer({6, 2}, written, 99, keyring_, keyring_.current_key_id());
     EXPECT_EQ(end.size() % kPage, 0U);
     const auto found = read(end, keyring_);
     ASSERT_TRUE(found);
@@ -160,7 +161,7 @@ TEST_P(SsdSegmentEnd, ComesBack) {
 }
 
 TEST_P(SsdSegmentEnd, AnyFlippedBitIsNoticed) {
-  const std::string end = make_segment_end({6, 2}, entries(20), 99, keyring_, keyring_.current());
+  const std::string end = make_segment_trailer({6, 2}, entries(20), 99, keyring_, keyring_.current_key_id());
   const std::size_t toc = kPage - 20 * sizeof(TocEntry);
   for (std::size_t at = toc; at < kPage + 80; ++at) {
     std::string bad = end;
@@ -179,7 +180,7 @@ TEST_P(SsdSegmentEnd, EntriesOutsideTheSegmentAreRefused) {
         TocEntry(1, kPage, 128, static_cast<RecordKind>(0)),
         TocEntry(1, kPage, 128, static_cast<RecordKind>(7))}) {
     const std::vector<TocEntry> one = {entry};
-    EXPECT_FALSE(read(make_segment_end({6, 2}, one, 99, keyring_, keyring_.current()), keyring_));
+    EXPECT_FALSE(read(make_segment_trailer({6, 2}, one, 99, keyring_, keyring_.current_key_id()), keyring_));
   }
 }
 
@@ -187,20 +188,20 @@ INSTANTIATE_TEST_SUITE_P(PlainAndEncrypted, SsdSegmentEnd, ::testing::Bool());
 
 TEST(SsdPages, ComeBackAndBelongToTheirFile) {
   std::string page(kPage, 'x');
-  const Geometry geometry{
+  const FileLayout geometry{
       .identity = 7, .segment_bytes = 1 << 24, .chunk_bytes = 1 << 18, .segment_count = 640};
-  write_geometry(geometry, page.data());
-  const auto found = read_geometry(page);
+  write_file_layout(geometry, page.data());
+  const auto found = read_file_layout(page);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->identity, 7U);
   EXPECT_EQ(found->file_bytes(), geometry.file_bytes());
   write_segment_head({8, 3}, 7, page.data());
   EXPECT_EQ(read_segment_head(page, 7)->generation, 8U);
   EXPECT_FALSE(read_segment_head(page, 6));
-  EXPECT_FALSE(read_geometry(page));
-  write_progress(12, 7, page.data());
-  EXPECT_EQ(read_progress(page, 7), 12U);
-  EXPECT_FALSE(read_progress(page, 8));
+  EXPECT_FALSE(read_file_layout(page));
+  write_last_sealed_generation(12, 7, page.data());
+  EXPECT_EQ(read_last_sealed_generation(page, 7), 12U);
+  EXPECT_FALSE(read_last_sealed_generation(page, 8));
 }
 
 }  // namespace

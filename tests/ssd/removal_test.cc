@@ -51,7 +51,7 @@ TEST_F(SsdRemoval, WhatCouldNotBeReadOnce) {
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   ASSERT_TRUE(harness.flush());
   // In the second page of the first segment, behind the header of the first record.
-  disk_.flip_at = ssd::Geometry::kFirstSegment + ssd::kPage + 200;
+  disk_.flip_at = ssd::FileLayout::kFirstSegment + ssd::kPage + 200;
   EXPECT_FALSE(harness.get("key"));
   EXPECT_EQ(harness.ssd().counters().bad_records, 1U);
   remove(harness, "key");
@@ -93,7 +93,7 @@ TEST_F(SsdRemoval, WhatWasGivenUpWithItsSegmentThatIsNotUsedAgainYet) {
   ASSERT_TRUE(harness.flush());
   const std::string last = fill_until_evicted(harness, "key");
   ASSERT_FALSE(harness.ssd().may_have(hash_of_key("key")));
-  EXPECT_EQ(disk_.bytes(test::kCacheFile).substr(ssd::Geometry::kFirstSegment + ssd::kPage, 4), "MSR1")
+  EXPECT_EQ(disk_.bytes(test::kCacheFile).substr(ssd::FileLayout::kFirstSegment + ssd::kPage, 4), "MSR1")
       << "the disk still has it";
   remove(harness, "key");
   ASSERT_TRUE(harness.flush());
@@ -109,16 +109,16 @@ TEST_F(SsdRemoval, WhatWasGivenUpStaysAwayWhenThePageThatSaysSoIsLost) {
     ASSERT_TRUE(harness.flush());
   }
   std::string bytes = disk_.bytes(test::kCacheFile);
-  const auto shape = ssd::read_geometry(std::string_view(bytes).substr(0, ssd::kPage));
+  const auto shape = ssd::read_file_layout(std::string_view(bytes).substr(0, ssd::kPage));
   ASSERT_TRUE(shape);
-  const auto first = std::string_view(bytes).substr(ssd::Geometry::kFirstSegment, ssd::kPage);
-  const auto given_up = ssd::read_given_up(first, shape->identity);
+  const auto first = std::string_view(bytes).substr(ssd::FileLayout::kFirstSegment, ssd::kPage);
+  const auto given_up = ssd::read_erased_marker(first, shape->identity);
   ASSERT_TRUE(given_up);
   EXPECT_EQ(given_up->segment, 0U);
   EXPECT_EQ(given_up->generation, 1U);
   EXPECT_FALSE(given_up->distrusted);
-  EXPECT_FALSE(ssd::read_given_up(first, shape->identity + 1));
-  bytes[ssd::Geometry::kFirstSegment + 3] ^= 1;
+  EXPECT_FALSE(ssd::read_erased_marker(first, shape->identity + 1));
+  bytes[ssd::FileLayout::kFirstSegment + 3] ^= 1;
   disk_.set_bytes(test::kCacheFile, std::move(bytes));
   test::SsdHarness harness(options());
   EXPECT_FALSE(harness.get("key"));
@@ -129,7 +129,7 @@ TEST_F(SsdRemoval, ASegmentIsGivenUpLaterWhenTheDiskDoesNotTakeIt) {
   disk_.record = true;
   test::SsdHarness harness(options());
   ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
-  disk_.fail_page_at = ssd::Geometry::kFirstSegment;
+  disk_.fail_page_at = ssd::FileLayout::kFirstSegment;
   fill_until_evicted(harness, "key");
   EXPECT_EQ(disk_.fail_page_at, 0U) << "it was tried once in vain";
   EXPECT_FALSE(harness.ssd().may_have(hash_of_key("key")));
@@ -142,7 +142,7 @@ TEST_F(SsdRemoval, ASegmentThatCannotBeReadAtTheStartStaysAway) {
     test::SsdHarness harness(options());
     ASSERT_TRUE(harness.ssd().put(test::object_of("key", 1, 3000)));
   }
-  disk_.fail_read_at = ssd::Geometry::kFirstSegment;
+  disk_.fail_read_at = ssd::FileLayout::kFirstSegment;
   {
     test::SsdHarness harness(options());
     EXPECT_FALSE(harness.get("key"));
@@ -240,14 +240,14 @@ TEST_F(SsdRemoval, ManyThatHadToWaitAreAllDurableAfterOneFlush) {
   }
   ASSERT_TRUE(harness.flush());
   disk_.fail_write = EIO;
-  for (unsigned i = 0; i < ssd::Health::kMostWriteFailures; ++i) {
+  for (unsigned i = 0; i < ssd::DiskHealth::kMaxWriteFailures; ++i) {
     harness.ssd().put(test::object_of("lost", 1, 1000));
     EXPECT_FALSE(harness.flush());
   }
   for (int i = 0; i < kMany; ++i) harness.ssd().remove("key " + std::to_string(i));
   EXPECT_FALSE(harness.flush());
   disk_.fail_write = 0;
-  clock.advance_ms(ssd::Health::kRetryMs);
+  clock.advance_ms(ssd::DiskHealth::kRetryMs);
   // The first try tells that the disk is well again.
   bool durable = harness.flush();
   for (int i = 0; i < 5 && !durable; ++i) durable = harness.flush();
@@ -267,16 +267,16 @@ TEST_F(SsdRemoval, ProgressIsOfSegmentsThatWereEnded) {
   disk_.hold_writes(false);
   harness.settle();
   const auto shape =
-      ssd::read_geometry(std::string_view(disk_.bytes(test::kCacheFile)).substr(0, ssd::kPage));
+      ssd::read_file_layout(std::string_view(disk_.bytes(test::kCacheFile)).substr(0, ssd::kPage));
   ASSERT_TRUE(shape);
   std::uint64_t newest_ended = 0;
   unsigned noted = 0;
   for (const auto& event : disk_.events(test::kCacheFile)) {
     if (event.sync || event.bytes.size() < ssd::kPage) continue;
     const std::string_view last = std::string_view(event.bytes).substr(event.bytes.size() - ssd::kPage);
-    if (const auto foot = ssd::read_segment_foot(last, shape->identity)) {
+    if (const auto foot = ssd::read_segment_footer(last, shape->identity)) {
       newest_ended = std::max(newest_ended, foot->generation);
-    } else if (const auto progress = ssd::read_progress(last, shape->identity)) {
+    } else if (const auto progress = ssd::read_last_sealed_generation(last, shape->identity)) {
       EXPECT_LE(*progress, newest_ended);
       ++noted;
     }

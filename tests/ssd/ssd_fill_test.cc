@@ -9,7 +9,7 @@ namespace meridian {
 namespace {
 
 using test::kMiB;
-using Write = SsdFill::Write;
+using Write = SsdFill::WriteResult;
 
 class SsdFilling : public ::testing::Test {
  protected:
@@ -18,13 +18,13 @@ class SsdFilling : public ::testing::Test {
     return test::bytes_of("key", version, "body", bytes);
   }
   std::unique_ptr<SsdFill> begin(std::uint64_t version, std::optional<std::uint64_t> length) {
-    auto fill = harness_.ssd().begin("key", test::meta_of("key", version),
-                                     test::bytes_of("key", version, "head", 50), length);
+    auto fill = harness_.ssd().begin_fill("key", test::meta_of("key", version),
+                                          test::bytes_of("key", version, "head", 50), length);
     EXPECT_TRUE(fill);
     return fill;
   }
   static bool append(SsdFill& fill, std::string_view bytes) {
-    for (const Slice& slice : test::slices_of(bytes, 7000)) {
+    for (const SharedBytes& slice : test::slices_of(bytes, 7000)) {
       if (fill.append(slice) != Write::kDone) return false;
     }
     return true;
@@ -68,18 +68,19 @@ TEST_F(SsdFilling, IsFoundOnlyWhenCommittedAndNotWhenGivenUp) {
 TEST_F(SsdFilling, FollowersReadItsChunksWhileItRuns) {
   const std::string body = body_of(1, 4 * kChunk + 100);
   const auto fill = begin(1, std::nullopt);
-  EXPECT_EQ(fill->large(), nullptr);
+  EXPECT_EQ(fill->ssd_object(), nullptr);
   for (std::size_t at = 0; at < body.size(); at += 5000) {
     ASSERT_TRUE(append(*fill, std::string_view(body).substr(at, 5000)));
-    if (!fill->large()) continue;
+    if (!fill->ssd_object()) continue;
     const std::size_t chunks = fill->readable_bytes() / kChunk;
     for (std::size_t i = 0; i < chunks; ++i) {
-      ASSERT_EQ(harness_.chunk(*fill->large(), i).view(), std::string_view(body).substr(i * kChunk, kChunk));
+      ASSERT_EQ(harness_.chunk(*fill->ssd_object(), i).view(),
+                std::string_view(body).substr(i * kChunk, kChunk));
     }
     EXPECT_LE(std::min(at + 5000, body.size()) - fill->readable_bytes(), kChunk + 5000);
   }
   ASSERT_EQ(fill->commit(), Write::kDone);
-  const SsdFound found = harness_.find("key");
+  const SsdLookupResult found = harness_.find("key");
   ASSERT_TRUE(found.large);
   EXPECT_EQ(found.large->length, body.size());
   EXPECT_EQ(found.large->chunk_count(), 5U);
@@ -107,7 +108,7 @@ TEST_F(SsdFilling, APublishedPartStaysAndIsCompletedChunkByChunk) {
   EXPECT_TRUE(fill->publish());
   fill.reset();
   harness_.settle();
-  const SsdFound found = harness_.find("key");
+  const SsdLookupResult found = harness_.find("key");
   ASSERT_TRUE(found.large);
   EXPECT_EQ(harness_.chunk(*found.large, 0).view(), body.substr(0, kChunk));
   EXPECT_EQ(harness_.chunk(*found.large, 1).data, nullptr);
@@ -128,8 +129,8 @@ TEST_F(SsdFilling, APublishedPartStaysAndIsCompletedChunkByChunk) {
 
 TEST_F(SsdFilling, ChunksOfTwoFillsNeverMix) {
   const std::size_t bytes = 3 * kChunk;
-  const auto first = harness_.ssd().begin_chunks("key", test::meta_of("key", 1), "head", bytes);
-  const auto second = harness_.ssd().begin_chunks("key", test::meta_of("key", 2), "head", bytes);
+  const auto first = harness_.ssd().begin_chunked_object("key", test::meta_of("key", 1), "head", bytes);
+  const auto second = harness_.ssd().begin_chunked_object("key", test::meta_of("key", 2), "head", bytes);
   ASSERT_TRUE(first && second);
   const auto one = test::slices_of(std::string(kChunk, '1'));
   const auto two = test::slices_of(std::string(kChunk, '2'));
@@ -137,7 +138,7 @@ TEST_F(SsdFilling, ChunksOfTwoFillsNeverMix) {
   EXPECT_TRUE(harness_.ssd().put_chunk(*second, 1, two));
   EXPECT_TRUE(harness_.ssd().put_chunk(*first, 2, one));
   EXPECT_TRUE(harness_.ssd().put_chunk(*second, 2, two));
-  const SsdFound found = harness_.find("key");
+  const SsdLookupResult found = harness_.find("key");
   ASSERT_TRUE(found.large);
   EXPECT_EQ(found.large->fill_id, second->fill_id);
   EXPECT_EQ(harness_.chunk(*found.large, 0).data, nullptr);
@@ -151,7 +152,7 @@ TEST_F(SsdFilling, WhatIsBeingSentStaysWhileTheSameKeyIsFilledAnew) {
   const auto first = begin(1, old_body.size());
   ASSERT_TRUE(append(*first, old_body));
   ASSERT_EQ(first->commit(), Write::kDone);
-  const SsdFound sent = harness_.find("key");
+  const SsdLookupResult sent = harness_.find("key");
   ASSERT_TRUE(sent.large);
   const auto second = begin(2, new_body.size());
   ASSERT_TRUE(append(*second, std::string_view(new_body).substr(0, 2 * kChunk + 1)));
@@ -180,7 +181,7 @@ TEST_F(SsdFilling, AnObjectLargerThanAllMemoryGoesThrough) {
   const std::size_t bytes = 40 * kMiB;
   const std::string body = body_of(1, bytes);
   const auto fill =
-      harness.ssd().begin("key", test::meta_of("key", 1), test::bytes_of("key", 1, "head", 50), bytes);
+      harness.ssd().begin_fill("key", test::meta_of("key", 1), test::bytes_of("key", 1, "head", 50), bytes);
   ASSERT_TRUE(fill);
   unsigned waits = 0;
   const auto go_on = [&](Write write) {
@@ -188,12 +189,12 @@ TEST_F(SsdFilling, AnObjectLargerThanAllMemoryGoesThrough) {
     while (write == Write::kFull) {
       ++waits;
       bool room = false;
-      fill->when_room(harness.loop(), [&] { room = true; });
+      fill->notify_when_writable(harness.loop(), [&] { room = true; });
       harness.run_until([&] { return room; });
       write = fill->append({});
     }
   };
-  for (const Slice& slice : test::slices_of(body)) go_on(fill->append(slice));
+  for (const SharedBytes& slice : test::slices_of(body)) go_on(fill->append(slice));
   go_on(fill->append({}));
   Write committed = fill->commit();
   while (committed == Write::kFull) {
@@ -206,7 +207,7 @@ TEST_F(SsdFilling, AnObjectLargerThanAllMemoryGoesThrough) {
   EXPECT_EQ(found->body_size(), bytes);
   std::size_t at = 0;
   for (std::size_t i = 0; i < found->piece_count(); ++i) {
-    const Slice piece = found->piece(i);
+    const SharedBytes piece = found->piece(i);
     ASSERT_EQ(piece.view(), std::string_view(body).substr(at, piece.size));
     at += piece.size;
   }
@@ -223,12 +224,12 @@ class SsdFillRestart : public ::testing::Test {
     return options;
   }
   static std::unique_ptr<SsdFill> begin(SsdTier& tier, std::uint64_t version) {
-    return tier.begin("key", test::meta_of("key", version), test::bytes_of("key", version, "head", 50),
-                      kBytes);
+    return tier.begin_fill("key", test::meta_of("key", version), test::bytes_of("key", version, "head", 50),
+                           kBytes);
   }
   static bool append(SsdFill& fill, std::uint64_t version, std::size_t from, std::size_t to) {
     const std::string body = test::bytes_of("key", version, "body", kBytes);
-    for (const Slice& slice : test::slices_of(body.substr(from, to - from))) {
+    for (const SharedBytes& slice : test::slices_of(body.substr(from, to - from))) {
       if (fill.append(slice) != Write::kDone) return false;
     }
     return true;
@@ -281,7 +282,7 @@ TEST_F(SsdFillRestart, AFillThatTheTierRefusesLeavesNothingOlder) {
   ASSERT_TRUE(append(*fill, 2, 0, 70'000));
   ASSERT_TRUE(harness.flush());
   disk_.fail_write = EIO;
-  for (unsigned i = 0; i < ssd::Health::kMostWriteFailures; ++i) {
+  for (unsigned i = 0; i < ssd::DiskHealth::kMaxWriteFailures; ++i) {
     harness.ssd().put(test::object_of("other", 1, 1000));
     EXPECT_FALSE(harness.flush());
   }
@@ -305,7 +306,7 @@ TEST_F(SsdFillRestart, ALoopMayGoWhileItsFillWaitsForRoom) {
     is_full = !append(*fill, i, 0, kBytes);
   }
   ASSERT_TRUE(is_full);
-  fill->when_room(**loop, [] { ADD_FAILURE() << "nobody is there any more"; });
+  fill->notify_when_writable(**loop, [] { ADD_FAILURE() << "nobody is there any more"; });
   fill.reset();
   loop->reset();
   disk_.hold_writes(false);

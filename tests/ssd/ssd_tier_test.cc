@@ -56,12 +56,12 @@ TEST(SsdTier, TheCallerMayDropAReadAtAnyTime) {
   disk.hold_reads(true);
   int calls = 0;
   {
-    const SsdRead dropped =
-        harness.reader().find(hash_of_key("key"), "key", [&](const SsdFound&) { ++calls; });
-    EXPECT_EQ(harness.reader().under_way(), 1U);
+    const SsdReadHandle dropped =
+        harness.reader().find(hash_of_key("key"), "key", [&](const SsdLookupResult&) { ++calls; });
+    EXPECT_EQ(harness.reader().reads_in_flight(), 1U);
   }
   disk.hold_reads(false);
-  harness.run_until([&] { return harness.reader().under_way() == 0; });
+  harness.run_until([&] { return harness.reader().reads_in_flight() == 0; });
   EXPECT_EQ(calls, 0);
   EXPECT_TRUE(harness.get("key"));
 }
@@ -76,7 +76,7 @@ TEST(SsdTier, AReaderMayGoWhileTheDiskReads) {
     for (std::size_t i = 0; i < 50; ++i) {
       harness.reader().get(test::url_of(i), [&](const Ref<const Object>&) { EXPECT_FALSE(gone); });
     }
-    EXPECT_EQ(harness.reader().under_way(), 50U);
+    EXPECT_EQ(harness.reader().reads_in_flight(), 50U);
     harness.loop().run_once();
     gone = true;
     harness.close();
@@ -101,7 +101,7 @@ TEST(SsdTier, ManyReadsAtOnceAreBounded) {
   EXPECT_EQ(missed, 12);
   EXPECT_EQ(harness.ssd().counters().shed_reads, 12U);
   disk.hold_reads(false);
-  harness.run_until([&] { return harness.reader().under_way() == 0; });
+  harness.run_until([&] { return harness.reader().reads_in_flight() == 0; });
   EXPECT_EQ(found, 8);
 }
 
@@ -131,7 +131,7 @@ TEST(SsdTier, WorkersReadAndWriteAtTheSameTime) {
             if (!test::is_whole(*found, asked)) ++wrong;
           });
         }
-        while (reader.under_way() > 0) (*loop)->run_once();
+        while (reader.reads_in_flight() > 0) (*loop)->run_once();
       }
     });
   }
@@ -160,16 +160,16 @@ TEST(SsdTier, WhatIsReadAgainIsKeptAndTheRestGoesRoundByRound) {
 }
 
 TEST(SsdTier, MoreUsesAreAskedForAsMoreIsKept) {
-  ssd::KeepWhatIsUsed policy;
-  EXPECT_FALSE(policy.keep(0, 100, 0, 0));
-  EXPECT_TRUE(policy.keep(1, 100, 0.2, 0.2));
-  EXPECT_FALSE(policy.keep(1, 100, 0.3, 0));
-  EXPECT_FALSE(policy.keep(1, 100, 0, 0.3));
-  EXPECT_TRUE(policy.keep(2, 100, 0.3, 0.3));
-  EXPECT_FALSE(policy.keep(2, 100, 0, 0.6));
-  EXPECT_TRUE(policy.keep(3, 100, 0, 0.6));
-  EXPECT_FALSE(policy.keep(3, 100, 0.5, 0)) << "giving up a segment makes room";
-  EXPECT_FALSE(policy.keep(3, 100, 0, 0.95)) << "the budget is for what is new";
+  ssd::HitCountReinsertion policy;
+  EXPECT_FALSE(policy.should_reinsert(0, 100, 0, 0));
+  EXPECT_TRUE(policy.should_reinsert(1, 100, 0.2, 0.2));
+  EXPECT_FALSE(policy.should_reinsert(1, 100, 0.3, 0));
+  EXPECT_FALSE(policy.should_reinsert(1, 100, 0, 0.3));
+  EXPECT_TRUE(policy.should_reinsert(2, 100, 0.3, 0.3));
+  EXPECT_FALSE(policy.should_reinsert(2, 100, 0, 0.6));
+  EXPECT_TRUE(policy.should_reinsert(3, 100, 0, 0.6));
+  EXPECT_FALSE(policy.should_reinsert(3, 100, 0.5, 0)) << "giving up a segment makes room";
+  EXPECT_FALSE(policy.should_reinsert(3, 100, 0, 0.95)) << "the budget is for what is new";
 }
 
 TEST(SsdTier, WhatTheJudgeCallsDeadIsNeitherFoundNorKept) {
@@ -223,7 +223,7 @@ TEST(SsdTier, TheBudgetDecidesHowMuchIsWritten) {
 TEST(SsdTier, APolicyThatRefusesLeavesNothingOlderBehind) {
   test::Folder folder;
   SsdOptions options = test::small_options(folder.path());
-  options.admission = std::make_unique<SecondHit>(1000);
+  options.admission = std::make_unique<SecondHitAdmission>(1000);
   test::SsdHarness harness(std::move(options));
   EXPECT_FALSE(harness.ssd().put(test::object_of("key", 1, 100)));
   EXPECT_TRUE(harness.ssd().put(test::object_of("key", 2, 100)));
@@ -295,12 +295,12 @@ TEST(SsdTier, ReadsThatTheKernelRefusesAreMissesAndThenTheDiskIsLeftAlone) {
   const int nothing = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   ASSERT_EQ(::dup2(nothing, ring), ring);
   ::close(nothing);
-  for (std::size_t i = 1; i <= ssd::Health::kMostReadFailures; ++i)
+  for (std::size_t i = 1; i <= ssd::DiskHealth::kMaxReadFailures; ++i)
     EXPECT_FALSE(harness.get(test::url_of(i)));
-  EXPECT_EQ(harness.ssd().counters().read_errors, ssd::Health::kMostReadFailures);
+  EXPECT_EQ(harness.ssd().counters().read_errors, ssd::DiskHealth::kMaxReadFailures);
   EXPECT_EQ(harness.ssd().counters().slow_reads, 0U);
-  EXPECT_EQ(harness.reader().under_way(), 0U);
-  EXPECT_EQ(harness.ssd().state(), ssd::Health::State::kOff);
+  EXPECT_EQ(harness.reader().reads_in_flight(), 0U);
+  EXPECT_EQ(harness.ssd().state(), ssd::DiskHealth::State::kOff);
 }
 
 }  // namespace

@@ -23,20 +23,21 @@ class SsdWaitingReads : public ::testing::Test {
     return options;
   }
   static std::string chunk_of(std::size_t i) { return test::bytes_of("key", i, "chunk", kChunk); }
-  static std::shared_ptr<const SsdLarge> put_large(SsdTier& tier) {
-    auto large = tier.begin_chunks("key", test::meta_of("key", 1), "head", kChunks * kChunk);
+  static std::shared_ptr<const SsdChunkedObject> put_large(SsdTier& tier) {
+    auto large = tier.begin_chunked_object("key", test::meta_of("key", 1), "head", kChunks * kChunk);
     for (std::size_t i = 0; large && i < kChunks; ++i) {
       if (!tier.put_chunk(*large, i, test::slices_of(chunk_of(i)))) return nullptr;
     }
     return large;
   }
   // Asks for all chunks.
-  [[nodiscard]] std::vector<SsdRead> ask(SsdReader& reader, const SsdLarge& large, WhenBusy when_busy) {
-    std::vector<SsdRead> reads;
+  [[nodiscard]] std::vector<SsdReadHandle> ask(SsdReader& reader, const SsdChunkedObject& large,
+                                               BusyPolicy when_busy) {
+    std::vector<SsdReadHandle> reads;
     for (std::size_t i = 0; i < kChunks; ++i) {
       reads.push_back(reader.read_chunk(
           large, i,
-          [this, i](Slice bytes) {
+          [this, i](SharedBytes bytes) {
             order_.push_back(i);
             (bytes.data != nullptr ? found_ : missed_) += 1;
             if (bytes.data != nullptr) {
@@ -50,7 +51,7 @@ class SsdWaitingReads : public ::testing::Test {
   }
   test::FaultDisk disk_;
   std::vector<std::size_t> order_;
-  std::vector<Slice> held_;
+  std::vector<SharedBytes> held_;
   std::size_t found_ = 0, missed_ = 0;
 };
 
@@ -60,8 +61,8 @@ TEST_F(SsdWaitingReads, MoreThanMayBeUnderWayComeInTheirOrder) {
   ASSERT_TRUE(large);
   harness.settle();
   disk_.hold_reads(true);
-  std::vector<SsdRead> reads = ask(harness.reader(), *large, WhenBusy::kWait);
-  EXPECT_EQ(harness.reader().under_way(), 4U);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  EXPECT_EQ(harness.reader().reads_in_flight(), 4U);
   EXPECT_EQ(harness.ssd().counters().queued_reads, kChunks - 4);
   reads[6].cancel();
   disk_.hold_reads(false);
@@ -79,8 +80,8 @@ TEST_F(SsdWaitingReads, MemoryThatComesBackFromAnotherThreadLetsThemGoOn) {
   const auto large = put_large(harness.ssd());
   ASSERT_TRUE(large);
   harness.settle();
-  std::vector<SsdRead> reads = ask(harness.reader(), *large, WhenBusy::kWait);
-  const std::size_t at_first = harness.reader().under_way();
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
+  const std::size_t at_first = harness.reader().reads_in_flight();
   EXPECT_LT(at_first, kChunks);
   while (found_ < kChunks) {
     harness.run_until([&] { return !held_.empty(); });
@@ -98,9 +99,9 @@ TEST_F(SsdWaitingReads, AReaderMayGoWhileItsReadsStandInLine) {
   const auto large = put_large(harness.ssd());
   ASSERT_TRUE(large);
   harness.settle();
-  std::vector<SsdRead> reads = ask(harness.reader(), *large, WhenBusy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
   harness.run_until([&] { return !held_.empty(); });
-  for (SsdRead& read : reads) read.cancel();
+  for (SsdReadHandle& read : reads) read.cancel();
   harness.close();
   held_.clear();
   harness.loop().run_once();
@@ -115,11 +116,11 @@ TEST_F(SsdWaitingReads, ThereIsALimitToTheLineAndOthersAreShedAtOnce) {
   ASSERT_TRUE(large);
   harness.settle();
   disk_.hold_reads(true);
-  std::vector<SsdRead> reads = ask(harness.reader(), *large, WhenBusy::kWait);
+  std::vector<SsdReadHandle> reads = ask(harness.reader(), *large, BusyPolicy::kWait);
   EXPECT_EQ(missed_, kChunks - 4 - 3);
   EXPECT_EQ(harness.ssd().counters().shed_reads, kChunks - 4 - 3);
   missed_ = 0;
-  const std::vector<SsdRead> impatient = ask(harness.reader(), *large, WhenBusy::kMiss);
+  const std::vector<SsdReadHandle> impatient = ask(harness.reader(), *large, BusyPolicy::kMiss);
   EXPECT_EQ(missed_, kChunks);
   for (std::size_t i = 0; i < kChunks; ++i) {
     EXPECT_TRUE(harness.ssd().may_have_chunk(*large, i)) << "what is shed is not lost";
@@ -144,12 +145,12 @@ TEST_F(SsdWaitingReads, ADiskThatStallsIsGivenUpAtTheLimitAndNotBefore) {
   (*tier)->flush([&](bool) { flushed = true; });
   while (!flushed) (*loop)->run_once();
   disk_.hold_reads(true);
-  const std::vector<SsdRead> reads = ask(reader, *large, WhenBusy::kWait);
+  const std::vector<SsdReadHandle> reads = ask(reader, *large, BusyPolicy::kWait);
   for (int i = 0; i < 4; ++i) {
     clock.advance_ms(1100);
     (*loop)->run_once();
     EXPECT_EQ(missed_, 0U);
-    EXPECT_TRUE(reader.hangs());
+    EXPECT_TRUE(reader.is_disk_stalled());
   }
   clock.advance_ms(1100);
   (*loop)->run_once();
@@ -157,10 +158,10 @@ TEST_F(SsdWaitingReads, ADiskThatStallsIsGivenUpAtTheLimitAndNotBefore) {
   EXPECT_EQ((*tier)->counters().stalled_reads, kChunks);
   EXPECT_TRUE((*tier)->may_have_chunk(*large, 0));
   disk_.hold_reads(false);
-  while (reader.under_way() > 0) (*loop)->run_once();
+  while (reader.reads_in_flight() > 0) (*loop)->run_once();
   clock.advance_ms(1100);
   (*loop)->run_once();
-  EXPECT_FALSE(reader.hangs());
+  EXPECT_FALSE(reader.is_disk_stalled());
   EXPECT_EQ(found_, 0U);
 }
 
@@ -197,7 +198,7 @@ TEST_F(SsdWaitingReads, WhatTheCleanerMovesUnderAReaderIsFoundAgain) {
     harness.ssd().put(test::object_of("other " + std::to_string(i), 1, 10'000));
     if (i % 50 != 0) continue;
     harness.flush();
-    harness.run_until([&] { return harness.ssd().at_rest(); });
+    harness.run_until([&] { return harness.ssd().is_cleaner_idle(); });
   }
   EXPECT_GT(harness.ssd().counters().reinserted, 0U);
   EXPECT_FALSE(called);

@@ -16,7 +16,7 @@ using testing::Not;
 // What both formats are made of.
 std::unique_ptr<Registry> busy_registry() {
   auto registry = Registry::create(Program::kEdge, "1");
-  Sheet& sheet = registry->add_sheet();
+  ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add_n(kBytesOut, 1500);
   sheet.observe(kRequestDuration, 300, CacheResult::kHit);
   sheet.observe(kObjectSize, 2'000'000);
@@ -46,12 +46,12 @@ TEST(OpenMetrics, WritesBoundsAsFloats) {
 
 TEST(OpenMetrics, LeadsFromABucketToTheLatestTraceInIt) {
   const auto registry = Registry::create(Program::kEdge, "1");
-  Sheet& one = registry->add_sheet();
-  Sheet& other = registry->add_sheet();
-  for (Sheet* const sheet : {&one, &other}) sheet->observe(kRequestDuration, 300, CacheResult::kHit);
-  one.exemplify(kRequestDuration, 300, "aa", 1'700'000'000'250, CacheResult::kHit);
-  other.exemplify(kRequestDuration, 400, "bb", 1'700'000'000'500, CacheResult::kHit);
-  one.exemplify(kRequestDuration, 350, "cc", 1'700'000'000'400, CacheResult::kHit);
+  ThreadCounters& one = registry->add_thread_counters();
+  ThreadCounters& other = registry->add_thread_counters();
+  for (ThreadCounters* const sheet : {&one, &other}) sheet->observe(kRequestDuration, 300, CacheResult::kHit);
+  one.add_exemplar(kRequestDuration, 300, "aa", 1'700'000'000'250, CacheResult::kHit);
+  other.add_exemplar(kRequestDuration, 400, "bb", 1'700'000'000'500, CacheResult::kHit);
+  one.add_exemplar(kRequestDuration, 350, "cc", 1'700'000'000'400, CacheResult::kHit);
   const std::string text = registry->text(TextFormat::kOpenMetrics);
   EXPECT_THAT(text, HasSubstr("{result=\"hit\",le=\"0.0005\"} 2 # {trace_id=\"bb\"} 4e-04 1700000000.5\n"));
   EXPECT_THAT(text, HasSubstr("{result=\"hit\",le=\"0.001\"} 2\n"));
@@ -68,10 +68,10 @@ TEST(PrometheusText, KeepsTheBoundsThatItHasAlwaysHad) {
 // Both formats ask for the lines of a family to stand together, and for each series to be there once.
 TEST(Text, HasEachFamilyAndSeriesOnce) {
   const auto registry = busy_registry();
-  const auto source = registry->add_source([](Scrape& scrape) {
+  const auto source = registry->add_source([](MetricSink& scrape) {
     for (const std::string_view site : {"b", "a", "b"}) {
-      scrape.set(Sourced::kOriginRequests, 1, {site, "http://o"});
-      scrape.set(Sourced::kOriginFailures, 2, {site, "http://o"});
+      scrape.set(SourcedMetric::kOriginRequests, 1, {site, "http://o"});
+      scrape.set(SourcedMetric::kOriginFailures, 2, {site, "http://o"});
     }
   });
   for (const TextFormat format : {TextFormat::kPrometheus, TextFormat::kOpenMetrics}) {
@@ -88,11 +88,11 @@ TEST(Text, HasEachFamilyAndSeriesOnce) {
 
 TEST(Text, NumbersAreExactOrShort) {
   const auto registry = Registry::create(Program::kEdge, "1");
-  const auto source = registry->add_source([](Scrape& scrape) {
-    scrape.set(Sourced::kCacheBytes, 1e12, {"whole"});
-    scrape.set(Sourced::kCacheBytes, 0.1, {"part"});
-    scrape.set(Sourced::kCacheBytes, -3, {"below"});
-    scrape.set(Sourced::kCacheBytes, 1.0 / 0.0, {"endless"});
+  const auto source = registry->add_source([](MetricSink& scrape) {
+    scrape.set(SourcedMetric::kCacheBytes, 1e12, {"whole"});
+    scrape.set(SourcedMetric::kCacheBytes, 0.1, {"part"});
+    scrape.set(SourcedMetric::kCacheBytes, -3, {"below"});
+    scrape.set(SourcedMetric::kCacheBytes, 1.0 / 0.0, {"endless"});
   });
   const std::string text = registry->text();
   EXPECT_THAT(text, HasSubstr(R"({tier="whole"} 1000000000000)"));
@@ -104,9 +104,9 @@ TEST(Text, NumbersAreExactOrShort) {
 // Prometheus refuses a whole scrape for one value that is not UTF-8.
 TEST(Text, IsUtf8WhateverAFileIsCalled) {
   const auto registry = Registry::create(Program::kEdge, "1");
-  const auto source = registry->add_source([](Scrape& scrape) {
-    scrape.set(Sourced::kGeoCurrent, 1, {"/geo/M\xfcnchen.mmdb"});
-    scrape.set(Sourced::kGeoCurrent, 1, {"/geo/M\xc3\xbcnchen.mmdb"});
+  const auto source = registry->add_source([](MetricSink& scrape) {
+    scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xfcnchen.mmdb"});
+    scrape.set(SourcedMetric::kGeoCurrent, 1, {"/geo/M\xc3\xbcnchen.mmdb"});
   });
   const std::string text = registry->text();
   EXPECT_THAT(text, HasSubstr(R"({file="/geo/M?nchen.mmdb"})"));

@@ -21,7 +21,7 @@ double value_of(const std::string& text, const std::string& series) {
 
 TEST(Registry, CountsUnderLabels) {
   const auto registry = Registry::create(Program::kEdge, "1.2.3");
-  Sheet& sheet = registry->add_sheet();
+  ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add(kRequests, CacheResult::kHit, status_class(200));
   sheet.add(kRequests, CacheResult::kHit, status_class(204));
   sheet.add(kRequests, CacheResult::kPass, status_class(0));
@@ -42,7 +42,7 @@ TEST(Registry, SumsSheetsOfSeveralThreads) {
   constexpr int kRounds = 20'000;
   std::vector<std::thread> threads;
   for (int i = 0; i < kThreads; ++i) {
-    Sheet& sheet = registry->add_sheet();
+    ThreadCounters& sheet = registry->add_thread_counters();
     threads.emplace_back([&sheet] {
       for (int round = 0; round < kRounds; ++round) sheet.add(kCollapsed);
     });
@@ -60,8 +60,8 @@ TEST(Registry, SumsSheetsOfSeveralThreads) {
 
 TEST(Registry, LevelsMoveUpAndDownAcrossSheets) {
   const auto registry = Registry::create(Program::kEdge, "v");
-  Sheet& a = registry->add_sheet();
-  Sheet& b = registry->add_sheet();
+  ThreadCounters& a = registry->add_thread_counters();
+  ThreadCounters& b = registry->add_thread_counters();
   a.change(kConnections, +3, Transport::kTls);
   b.change(kConnections, -2, Transport::kTls);
   EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_connections{transport="tls"})"), 1);
@@ -71,7 +71,7 @@ TEST(Registry, LevelsMoveUpAndDownAcrossSheets) {
 
 TEST(Registry, HistogramBucketsAreCumulativeAndScaled) {
   const auto registry = Registry::create(Program::kEdge, "v");
-  Sheet& sheet = registry->add_sheet();
+  ThreadCounters& sheet = registry->add_thread_counters();
   sheet.observe(kRequestDuration, 100, CacheResult::kHit);         // on the first bound: inside it
   sheet.observe(kRequestDuration, 101, CacheResult::kHit);         // just above
   sheet.observe(kRequestDuration, -5, CacheResult::kHit);          // a clock went back: zero
@@ -93,7 +93,7 @@ TEST(Registry, RegisteredLabelsAreNamedAndBounded) {
   const auto registry = Registry::create(Program::kEdge, "v");
   const std::string_view names[] = {"stored", "private"};
   registry->register_labels(LabelSet::kNotStoredReason, names);
-  Sheet& sheet = registry->add_sheet();
+  ThreadCounters& sheet = registry->add_thread_counters();
   sheet.add(kNotStored, label<NotStoredReason>(Reason::kPrivate));
   const std::string text = registry->text();
   EXPECT_EQ(value_of(text, R"(meridian_edge_not_stored_total{reason="private"})"), 1);
@@ -106,11 +106,12 @@ TEST(Registry, RegisteredLabelsAreNamedAndBounded) {
 TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
   const auto registry = Registry::create(Program::kEdge, "v");
   double objects = 1;
-  auto source = registry->add_source([&](Scrape& scrape) {
-    scrape.set(Sourced::kCacheObjects, objects, {"ram"});
-    scrape.set(Sourced::kOriginRequests, 5, {"www", "http://a\"b\\c\n"});
+  auto source = registry->add_source([&](MetricSink& scrape) {
+    scrape.set(SourcedMetric::kCacheObjects, objects, {"ram"});
+    scrape.set(SourcedMetric::kOriginRequests, 5, {"www", "http://a\"b\\c\n"});
   });
-  auto other = registry->add_source([](Scrape& scrape) { scrape.set(Sourced::kCacheObjects, 10, {"ram"}); });
+  auto other =
+      registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kCacheObjects, 10, {"ram"}); });
   EXPECT_EQ(value_of(registry->text(), R"(meridian_edge_cache_objects{tier="ram"})"), 11);
   objects = 2;
   const std::string text = registry->text();
@@ -125,8 +126,9 @@ TEST(Registry, SourcesAreAskedAtEachScrapeUntilDropped) {
 TEST(Registry, ASourceWithWrongLabelsIsCountedAsABug) {
   const auto registry = Registry::create(Program::kEdge, "v");
   const std::uint64_t before = bug_count();
-  auto few = registry->add_source([](Scrape& scrape) { scrape.set(Sourced::kOriginRequests, 1, {"www"}); });
-  auto many = registry->add_source([](Scrape& scrape) { scrape.set(Sourced::kWorkers, 1, {"x"}); });
+  auto few = registry->add_source(
+      [](MetricSink& scrape) { scrape.set(SourcedMetric::kOriginRequests, 1, {"www"}); });
+  auto many = registry->add_source([](MetricSink& scrape) { scrape.set(SourcedMetric::kWorkers, 1, {"x"}); });
   const std::string text = registry->text();
   EXPECT_EQ(text.find("meridian_edge_origin_requests_total"), std::string::npos);
   EXPECT_EQ(text.find("meridian_edge_workers"), std::string::npos);
@@ -156,7 +158,7 @@ TEST(Registry, TellsOfTheProcess) {
 TEST(MetricTable, NamesFollowTheConventions) {
   std::set<std::string_view> names;
   const std::regex shape("(meridian_(edge_|origin_)?|process_)[a-z][a-z0-9_]*[a-z0-9]");
-  for (const MetricRow& row : metric_table()) {
+  for (const MetricDefinition& row : metric_table()) {
     const std::string name(row.name);
     SCOPED_TRACE(name);
     EXPECT_TRUE(names.insert(row.name).second) << "declared twice";
@@ -173,17 +175,17 @@ TEST(MetricTable, NamesFollowTheConventions) {
 }
 
 TEST(MetricTable, RowsAndHandlesAgree) {
-  EXPECT_EQ(row_of(Sourced::kProcessThreads).name, "process_threads");
-  EXPECT_EQ(row_of(Sourced::kCacheObjects).name, "meridian_edge_cache_objects");
+  EXPECT_EQ(metric_definition(SourcedMetric::kProcessThreads).name, "process_threads");
+  EXPECT_EQ(metric_definition(SourcedMetric::kCacheObjects).name, "meridian_edge_cache_objects");
   std::size_t next_cell = 0;
-  for (const MetricRow& row : metric_table()) {
+  for (const MetricDefinition& row : metric_table()) {
     if (row.sourced) continue;
     EXPECT_EQ(row.first, next_cell) << row.name;
     std::size_t cells = row.type == MetricType::kHistogram ? row.bounds.size() + 2 : 1;
-    for (std::size_t i = 0; i < row.set_count; ++i) cells *= label_row(row.sets[i]).most;
+    for (std::size_t i = 0; i < row.set_count; ++i) cells *= label_set_definition(row.sets[i]).max_values;
     next_cell += cells;
   }
-  EXPECT_EQ(next_cell, Sheet::kCells);
+  EXPECT_EQ(next_cell, ThreadCounters::kCells);
 }
 
 }  // namespace

@@ -10,19 +10,19 @@
 // or "".
 namespace meridian::control::steering {
 
-inline const Region& region_of(const Snapshot& now, const Map& map, std::uint16_t region) {
+inline const Region& region_of(const SteeringSnapshot& now, const SteeringMap& map, std::uint16_t region) {
   return *std::find_if(now.regions.begin(), now.regions.end(),
                        [&](const Region& each) { return each.name == map.regions()[region].name; });
 }
 
-inline std::string cell_name(const Map& map, Map::ClassId of, geo::AreaId area) {
+inline std::string cell_name(const SteeringMap& map, SteeringMap::ClassId of, geo::AreaId area) {
   return "class " + std::to_string(of) + " of " + std::to_string(map.classes().size()) + " in " +
          std::string(geo::areas()[area].name);
 }
 
 template <class Check>
-std::string in_every_cell(const Map& map, Check check) {
-  for (Map::ClassId of = 0; of < map.classes().size(); ++of) {
+std::string in_every_cell(const SteeringMap& map, Check check) {
+  for (SteeringMap::ClassId of = 0; of < map.classes().size(); ++of) {
     for (geo::AreaId area = 0; area < geo::areas().size(); ++area) {
       const std::string problem = check(of, area);
       if (!problem.empty()) return cell_name(map, of, area) + ": " + problem;
@@ -31,17 +31,17 @@ std::string in_every_cell(const Map& map, Check check) {
   return {};
 }
 
-inline std::string everybody_is_served(const Map& map) {
-  return in_every_cell(map, [&](Map::ClassId of, geo::AreaId area) -> std::string {
+inline std::string everybody_is_served(const SteeringMap& map) {
+  return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
     unsigned sum = 0;
-    for (const Share& share : map.shares(of, area)) sum += share.parts;
-    return sum == Map::kParts ? "" : "the shares are " + std::to_string(sum);
+    for (const SteeringShare& share : map.shares(of, area)) sum += share.parts;
+    return sum == SteeringMap::kParts ? "" : "the shares are " + std::to_string(sum);
   });
 }
 
-inline std::string no_fence_is_broken(const Map& map, const Snapshot& now) {
-  return in_every_cell(map, [&](Map::ClassId of, geo::AreaId area) -> std::string {
-    for (const Share& share : map.shares(of, area)) {
+inline std::string no_fence_is_broken(const SteeringMap& map, const SteeringSnapshot& now) {
+  return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
+    for (const SteeringShare& share : map.shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
       if (!map.classes()[of].allows(region.name, region.country)) return region.name + " may not serve it";
     }
@@ -49,12 +49,12 @@ inline std::string no_fence_is_broken(const Map& map, const Snapshot& now) {
   });
 }
 
-inline std::string no_dead_region_serves(const Map& map, const Snapshot& now) {
-  return in_every_cell(map, [&](Map::ClassId of, geo::AreaId area) -> std::string {
+inline std::string no_dead_region_serves(const SteeringMap& map, const SteeringSnapshot& now) {
+  return in_every_cell(map, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
     const bool has_others = std::any_of(now.regions.begin(), now.regions.end(), [&](const Region& region) {
       return map.classes()[of].allows(region.name, region.country) && region.health != RegionState::kDead;
     });
-    for (const Share& share : map.shares(of, area)) {
+    for (const SteeringShare& share : map.shares(of, area)) {
       const Region& region = region_of(now, map, share.region);
       if (has_others && region.health == RegionState::kDead) return region.name + " is dead";
     }
@@ -63,23 +63,24 @@ inline std::string no_dead_region_serves(const Map& map, const Snapshot& now) {
 }
 
 // Counts parts of areas whose clients went elsewhere although their region serves on. `most`: for each cell.
-inline std::string few_move(const Map& before, const Map& after, const Snapshot& now, unsigned most) {
+inline std::string few_move(const SteeringMap& before, const SteeringMap& after, const SteeringSnapshot& now,
+                            unsigned most) {
   const auto serves_on = [&](const std::string& name) {
     return std::any_of(now.regions.begin(), now.regions.end(), [&](const Region& each) {
       return each.name == name && each.health != RegionState::kDead && each.unreachable_from.empty();
     });
   };
-  return in_every_cell(after, [&](Map::ClassId of, geo::AreaId area) -> std::string {
-    const auto old_class = before.class_of(after.classes()[of]);
+  return in_every_cell(after, [&](SteeringMap::ClassId of, geo::AreaId area) -> std::string {
+    const auto old_class = before.find_site_class(after.classes()[of]);
     if (!old_class) return {};
     // The shares of a cell lie in a row. Clients stay where the old and the new share of their region
     // overlap.
     unsigned moved = 0, old_begin = 0;
-    for (const Share& old : before.shares(*old_class, area)) {
+    for (const SteeringShare& old : before.shares(*old_class, area)) {
       const std::string& name = before.regions()[old.region].name;
       const unsigned old_end = old_begin + old.parts;
       unsigned stayed = 0, begin = 0;
-      for (const Share& share : after.shares(of, area)) {
+      for (const SteeringShare& share : after.shares(of, area)) {
         const unsigned end = begin + share.parts;
         if (begin < old_end && old_begin < end && after.regions()[share.region].name == name)
           stayed += std::min(end, old_end) - std::max(begin, old_begin);
@@ -92,20 +93,21 @@ inline std::string few_move(const Map& before, const Map& after, const Snapshot&
   });
 }
 
-inline std::vector<double> loads(const Map& map, const Snapshot& now) {
+inline std::vector<double> loads(const SteeringMap& map, const SteeringSnapshot& now) {
   std::vector<double> sums(map.regions().size());
   for (const SiteClass& each : now.classes) {
-    const Map::ClassId of = map.class_of(each.fence).value();
+    const SteeringMap::ClassId of = map.find_site_class(each.fence).value();
     for (geo::AreaId area = 0; area < each.demand.size(); ++area) {
-      for (const Share& share : map.shares(of, area))
-        sums[share.region] += each.demand[area] * share.parts / Map::kParts;
+      for (const SteeringShare& share : map.shares(of, area))
+        sums[share.region] += each.demand[area] * share.parts / SteeringMap::kParts;
     }
   }
   return sums;
 }
 
 // Of a fleet that can carry its load.
-inline std::string nobody_is_overloaded(const Map& map, const Snapshot& now, double most = 1.0) {
+inline std::string nobody_is_overloaded(const SteeringMap& map, const SteeringSnapshot& now,
+                                        double most = 1.0) {
   const std::vector<double> sums = loads(map, now);
   for (std::uint16_t i = 0; i < sums.size(); ++i) {
     const double capacity = region_of(now, map, i).capacity;

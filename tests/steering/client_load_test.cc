@@ -13,8 +13,8 @@ constexpr std::int64_t kMinuteMs = 60'000;
 constexpr std::int64_t kDayMs = 24 * 60 * kMinuteMs;
 
 // Two regions, one in Ireland and one in Singapore, and clients by the people of each area.
-Snapshot two_regions(double capacity = 0) {
-  Snapshot fleet;
+SteeringSnapshot two_regions(double capacity = 0) {
+  SteeringSnapshot fleet;
   fleet.now_ms = 100 * kDayMs;
   fleet.regions = {region_near("ie", "IE", capacity), region_near("sg", "SG", capacity)};
   fleet.classes = {{{}, demand_of_people(1000)}};
@@ -23,29 +23,29 @@ Snapshot two_regions(double capacity = 0) {
 
 class ClientLoadTest : public testing::Test {
  protected:
-  ClientLoadTest() { load_.pass(fleet_.now_ms); }
+  ClientLoadTest() { load_.update_averages(fleet_.now_ms); }
   // Minutes with so many requests/s from Germany.
   void pass(int minutes, double requests_per_s) {
     for (int i = 0; i < minutes; ++i) {
       const wire::AreaTraffic counted{"DE-west", static_cast<std::uint64_t>(requests_per_s * 60), 0, 0};
-      load_.add("ie", {&counted, 1});
+      load_.add_traffic("ie", {&counted, 1});
       fleet_.now_ms += kMinuteMs;
-      load_.pass(fleet_.now_ms);
+      load_.update_averages(fleet_.now_ms);
     }
   }
   double demand(std::string_view name) const {
-    Snapshot now = fleet_;
-    load_.apply(now);
+    SteeringSnapshot now = fleet_;
+    load_.apply_to_snapshot(now);
     return now.classes.front().demand[area(name)];
   }
 
-  Snapshot fleet_ = two_regions();
+  SteeringSnapshot fleet_ = two_regions();
   ClientLoad load_;
 };
 
 TEST_F(ClientLoadTest, EstimatesStayUntilSomethingIsCounted) {
-  const Snapshot before = fleet_;
-  load_.apply(fleet_);
+  const SteeringSnapshot before = fleet_;
+  load_.apply_to_snapshot(fleet_);
   EXPECT_EQ(fleet_.classes.front().demand, before.classes.front().demand);
   EXPECT_TRUE(fleet_.latencies.empty());
 }
@@ -69,15 +69,15 @@ TEST_F(ClientLoadTest, AQuietNightMovesNobody) {
   fleet_ = two_regions(6000);
   pass(24 * 60, 7000);
   // More than the region can answer: a part of the clients is sent to the other one.
-  Map map;
+  SteeringMap map;
   const auto follow = [&](int minutes, double requests_per_s) {
     std::size_t changes = 0;
     for (int i = 0; i < minutes; i += 10) {
       pass(10, requests_per_s);
-      Snapshot now = fleet_;
-      load_.apply(now);
-      Map after = next(map, now);
-      changes += after.answers_like(map) ? 0 : 1;
+      SteeringSnapshot now = fleet_;
+      load_.apply_to_snapshot(now);
+      SteeringMap after = next_steering_map(map, now);
+      changes += after.has_same_routing(map) ? 0 : 1;
       map = std::move(after);
     }
     return changes;
@@ -91,12 +91,12 @@ TEST_F(ClientLoadTest, AQuietNightMovesNobody) {
 TEST_F(ClientLoadTest, AnotherNodeGoesOnFromTheText) {
   pass(60, 3000);
   const wire::AreaTraffic way{"DE-west", 0, 100, 100 * 40'000};
-  load_.add("ie", {&way, 1});
+  load_.add_traffic("ie", {&way, 1});
   const auto again = ClientLoad::parse(load_.to_text());
   ASSERT_TRUE(again) << again.error().context;
-  Snapshot here = fleet_, there = fleet_;
-  load_.apply(here);
-  again->apply(there);
+  SteeringSnapshot here = fleet_, there = fleet_;
+  load_.apply_to_snapshot(here);
+  again->apply_to_snapshot(there);
   EXPECT_NEAR(here.classes.front().demand[area("DE-west")], there.classes.front().demand[area("DE-west")],
               0.01);
   ASSERT_EQ(here.latencies.size(), there.latencies.size());
@@ -110,16 +110,16 @@ TEST_F(ClientLoadTest, AnotherNodeGoesOnFromTheText) {
 TEST_F(ClientLoadTest, ARegionDoesNotLookFartherBecauseItServes) {
   pass(1, 100);
   const wire::AreaTraffic slow{"DE-west", 0, 100, 100 * 400'000};
-  load_.add("ie", {&slow, 1});
-  Snapshot now = fleet_;
-  load_.apply(now);
-  EXPECT_EQ(next(Map(), now).shares(0, area("DE-west")).front().region, 0);
+  load_.add_traffic("ie", {&slow, 1});
+  SteeringSnapshot now = fleet_;
+  load_.apply_to_snapshot(now);
+  EXPECT_EQ(next_steering_map(SteeringMap(), now).shares(0, area("DE-west")).front().region, 0);
   // Where both were measured, the shorter way wins.
   const wire::AreaTraffic fast{"DE-west", 0, 100, 100 * 50'000};
-  load_.add("sg", {&fast, 1});
+  load_.add_traffic("sg", {&fast, 1});
   now = fleet_;
-  load_.apply(now);
-  EXPECT_EQ(next(Map(), now).shares(0, area("DE-west")).front().region, 1);
+  load_.apply_to_snapshot(now);
+  EXPECT_EQ(next_steering_map(SteeringMap(), now).shares(0, area("DE-west")).front().region, 1);
 }
 
 }  // namespace

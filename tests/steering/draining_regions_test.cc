@@ -12,7 +12,7 @@ using Names = std::vector<std::string>;
 TEST(DrainingRegions, AreThoseWhoseEdgesAllDrain) {
   DrainingRegions regions;
   const auto after = [&](std::string_view record) {
-    regions.take(wire::read_followed_edge(*wire::Json::parse(record)));
+    regions.apply_edge_update(wire::parse_edge_record_view(*wire::Json::parse(record)));
     return regions.names();
   };
   EXPECT_EQ(after(R"({"name":"us-1","region":"us","draining":false,"serials":["1"]})"), Names());
@@ -27,15 +27,15 @@ TEST(DrainingRegions, AreThoseWhoseEdgesAllDrain) {
 
 TEST(DrainingRegions, AreThoseThatAnOperatorDrains) {
   DrainingRegions regions;
-  regions.take(wire::read_followed_edge(
+  regions.apply_edge_update(wire::parse_edge_record_view(
       *wire::Json::parse(R"({"name":"us-1","region":"us","draining":false,"serials":["1"]})")));
   const auto after = [&](const std::string& drain) {
-    regions.take_drain(*wire::Json::parse(drain));
+    regions.apply_drain_record(*wire::Json::parse(drain));
     return regions.names();
   };
   EXPECT_EQ(after(serialize(wire::RegionDrain{"us", true, 7})), Names{"us"});
   EXPECT_EQ(after(serialize(wire::RegionDrain{"eu", true, {}})), (Names{"eu", "us"}));
-  EXPECT_EQ(regions.by_operators(), (std::set<std::string>{"eu", "us"}));
+  EXPECT_EQ(regions.drained_by_operators(), (std::set<std::string>{"eu", "us"}));
   EXPECT_EQ(after(serialize(wire::RegionDrain{"us", false, {}})), Names{"eu"});
   EXPECT_EQ(after(R"({"region":7})"), Names{"eu"});
 }

@@ -29,14 +29,14 @@ class Dice {
   std::mt19937_64 source_;  // the same on every machine
 };
 
-inline geo::AreaId area(std::string_view name) { return geo::area_named(name).value(); }
+inline geo::AreaId area(std::string_view name) { return geo::find_area(name).value(); }
 
 // Requests/s by area, in proportion to its people.
 inline std::vector<double> demand_of_people(double total) {
   std::vector<double> demand;
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.people;
-  for (const geo::Area& area : geo::areas()) demand.push_back(total * area.people / people);
+  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
+  for (const geo::Area& area : geo::areas()) demand.push_back(total * area.users_thousands / people);
   return demand;
 }
 
@@ -45,19 +45,19 @@ inline Region region_near(const std::string& name, std::string_view where, doubl
   Region region;
   region.name = name;
   region.country = at.country;
-  region.at = at.centre;
+  region.location = at.centre;
   region.capacity = capacity;
   return region;
 }
 
 // A fleet of `count` regions in populous places, of which all together can carry `demand` at this use.
-inline Snapshot random_fleet(Dice& dice, std::size_t count, double use, double demand = 100'000) {
-  Snapshot fleet;
+inline SteeringSnapshot random_fleet(Dice& dice, std::size_t count, double use, double demand = 100'000) {
+  SteeringSnapshot fleet;
   fleet.now_ms = 1'000'000'000;
   double sum = 0;
   while (fleet.regions.size() < count) {
     const geo::Area& where = geo::areas()[dice.below(geo::areas().size())];
-    if (where.people < 1000) continue;
+    if (where.users_thousands < 1000) continue;
     const std::string name = "r" + std::to_string(fleet.regions.size());
     fleet.regions.push_back(region_near(name, where.name, dice.between(1, 4)));
     sum += fleet.regions.back().capacity;
@@ -68,7 +68,7 @@ inline Snapshot random_fleet(Dice& dice, std::size_t count, double use, double d
 }
 
 // Something happens, mostly nothing bad.
-inline void happen(Dice& dice, Snapshot& fleet) {
+inline void happen(Dice& dice, SteeringSnapshot& fleet) {
   Region& region = fleet.regions[dice.below(fleet.regions.size())];
   fleet.now_ms += static_cast<std::int64_t>(dice.below(3) * dice.below(40'000));
   switch (dice.below(12)) {
@@ -109,7 +109,7 @@ inline void happen(Dice& dice, Snapshot& fleet) {
 }
 
 // Adds sites that only some regions may serve.
-inline void fence_in(Dice& dice, Snapshot& fleet) {
+inline void fence_in(Dice& dice, SteeringSnapshot& fleet) {
   SiteClass& fenced = fleet.classes.emplace_back();
   for (const Region& region : fleet.regions) {
     if (dice.one_in(3)) fenced.fence.regions.push_back(region.name);

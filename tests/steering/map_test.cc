@@ -9,7 +9,7 @@ namespace meridian::steering {
 namespace {
 
 using control::steering::Dice;
-using control::steering::Snapshot;
+using control::steering::SteeringSnapshot;
 using testing::HasSubstr;
 
 SocketAddress client(std::string_view ip) { return SocketAddress::from_ip(ip, 0).value(); }
@@ -23,8 +23,8 @@ TEST(Map, KeepsTheClientsOfANetworkTogether) {
 }
 
 TEST(Map, DividesNetworksByTheShares) {
-  const std::vector<std::vector<Share>> cells(geo::areas().size(), {{0, 30}, {1, 70}});
-  const Map map({{"a"}, {"b"}}, {{}}, cells, 0);
+  const std::vector<std::vector<SteeringShare>> cells(geo::areas().size(), {{0, 30}, {1, 70}});
+  const SteeringMap map({{"a"}, {"b"}}, {{}}, cells, 0);
   int first = 0;
   for (int i = 0; i < 4096; ++i) {
     const std::string ip = "10." + std::to_string(i / 16) + "." + std::to_string(i % 16 * 16) + ".1";
@@ -35,12 +35,12 @@ TEST(Map, DividesNetworksByTheShares) {
 
 TEST(Map, AnswersByFence) {
   Dice dice(1);
-  Snapshot fleet = control::steering::random_fleet(dice, 3, 0.5);
+  SteeringSnapshot fleet = control::steering::random_fleet(dice, 3, 0.5);
   fleet.classes.push_back({{{"r2", "r1"}, {}}, {}});
-  const Map map = control::steering::next(Map(), fleet);
-  EXPECT_EQ(map.class_of({}), 0);
-  EXPECT_EQ(map.class_of({{"r1", "r2"}, {}}), 1);
-  EXPECT_EQ(map.class_of({{"r1"}, {}}), std::nullopt);
+  const SteeringMap map = control::steering::next_steering_map(SteeringMap(), fleet);
+  EXPECT_EQ(map.find_site_class({}), 0);
+  EXPECT_EQ(map.find_site_class({{"r1", "r2"}, {}}), 1);
+  EXPECT_EQ(map.find_site_class({{"r1"}, {}}), std::nullopt);
 }
 
 std::string with_class(const std::string& served) {
@@ -52,8 +52,8 @@ TEST(MapText, GivesAreasThatItLacksToTheNearest) {
   const auto map = parse_map(with_class(
       R"([{"areas":"BE XX-next-year","by":"a 100"},{"areas":"JP-kanto","by":"b 60, a 40","new":1}])"));
   ASSERT_TRUE(map) << map.error().context;
-  EXPECT_EQ(map->shares(0, geo::area_named("NL").value_or(0)).front(), (Share{0, 100}));
-  EXPECT_EQ(map->shares(0, geo::area_named("TW").value_or(0)).front(), (Share{1, 60}));
+  EXPECT_EQ(map->shares(0, geo::find_area("NL").value_or(0)).front(), (SteeringShare{0, 100}));
+  EXPECT_EQ(map->shares(0, geo::find_area("TW").value_or(0)).front(), (SteeringShare{1, 60}));
 }
 
 TEST(MapText, RefusesWhatNextNeverMakes) {
@@ -78,9 +78,9 @@ TEST(MapText, RefusesWhatNextNeverMakes) {
 }
 
 TEST(MapText, ReadsAnEmptyMap) {
-  const auto map = parse_map(to_text(Map()));
+  const auto map = parse_map(to_text(SteeringMap()));
   ASSERT_TRUE(map) << map.error().context;
-  EXPECT_EQ(*map, Map());
+  EXPECT_EQ(*map, SteeringMap());
 }
 
 }  // namespace

@@ -16,9 +16,9 @@ using testing::Each;
 using testing::HasSubstr;
 
 // "br 30, ie 70" for the clients of an area.
-std::string served_by(const Map& map, std::string_view name, const Fence& fence = {}) {
+std::string served_by(const SteeringMap& map, std::string_view name, const RegionConstraint& fence = {}) {
   std::map<std::string, unsigned> sums;
-  for (const Share& share : map.shares(map.class_of(fence).value(), area(name)))
+  for (const SteeringShare& share : map.shares(map.find_site_class(fence).value(), area(name)))
     sums[map.regions()[share.region].name] += share.parts;
   std::string text;
   for (const auto& [region, parts] : sums)
@@ -27,78 +27,78 @@ std::string served_by(const Map& map, std::string_view name, const Fence& fence 
 }
 
 // Ireland, Singapore and Brazil, for whole areas at once.
-Snapshot three_regions() {
-  Snapshot fleet;
+SteeringSnapshot three_regions() {
+  SteeringSnapshot fleet;
   fleet.now_ms = 1'000'000'000;
   fleet.regions = {region_near("ie", "IE"), region_near("sg", "SG"), region_near("br", "UY")};
   fleet.classes.push_back({{}, demand_of_people(1000)});
   return fleet;
 }
 
-Map after_ttls(Map map, Snapshot& fleet, int count) {
+SteeringMap after_ttls(SteeringMap map, SteeringSnapshot& fleet, int count) {
   for (int i = 0; i < count; ++i) {
     fleet.now_ms += fleet.ttl_ms;
-    map = next(map, fleet);
+    map = next_steering_map(map, fleet);
   }
   return map;
 }
 
 TEST(Next, ServesEachAreaFromTheNearestRegion) {
-  const Map map = next(Map(), three_regions());
+  const SteeringMap map = next_steering_map(SteeringMap(), three_regions());
   EXPECT_EQ(served_by(map, "MA"), "ie 100");
   EXPECT_EQ(served_by(map, "KH"), "sg 100");
   EXPECT_EQ(served_by(map, "AR-buenos-aires"), "br 100");
 }
 
 TEST(Next, TakesMeasuredLatencyForDistance) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.latencies = {{"br", area("MA"), 3}};
-  EXPECT_EQ(served_by(next(Map(), fleet), "MA"), "br 100");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "MA"), "br 100");
 }
 
 TEST(Next, LetsARegionServeAreasFirst) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.regions[1].first_for = {area("MA")};
-  EXPECT_EQ(served_by(next(Map(), fleet), "MA"), "sg 100");
-  EXPECT_EQ(served_by(next(Map(), fleet), "BE"), "ie 100");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "MA"), "sg 100");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "BE"), "ie 100");
 }
 
 TEST(Next, SendsTheExcessToTheNextRegion) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.classes.front().demand.assign(geo::areas().size(), 0);
   fleet.classes.front().demand[area("MA")] = 100;
   fleet.regions[0].capacity = 70;
-  EXPECT_EQ(served_by(next(Map(), fleet), "MA"), "br 30, ie 70");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "MA"), "br 30, ie 70");
 }
 
 TEST(Next, ARegionsWeightIsItsPartOfNearClients) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.regions[0].weight = 40;
-  EXPECT_EQ(served_by(next(Map(), fleet), "MA"), "br 60, ie 40");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "MA"), "br 60, ie 40");
 }
 
 TEST(Next, KeepsSitesWithinTheirFence) {
-  Snapshot fleet = three_regions();
-  const Fence asia{{}, {geo::Country::parse("SG")}};
+  SteeringSnapshot fleet = three_regions();
+  const RegionConstraint asia{{}, {geo::Country::parse("SG")}};
   fleet.classes.push_back({asia, {}});
   fleet.regions[1].health = RegionState::kIll;
-  const Map map = next(Map(), fleet);
+  const SteeringMap map = next_steering_map(SteeringMap(), fleet);
   EXPECT_EQ(served_by(map, "MA", asia), "sg 100");
   EXPECT_EQ(served_by(map, "MA"), "ie 100");
   // Dead or not, nobody else may serve it.
   fleet.regions[1].health = RegionState::kDead;
-  EXPECT_EQ(served_by(next(map, fleet), "MA", asia), "sg 100");
+  EXPECT_EQ(served_by(next_steering_map(map, fleet), "MA", asia), "sg 100");
 }
 
 TEST(Next, ADeadRegionLeavesAtOnceAndComesBackByARamp) {
-  Snapshot fleet = three_regions();
-  Map map = next(Map(), fleet);
+  SteeringSnapshot fleet = three_regions();
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   fleet.regions[0].health = RegionState::kDead;
   fleet.now_ms += 10;
-  map = next(map, fleet);
+  map = next_steering_map(map, fleet);
   EXPECT_EQ(served_by(map, "MA"), "br 100");
   fleet.regions[0].health = RegionState::kUp;
-  map = after_ttls(next(map, fleet), fleet, 1);
+  map = after_ttls(next_steering_map(map, fleet), fleet, 1);
   EXPECT_EQ(served_by(map, "MA"), "br 90, ie 10");
   map = after_ttls(map, fleet, 4);
   EXPECT_EQ(served_by(map, "MA"), "br 50, ie 50");
@@ -107,15 +107,15 @@ TEST(Next, ADeadRegionLeavesAtOnceAndComesBackByARamp) {
 }
 
 TEST(Next, ARegionComesBackLaterAfterEachRelapse) {
-  Snapshot fleet = three_regions();
-  Map map = next(Map(), fleet);
+  SteeringSnapshot fleet = three_regions();
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   std::vector<int> waits;
   for (std::uint64_t relapses = 0; relapses < 7; ++relapses) {
     fleet.regions[0].relapses = relapses;
     fleet.regions[0].health = RegionState::kDead;
-    map = next(map, fleet);
+    map = next_steering_map(map, fleet);
     fleet.regions[0].health = RegionState::kUp;
-    map = next(map, fleet);
+    map = next_steering_map(map, fleet);
     int ttls = 0;
     for (; served_by(map, "MA") == "br 100"; ++ttls) map = after_ttls(map, fleet, 1);
     waits.push_back(ttls);
@@ -124,24 +124,24 @@ TEST(Next, ARegionComesBackLaterAfterEachRelapse) {
 }
 
 TEST(Next, AFlappingRegionChangesTheMapOnce) {
-  Snapshot fleet = three_regions();
-  Map map = next(Map(), fleet);
+  SteeringSnapshot fleet = three_regions();
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   int changes = 0;
   for (int i = 0; i < 60; ++i, fleet.now_ms += 5000) {
     fleet.regions[0].health = i % 2 == 0 ? RegionState::kDead : RegionState::kUp;
-    Map after = next(map, fleet);
-    changes += after.answers_like(map) ? 0 : 1;
+    SteeringMap after = next_steering_map(map, fleet);
+    changes += after.has_same_routing(map) ? 0 : 1;
     map = std::move(after);
   }
   EXPECT_EQ(changes, 1);
 }
 
 TEST(Next, AnIllRegionLeavesAsFarAsOthersHaveRoom) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.classes.front().demand.assign(geo::areas().size(), 0);
   fleet.classes.front().demand[area("MA")] = 100;
   fleet.regions[1].capacity = fleet.regions[2].capacity = 30;
-  Map map = next(Map(), fleet);
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   fleet.regions[0].health = RegionState::kIll;
   map = after_ttls(map, fleet, 1);
   EXPECT_EQ(served_by(map, "MA"), "br 25, ie 75");
@@ -150,58 +150,59 @@ TEST(Next, AnIllRegionLeavesAsFarAsOthersHaveRoom) {
 }
 
 TEST(Next, ARegionThatSomePlacesCannotReachLeavesTheMapThere) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.regions[0].draining = true;
-  Map map = next(Map(), fleet);
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   EXPECT_EQ(served_by(map, "MA"), "br 100");
   fleet.regions[2].unreachable_from = {"ie"};
-  map = next(map, fleet);
+  map = next_steering_map(map, fleet);
   EXPECT_EQ(served_by(map, "MA"), "sg 100");
   EXPECT_EQ(served_by(map, "UY"), "br 100");
 }
 
 TEST(Next, WhenNoneIsWellAllServe) {
   for (const RegionState health : {RegionState::kIll, RegionState::kDead}) {
-    Snapshot fleet = three_regions();
-    const Map before = next(Map(), fleet);
+    SteeringSnapshot fleet = three_regions();
+    const SteeringMap before = next_steering_map(SteeringMap(), fleet);
     for (Region& region : fleet.regions) region.health = health;
-    EXPECT_TRUE(after_ttls(before, fleet, 5).answers_like(before));
-    EXPECT_TRUE(next(Map(), fleet).answers_like(before));
+    EXPECT_TRUE(after_ttls(before, fleet, 5).has_same_routing(before));
+    EXPECT_TRUE(next_steering_map(SteeringMap(), fleet).has_same_routing(before));
   }
 }
 
 TEST(Next, WithoutRoomRegionsShareTheExcessByCapacity) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.classes.front().demand = demand_of_people(1200);
   for (Region& region : fleet.regions) region.capacity = 200;
-  EXPECT_THAT(loads(next(Map(), fleet), fleet), Each(AllOf(testing::Gt(390.0), testing::Lt(410.0))));
+  EXPECT_THAT(loads(next_steering_map(SteeringMap(), fleet), fleet),
+              Each(AllOf(testing::Gt(390.0), testing::Lt(410.0))));
 }
 
 TEST(Next, GivesRoomFirstToSitesWithoutAnotherRegion) {
-  Snapshot fleet = three_regions();
-  const Fence fence{{"ie"}, {}};
+  SteeringSnapshot fleet = three_regions();
+  const RegionConstraint fence{{"ie"}, {}};
   fleet.classes.push_back({fence, demand_of_people(500)});
   fleet.regions[0].capacity = 500;
-  const Map map = next(Map(), fleet);
+  const SteeringMap map = next_steering_map(SteeringMap(), fleet);
   EXPECT_EQ(served_by(map, "MA", fence), "ie 100");
   EXPECT_EQ(served_by(map, "MA"), "br 100");
   EXPECT_EQ(nobody_is_overloaded(map, fleet), "");
 }
 
 TEST(Next, UnknownClientsGoToTheLargestRegion) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   for (Region& region : fleet.regions) region.capacity = 10'000;
   fleet.regions[1].capacity = 20'000;
-  EXPECT_EQ(served_by(next(Map(), fleet), "ZZ"), "sg 100");
+  EXPECT_EQ(served_by(next_steering_map(SteeringMap(), fleet), "ZZ"), "sg 100");
 }
 
 // The map of one who asks for it each second until it is settled.
-Map followed(Map map, Snapshot& fleet) {
+SteeringMap followed(SteeringMap map, SteeringSnapshot& fleet) {
   constexpr int kMostSeconds = 1000;
   for (int i = 0; i < kMostSeconds; ++i) {
     fleet.now_ms += 1000;
-    Map after = next(map, fleet);
-    if (is_settled(map, after, fleet)) return after;
+    SteeringMap after = next_steering_map(map, fleet);
+    if (has_converged(map, after, fleet)) return after;
     map = std::move(after);
   }
   ADD_FAILURE() << "it does not settle";
@@ -209,9 +210,9 @@ Map followed(Map map, Snapshot& fleet) {
 }
 
 TEST(IsSettled, NotBeforeEverybodyHasMoved) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.ttl_ms = 5000;
-  Map map = followed(next(Map(), fleet), fleet);
+  SteeringMap map = followed(next_steering_map(SteeringMap(), fleet), fleet);
   fleet.regions[0].weight = 0;
   map = followed(std::move(map), fleet);
   EXPECT_EQ(served_by(map, "MA"), "br 100");
@@ -221,12 +222,12 @@ TEST(IsSettled, NotBeforeEverybodyHasMoved) {
 }
 
 TEST(IsSettled, NotWhileARegionIsAwayOrReturns) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.ttl_ms = 5000;
-  Map map = next(Map(), fleet);
+  SteeringMap map = next_steering_map(SteeringMap(), fleet);
   fleet.regions[0].health = RegionState::kDead;
   map = after_ttls(std::move(map), fleet, 5);
-  EXPECT_FALSE(is_settled(map, next(map, fleet), fleet));
+  EXPECT_FALSE(has_converged(map, next_steering_map(map, fleet), fleet));
   fleet.regions[0].health = RegionState::kUp;
   fleet.regions[0].relapses = 2;
   map = followed(std::move(map), fleet);
@@ -234,37 +235,38 @@ TEST(IsSettled, NotWhileARegionIsAwayOrReturns) {
 }
 
 TEST(WithoutDead, OnlyRemovesTheDead) {
-  Snapshot fleet = three_regions();
-  const Map before = next(Map(), fleet);
+  SteeringSnapshot fleet = three_regions();
+  const SteeringMap before = next_steering_map(SteeringMap(), fleet);
   fleet.regions[0].health = RegionState::kDead;
   fleet.regions[1].health = RegionState::kIll;
   fleet.now_ms += 10 * fleet.ttl_ms;
-  const Map map = without_dead(before, fleet);
+  const SteeringMap map = remove_dead_regions(before, fleet);
   EXPECT_EQ(served_by(map, "MA"), "br 100");
   EXPECT_EQ(served_by(map, "KH"), "sg 100");
   // Who was sent there by hand leaves it too.
-  EXPECT_TRUE(map.regions()[map.region_named(fleet.regions[0].name).value()].is_out);
-  EXPECT_FALSE(map.regions()[map.region_named(fleet.regions[1].name).value()].is_out) << "the leader decides";
+  EXPECT_TRUE(map.regions()[map.find_region_index(fleet.regions[0].name).value()].is_out);
+  EXPECT_FALSE(map.regions()[map.find_region_index(fleet.regions[1].name).value()].is_out)
+      << "the leader decides";
 }
 
 TEST(CheckDrain, RefusesWithFiguresWhatOthersCannotCarry) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   for (Region& region : fleet.regions) region.capacity = 700;
-  const Map map = next(Map(), fleet);
-  EXPECT_TRUE(check_drain(map, fleet, "br"));
+  const SteeringMap map = next_steering_map(SteeringMap(), fleet);
+  EXPECT_TRUE(check_drain_capacity(map, fleet, "br"));
   for (Region& region : fleet.regions) region.capacity = 480;
-  const Map full = next(Map(), fleet);
-  const auto refused = check_drain(full, fleet, "sg");
+  const SteeringMap full = next_steering_map(SteeringMap(), fleet);
+  const auto refused = check_drain_capacity(full, fleet, "sg");
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().context,
               HasSubstr("sg serves 480 requests/s, and the other regions have room for 4"));
-  EXPECT_THAT(check_drain(full, fleet, "sq").error().context, HasSubstr("no region 'sq'"));
+  EXPECT_THAT(check_drain_capacity(full, fleet, "sq").error().context, HasSubstr("no region 'sq'"));
 }
 
 TEST(CheckDrain, RefusesTheOnlyRegionOfASite) {
-  Snapshot fleet = three_regions();
+  SteeringSnapshot fleet = three_regions();
   fleet.classes.push_back({{{"br"}, {}}, {}});
-  const auto refused = check_drain(next(Map(), fleet), fleet, "br");
+  const auto refused = check_drain_capacity(next_steering_map(SteeringMap(), fleet), fleet, "br");
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().context, HasSubstr("no other region may serve"));
 }

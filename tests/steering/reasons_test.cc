@@ -12,11 +12,11 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-geo::AreaId belgium() { return geo::area_named("BE").value(); }
+geo::AreaId belgium() { return geo::find_area("BE").value(); }
 
 // From Belgium the first is the nearest, and the last the farthest.
-Snapshot four_regions() {
-  Snapshot fleet;
+SteeringSnapshot four_regions() {
+  SteeringSnapshot fleet;
   fleet.now_ms = 1'000'000'000;
   fleet.regions = {region_near("a", "NL"), region_near("b", "CH"), region_near("c", "IE"),
                    region_near("d", "SG")};
@@ -24,58 +24,61 @@ Snapshot four_regions() {
   return fleet;
 }
 
-std::vector<std::string> reasons(const Map& map, const Snapshot& fleet, const Fence& fence = {}) {
-  const Map::ClassId of = map.class_of(fence).value();
+std::vector<std::string> reasons(const SteeringMap& map, const SteeringSnapshot& fleet,
+                                 const RegionConstraint& fence = {}) {
+  const SteeringMap::ClassId of = map.find_site_class(fence).value();
   const std::string region = map.regions()[map.region_for(of, belgium(), 0)].name;
   std::vector<std::string> texts;
-  for (const PassedOver& each : passed_over(map, fleet, of, belgium(), region))
+  for (const SkippedRegion& each : explain_skipped_regions(map, fleet, of, belgium(), region))
     texts.push_back(each.region + " " + each.why);
   return texts;
 }
 
 TEST(PassedOver, SaysWhyNearerRegionsDoNotServe) {
-  Snapshot fleet = four_regions();
-  EXPECT_THAT(reasons(next(Map(), fleet), fleet), ElementsAre());
+  SteeringSnapshot fleet = four_regions();
+  EXPECT_THAT(reasons(next_steering_map(SteeringMap(), fleet), fleet), ElementsAre());
   fleet.regions[0].health = RegionState::kDead;
   fleet.regions[1].draining = true;
   fleet.regions[2].health = RegionState::kIll;
-  EXPECT_THAT(reasons(next(Map(), fleet), fleet), ElementsAre("a is dead", "b is draining", "c is ill"));
+  EXPECT_THAT(reasons(next_steering_map(SteeringMap(), fleet), fleet),
+              ElementsAre("a is dead", "b is draining", "c is ill"));
 }
 
 TEST(PassedOver, NamesFencesWeightsAndRoom) {
-  Snapshot fleet = four_regions();
+  SteeringSnapshot fleet = four_regions();
   fleet.classes.push_back({{{"b", "c", "d"}, {}}, {}});
   fleet.regions[1].weight = 0;
   fleet.regions[2].capacity = 1;
   fleet.classes.back().demand.assign(geo::areas().size(), 1);
-  const auto texts = reasons(next(Map(), fleet), fleet, fleet.classes.back().fence);
+  const auto texts = reasons(next_steering_map(SteeringMap(), fleet), fleet, fleet.classes.back().fence);
   ASSERT_GE(texts.size(), 2U);
   EXPECT_THAT(texts[0], HasSubstr("a may not serve the site"));
   EXPECT_THAT(texts[1], HasSubstr("b serves only 0 %"));
 }
 
 TEST(Moves, AreWhatChangesBetweenTwoMaps) {
-  const auto map_with = [](std::vector<Share> shares) {
-    return Map({{"a"}, {"b"}, {"c"}}, {{}},
-               std::vector<std::vector<Share>>(geo::areas().size(), std::move(shares)), 0);
+  const auto map_with = [](std::vector<SteeringShare> shares) {
+    return SteeringMap({{"a"}, {"b"}, {"c"}}, {{}},
+                       std::vector<std::vector<SteeringShare>>(geo::areas().size(), std::move(shares)), 0);
   };
-  const auto all = moves(map_with({{0, 50}, {1, 50}}), 0, map_with({{0, 30}, {2, 40}, {1, 30}}), 0);
+  const auto all =
+      list_client_moves(map_with({{0, 50}, {1, 50}}), 0, map_with({{0, 30}, {2, 40}, {1, 30}}), 0);
   ASSERT_EQ(all.size(), 2 * geo::areas().size());
   EXPECT_EQ(all[0].from + all[0].to + std::to_string(all[0].parts), "ac20");
   EXPECT_EQ(all[1].from + all[1].to + std::to_string(all[1].parts), "bc20");
-  EXPECT_TRUE(moves(map_with({{0, 100}}), 0, map_with({{0, 100}}), 0).empty());
+  EXPECT_TRUE(list_client_moves(map_with({{0, 100}}), 0, map_with({{0, 100}}), 0).empty());
 }
 
 TEST(RegionByHand, ServesUnlessItIsDeadOrMayNot) {
-  Snapshot fleet = four_regions();
-  EXPECT_EQ(region_by_hand(fleet, {}, "d")->name, "d");
-  EXPECT_EQ(region_by_hand(fleet, {{"a"}, {}}, "d"), nullptr);
-  EXPECT_EQ(region_by_hand(fleet, {}, ""), nullptr);
+  SteeringSnapshot fleet = four_regions();
+  EXPECT_EQ(find_pinned_region(fleet, {}, "d")->name, "d");
+  EXPECT_EQ(find_pinned_region(fleet, {{"a"}, {}}, "d"), nullptr);
+  EXPECT_EQ(find_pinned_region(fleet, {}, ""), nullptr);
   fleet.regions[3].draining = true;
-  EXPECT_EQ(region_by_hand(fleet, {}, "d"), nullptr);
+  EXPECT_EQ(find_pinned_region(fleet, {}, "d"), nullptr);
   fleet.regions[3].draining = false;
   fleet.regions[3].health = RegionState::kDead;
-  EXPECT_EQ(region_by_hand(fleet, {}, "d"), nullptr);
+  EXPECT_EQ(find_pinned_region(fleet, {}, "d"), nullptr);
 }
 
 }  // namespace

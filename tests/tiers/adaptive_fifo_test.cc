@@ -10,7 +10,7 @@ namespace meridian {
 namespace {
 
 // Holds what the policy asks about; the test plays the tier.
-class Bench final : public EvictionPolicy::Entries {
+class Bench final : public EvictionPolicy::EntryAccessor {
  public:
   explicit Bench(std::uint64_t capacity, AdaptiveFifo::Options options = {.small_share = 0.1})
       : policy(options) {
@@ -243,9 +243,9 @@ TEST_F(FullMain, AGhostThatIsWorthMoreEntersTheMainQueue) {
 TEST_F(FullMain, ALoserThatComesBackGivesNewcomersAnAdvantage) {
   bench.insert(1000);
   push_out_of_small(1000);
-  EXPECT_EQ(bench.policy.advantage(), 0);
+  EXPECT_EQ(bench.policy.admission_bonus(), 0);
   bench.insert(1000);
-  EXPECT_DOUBLE_EQ(bench.policy.advantage(), AdaptiveFifo::kAdvantageStep);
+  EXPECT_DOUBLE_EQ(bench.policy.admission_bonus(), AdaptiveFifo::kAdmissionBonusStep);
 }
 
 TEST_F(FullMain, ALoserThatIsAskedForInTheSmallQueueDoesSoToo) {
@@ -253,7 +253,7 @@ TEST_F(FullMain, ALoserThatIsAskedForInTheSmallQueueDoesSoToo) {
   bench.hit(1000);
   push_out_of_small(1000);
   EXPECT_EQ(bench.policy.main_bytes(), kCount + 1U);
-  EXPECT_DOUBLE_EQ(bench.policy.advantage(), AdaptiveFifo::kAdvantageStep);
+  EXPECT_DOUBLE_EQ(bench.policy.admission_bonus(), AdaptiveFifo::kAdmissionBonusStep);
 }
 
 TEST_F(FullMain, SomebodyDisplacedWhoComesBackTakesFromIt) {
@@ -261,7 +261,7 @@ TEST_F(FullMain, SomebodyDisplacedWhoComesBackTakesFromIt) {
   const EntryId displaced = bench.evict();
   EXPECT_LT(displaced, kCount);
   bench.insert(displaced);
-  EXPECT_DOUBLE_EQ(bench.policy.advantage(), -AdaptiveFifo::kAdvantageStep);
+  EXPECT_DOUBLE_EQ(bench.policy.admission_bonus(), -AdaptiveFifo::kAdmissionBonusStep);
 }
 
 TEST(AdaptiveFifo, LargeObjectsAreWorthLess) {
@@ -290,10 +290,10 @@ TEST(AdaptiveFifo, TheAdvantageStaysWithinItsBounds) {
     }
     while (bench.held.size() >= 200) bench.evict();
     bench.insert(id);
-    ASSERT_GE(bench.policy.advantage(), AdaptiveFifo::kLeastAdvantage);
-    ASSERT_LE(bench.policy.advantage(), AdaptiveFifo::kMostAdvantage);
+    ASSERT_GE(bench.policy.admission_bonus(), AdaptiveFifo::kMinAdmissionBonus);
+    ASSERT_LE(bench.policy.admission_bonus(), AdaptiveFifo::kMaxAdmissionBonus);
   }
-  EXPECT_NE(bench.policy.advantage(), 0);
+  EXPECT_NE(bench.policy.admission_bonus(), 0);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 namespace meridian {
 namespace {
 
-using Offer = AdmissionPolicy::Offer;
+using Offer = AdmissionPolicy::Candidate;
 
 std::uint64_t hash_of(std::uint64_t i) {
   std::uint64_t x = (i + 1) * 0x9E3779B97F4A7C15ULL;
@@ -30,7 +30,7 @@ std::size_t admitted_of(AdmissionPolicy& policy, std::size_t count, double scarc
 TEST(LotOf, SpreadsEvenly) {
   std::size_t low = 0;
   for (std::uint64_t i = 0; i < 10'000; ++i) {
-    const double lot = lot_of(hash_of(i));
+    const double lot = hash_to_unit_interval(hash_of(i));
     ASSERT_GE(lot, 0);
     ASSERT_LT(lot, 1);
     low += lot < 0.3 ? 1U : 0U;
@@ -46,18 +46,18 @@ TEST(AdmitAll, AdmitsLessAsWritesGetScarce) {
 }
 
 TEST(SecondHit, RefusesTheFirstTimeOnly) {
-  SecondHit policy(10'000);
+  SecondHitAdmission policy(10'000);
   EXPECT_LE(admitted_of(policy, 1000, 0), 2U) << "a stranger may be taken for a ghost, very seldom";
   EXPECT_GE(admitted_of(policy, 1000, 0), 990U);
 }
 
 TEST(SecondHit, WhatWasReusedInRamNeedsNoSecondOffer) {
-  SecondHit policy(1000);
+  SecondHitAdmission policy(1000);
   EXPECT_EQ(admitted_of(policy, 100, 0, true), 100U);
 }
 
 TEST(SecondHit, ForgetsBeyondWhatItRemembers) {
-  SecondHit policy(100);
+  SecondHitAdmission policy(100);
   admitted_of(policy, 10'000, 0);
   std::size_t again = 0;
   for (std::uint64_t i = 0; i < 5000; ++i) again += policy.admit({hash_of(i), 1, false}, 0) ? 1U : 0U;
@@ -129,41 +129,42 @@ TEST(AdmissionPolicies, AreMadeByKind) {
 
 TEST(WriteBudget, WithoutALimitNothingIsScarce) {
   WriteBudget budget(0, 0);
-  EXPECT_TRUE(budget.take(1ULL << 50U, 0));
+  EXPECT_TRUE(budget.try_consume(1ULL << 50U, 0));
   budget.charge(1ULL << 50U, 0);
-  EXPECT_EQ(budget.scarcity(0), 0);
-  EXPECT_TRUE(budget.take(1, 0));
+  EXPECT_EQ(budget.used_fraction(0), 0);
+  EXPECT_TRUE(budget.try_consume(1, 0));
 }
 
 TEST(WriteBudget, HoldsAnHourAndFillsByTheDay) {
   WriteBudget budget(24'000, 5);
-  EXPECT_EQ(budget.scarcity(5), 0);
-  EXPECT_TRUE(budget.take(750, 5));
-  EXPECT_DOUBLE_EQ(budget.scarcity(5), 0.75);
-  EXPECT_TRUE(budget.take(500, 5)) << "the last one may owe";
-  EXPECT_EQ(budget.scarcity(5), 1);
-  EXPECT_FALSE(budget.take(1, 5));
-  EXPECT_FALSE(budget.take(1, 5 + WriteBudget::kBurstMs / 4)) << "the debt is paid first";
-  EXPECT_TRUE(budget.take(1, 5 + WriteBudget::kBurstMs / 2));
-  EXPECT_EQ(budget.scarcity(5 + 10 * WriteBudget::kBurstMs), 0) << "no more than an hour's worth is saved";
+  EXPECT_EQ(budget.used_fraction(5), 0);
+  EXPECT_TRUE(budget.try_consume(750, 5));
+  EXPECT_DOUBLE_EQ(budget.used_fraction(5), 0.75);
+  EXPECT_TRUE(budget.try_consume(500, 5)) << "the last one may owe";
+  EXPECT_EQ(budget.used_fraction(5), 1);
+  EXPECT_FALSE(budget.try_consume(1, 5));
+  EXPECT_FALSE(budget.try_consume(1, 5 + WriteBudget::kBurstMs / 4)) << "the debt is paid first";
+  EXPECT_TRUE(budget.try_consume(1, 5 + WriteBudget::kBurstMs / 2));
+  EXPECT_EQ(budget.used_fraction(5 + 10 * WriteBudget::kBurstMs), 0)
+      << "no more than an hour's worth is saved";
 }
 
 TEST(WriteBudget, AClockThatGoesBackGivesNothing) {
   WriteBudget budget(24'000, 1'000'000);
-  EXPECT_TRUE(budget.take(1000, 1'000'000));
-  EXPECT_FALSE(budget.take(1, 0));
-  EXPECT_FALSE(budget.take(1, 1'000'000));
+  EXPECT_TRUE(budget.try_consume(1000, 1'000'000));
+  EXPECT_FALSE(budget.try_consume(1, 0));
+  EXPECT_FALSE(budget.try_consume(1, 1'000'000));
 }
 
 TEST(WriteBudget, ANewRateKeepsTheShareThatIsLeft) {
   WriteBudget budget(24'000, 0);
-  EXPECT_TRUE(budget.take(500, 0));
+  EXPECT_TRUE(budget.try_consume(500, 0));
   budget.set_rate(240'000, 0);
-  EXPECT_DOUBLE_EQ(budget.scarcity(0), 0.5);
+  EXPECT_DOUBLE_EQ(budget.used_fraction(0), 0.5);
   budget.set_rate(0, 0);
-  EXPECT_EQ(budget.scarcity(0), 0);
+  EXPECT_EQ(budget.used_fraction(0), 0);
   budget.set_rate(24'000, 0);
-  EXPECT_EQ(budget.scarcity(0), 0);
+  EXPECT_EQ(budget.used_fraction(0), 0);
 }
 
 // A day of offers of ten times the budget: no more than it is written, and nearly all of it is used.
@@ -172,14 +173,14 @@ TEST(Admission, SpendsTheBudgetAndNoMore) {
                                    AdmissionKind::kSizeAware}) {
     constexpr std::uint64_t kPerDay = 20'000'000;
     constexpr std::uint64_t kOffers = 200'000;
-    Admission admission(make_admission_policy(kind, 20'000), kPerDay, 0);
+    WriteAdmission admission(make_admission_policy(kind, 20'000), kPerDay, 0);
     std::mt19937_64 random(5);
     for (std::uint64_t i = 0; i < kOffers; ++i) {
       const auto key = static_cast<std::uint64_t>(std::exp(std::uniform_real_distribution<>(0, 11)(random)));
       admission.admit({hash_of(key), 500 + key % 1000, false},
                       static_cast<std::int64_t>(i * WriteBudget::kDayMs / kOffers));
     }
-    const Admission::Counts& counts = admission.counts();
+    const WriteAdmission::Counts& counts = admission.counts();
     const std::uint64_t most = kPerDay + kPerDay / 24 + 1500;
     EXPECT_LE(counts.admitted_bytes, most) << admission.policy().name();
     EXPECT_GE(counts.admitted_bytes, kPerDay * 8 / 10) << admission.policy().name();
@@ -189,10 +190,10 @@ TEST(Admission, SpendsTheBudgetAndNoMore) {
 }
 
 TEST(Admission, WhatTheTierMovesIsChargedToo) {
-  Admission admission(make_admission_policy(AdmissionKind::kAll, 10), 24'000, 0);
+  WriteAdmission admission(make_admission_policy(AdmissionKind::kAll, 10), 24'000, 0);
   admission.charge(2000, 0);
   EXPECT_FALSE(admission.admit({1, 1, false}, 0));
-  EXPECT_EQ(admission.scarcity(0), 1);
+  EXPECT_EQ(admission.budget_pressure(0), 1);
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ TEST(FrequencySketch, KnowsNothingWithoutALimit) {
 
 TEST(FrequencySketch, CountsUpToItsMost) {
   FrequencySketch sketch;
-  sketch.set_limit(1000);
+  sketch.reserve_objects(1000);
   for (unsigned times = 1; times <= 20; ++times) {
     sketch.add(42);
     EXPECT_EQ(sketch.estimate(42), std::min(times, FrequencySketch::kMax));
@@ -30,7 +30,7 @@ TEST(FrequencySketch, CountsUpToItsMost) {
 TEST(FrequencySketch, TakesFourToEightBytesForEachObject) {
   FrequencySketch sketch;
   for (std::size_t objects = 16; objects <= 1U << 20U; objects = objects * 3 / 2) {
-    sketch.set_limit(objects);
+    sketch.reserve_objects(objects);
     EXPECT_GE(sketch.footprint_bytes(), 4 * objects);
     EXPECT_LE(sketch.footprint_bytes(), 8 * objects);
   }
@@ -39,7 +39,7 @@ TEST(FrequencySketch, TakesFourToEightBytesForEachObject) {
 TEST(FrequencySketch, NeverCountsLessBeforeItAgesAndSeldomMore) {
   constexpr std::size_t kObjects = 4096;
   FrequencySketch sketch;
-  sketch.set_limit(kObjects);
+  sketch.reserve_objects(kObjects);
   std::mt19937_64 random(7);
   std::vector<std::uint64_t> keys(kObjects);
   for (std::uint64_t& key : keys) key = random();
@@ -61,7 +61,7 @@ TEST(FrequencySketch, NeverCountsLessBeforeItAgesAndSeldomMore) {
 TEST(FrequencySketch, TellsRareFromFrequentUnderLoad) {
   constexpr std::size_t kObjects = 10'000;
   FrequencySketch sketch;
-  sketch.set_limit(kObjects);
+  sketch.reserve_objects(kObjects);
   std::mt19937_64 random(11);
   std::vector<std::uint64_t> frequent(kObjects / 10);
   for (std::uint64_t& key : frequent) key = random();
@@ -79,7 +79,7 @@ TEST(FrequencySketch, TellsRareFromFrequentUnderLoad) {
 TEST(FrequencySketch, ForgetsWhatIsNoLongerAskedFor) {
   constexpr std::size_t kObjects = 1024;
   FrequencySketch sketch;
-  sketch.set_limit(kObjects);
+  sketch.reserve_objects(kObjects);
   std::mt19937_64 random(3);
   const std::uint64_t old = random();
   sketch.add(old, 8);
@@ -89,9 +89,9 @@ TEST(FrequencySketch, ForgetsWhatIsNoLongerAskedFor) {
 
 TEST(FrequencySketch, GrowingKeepsTheCounts) {
   FrequencySketch sketch;
-  sketch.set_limit(16);
+  sketch.reserve_objects(16);
   sketch.add(77, 5);
-  sketch.set_limit(10'000);
+  sketch.reserve_objects(10'000);
   EXPECT_EQ(sketch.estimate(77), 5U);
 }
 

@@ -18,7 +18,7 @@ std::vector<std::uint64_t> hashes(std::size_t count) {
 TEST(GhostQueue, RemembersNothingWithoutALimit) {
   GhostQueue ghosts;
   ghosts.add(42);
-  EXPECT_FALSE(ghosts.take(42));
+  EXPECT_FALSE(ghosts.test_and_remove(42));
   EXPECT_EQ(ghosts.footprint_bytes(), 0U);
 }
 
@@ -26,8 +26,8 @@ TEST(GhostQueue, ForgetsWhoWasAskedFor) {
   GhostQueue ghosts;
   ghosts.set_limit(10);
   ghosts.add(42);
-  EXPECT_TRUE(ghosts.take(42));
-  EXPECT_FALSE(ghosts.take(42));
+  EXPECT_TRUE(ghosts.test_and_remove(42));
+  EXPECT_FALSE(ghosts.test_and_remove(42));
 }
 
 TEST(GhostQueue, RemembersAboutAsManyAsItsLimitAndTheNewest) {
@@ -40,7 +40,7 @@ TEST(GhostQueue, RemembersAboutAsManyAsItsLimitAndTheNewest) {
   std::size_t recent = 0;
   std::size_t total = 0;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    const bool found = ghosts.take(all[i]);
+    const bool found = ghosts.test_and_remove(all[i]);
     total += found;
     if (i < all.size() - 2 * kLimit) old += found;
     if (i >= all.size() - kLimit / 2) recent += found;
@@ -59,7 +59,7 @@ TEST(GhostQueue, KeepsItsMemoriesWhenItGrows) {
   for (const std::uint64_t hash : all) ghosts.add(hash);
   ghosts.set_limit(40'000);
   std::size_t found = 0;
-  for (const std::uint64_t hash : all) found += ghosts.take(hash);
+  for (const std::uint64_t hash : all) found += ghosts.test_and_remove(hash);
   EXPECT_GT(found, 950U) << "a few buckets overflow before the others are full";
 }
 
@@ -69,7 +69,7 @@ TEST(GhostQueue, RarelyTakesAStrangerForAGhost) {
   ghosts.set_limit(20'000);
   for (std::size_t i = 0; i < 20'000; ++i) ghosts.add(all[i]);
   std::size_t mistaken = 0;
-  for (std::size_t i = 20'000; i < all.size(); ++i) mistaken += ghosts.take(all[i]);
+  for (std::size_t i = 20'000; i < all.size(); ++i) mistaken += ghosts.test_and_remove(all[i]);
   EXPECT_LT(mistaken, 150U) << "of 100000; 32 ways of 16 bits make about 50";
 }
 

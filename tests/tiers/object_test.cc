@@ -22,7 +22,7 @@ std::set<const RefCounted*> owners_of(const Object& object) {
   return owners;
 }
 
-Ref<Object> built_from(std::span<const Slice> body) {
+Ref<Object> built_from(std::span<const SharedBytes> body) {
   return Object::from_fill("k", meta_of("k", 1), bytes_of("k", 1, "head", 10), body);
 }
 
@@ -49,11 +49,11 @@ TEST(Object, AnEmptyBodyIsOneEmptyPiece) {
 TEST(Object, APieceKeepsItsBytesAlive) {
   for (const std::size_t size : {std::size_t{1000}, std::size_t{100'000}}) {
     auto object = object_of("k", 1, size);
-    std::vector<Slice> pieces;
+    std::vector<SharedBytes> pieces;
     for (std::size_t i = 0; i < object->piece_count(); ++i) pieces.push_back(object->piece(i));
     object.reset();
     std::string body;
-    for (const Slice& piece : pieces) body += piece.view();
+    for (const SharedBytes& piece : pieces) body += piece.view();
     EXPECT_TRUE(body == bytes_of("k", 1, "body", size));
   }
 }
@@ -73,7 +73,7 @@ TEST(Object, DoesNotPinBlocksThatHoldLittleOfIt) {
   // Framing and neighbours leave a tenth of each block to this body.
   constexpr std::size_t kBlock = 64 * 1024;
   const std::string body = bytes_of("k", 1, "body", 500'000);
-  std::vector<Slice> slices;
+  std::vector<SharedBytes> slices;
   for (std::size_t at = 0; at < body.size(); at += kBlock / 10) {
     const std::string_view part = std::string_view(body).substr(at, kBlock / 10);
     Ref<Block> block = Block::allocate(kBlock);
@@ -90,7 +90,7 @@ TEST(Object, CopiesABodyInTinyPieces) {
   // Every second byte is framing, so that no two pieces adjoin.
   const std::string body = bytes_of("k", 1, "body", 100'000);
   Ref<Block> block = Block::allocate(2 * body.size());
-  std::vector<Slice> slices;
+  std::vector<SharedBytes> slices;
   for (std::size_t at = 0; at < body.size(); at += 10) {
     char* to = block->data() + at / 10 * 11;
     body.copy(to, 10, at);
@@ -104,9 +104,9 @@ TEST(Object, CopiesABodyInTinyPieces) {
 
 TEST(Object, MergesNeighboursAndCountsASharedBlockOnce) {
   const std::string body = bytes_of("k", 1, "body", 120'000);
-  const Slice whole = Slice::copy_of(body);
-  const std::vector<Slice> parts = {whole.sub(0, 50'000), whole.sub(50'000, 20'000),
-                                    whole.sub(70'000, 50'000)};
+  const SharedBytes whole = SharedBytes::copy_of(body);
+  const std::vector<SharedBytes> parts = {whole.subrange(0, 50'000), whole.subrange(50'000, 20'000),
+                                          whole.subrange(70'000, 50'000)};
   const auto built = built_from(parts);
   EXPECT_EQ(built->piece_count(), 1U);
   EXPECT_EQ(built->piece(0).data, whole.data) << "not copied";
@@ -120,7 +120,7 @@ TEST(Object, MergesNeighboursAndCountsASharedBlockOnce) {
 
 TEST(Object, AcceptsStaticBytesAsLargeBody) {
   const std::string bytes = bytes_of("k", 1, "body", 90'000);
-  const Slice slice = Slice::of_static(bytes);
+  const SharedBytes slice = SharedBytes::from_static(bytes);
   const auto object = built_from({&slice, 1});
   EXPECT_TRUE(is_whole(*object, "k"));
   EXPECT_LT(object->footprint_bytes(), 500U) << "static bytes cost nothing";
@@ -130,7 +130,7 @@ TEST(Object, WithGivesANewHeadToTheSameBody) {
   for (const std::size_t size : {std::size_t{1000}, std::size_t{150'000}}) {
     auto old = object_of("key", 1, size);
     const auto old_owners = owners_of(*old);
-    const auto fresh = old->with(meta_of("key", 2), "new head");
+    const auto fresh = old->with_new_head(meta_of("key", 2), "new head");
     EXPECT_EQ(fresh->key(), "key");
     EXPECT_EQ(fresh->head(), "new head");
     EXPECT_EQ(fresh->meta(), meta_of("key", 2));
@@ -155,12 +155,12 @@ TEST(Object, ReturnsEveryBlockWhenItGoes) {
   auto object = built_from(slices);
   EXPECT_FALSE(slices[0].owner->unique());
   object.reset();
-  for (const Slice& slice : slices) EXPECT_TRUE(slice.owner->unique());
+  for (const SharedBytes& slice : slices) EXPECT_TRUE(slice.owner->unique());
 }
 
 // A body that lies elsewhere: everything but the bytes is as ever, and a newer head keeps the way to them.
 TEST(Object, AFarBodyHasItsSizeAndNoPieces) {
-  const Slice elsewhere = Slice::copy_of("where");
+  const SharedBytes elsewhere = SharedBytes::copy_of("where");
   const auto far = Object::make_detached("k", meta_of("k", 1), "head", 10'000'000'000, elsewhere.owner);
   EXPECT_EQ(far->key(), "k");
   EXPECT_EQ(far->head(), "head");
@@ -168,13 +168,13 @@ TEST(Object, AFarBodyHasItsSizeAndNoPieces) {
   EXPECT_EQ(far->piece_count(), 0U);
   EXPECT_EQ(far->detached_body(), elsewhere.owner.get());
   EXPECT_TRUE(far->has_cold_copy());
-  const auto fresh = far->with(meta_of("k", 2), "newer head");
+  const auto fresh = far->with_new_head(meta_of("k", 2), "newer head");
   EXPECT_EQ(fresh->head(), "newer head");
   EXPECT_EQ(fresh->body_size(), far->body_size());
   EXPECT_EQ(fresh->detached_body(), elsewhere.owner.get());
   EXPECT_TRUE(fresh->has_cold_copy());
   for (const std::size_t size : {std::size_t{0}, std::size_t{10}, Object::kInlineBody + 1}) {
-    const Slice body = Slice::copy_of(std::string(size, 'x'));
+    const SharedBytes body = SharedBytes::copy_of(std::string(size, 'x'));
     EXPECT_EQ(Object::from_fill("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr) << size;
     EXPECT_EQ(Object::make_large("k", meta_of("k", 1), "head", {&body, 1})->detached_body(), nullptr) << size;
   }

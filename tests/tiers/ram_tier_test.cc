@@ -48,11 +48,11 @@ TEST(RamTier, RemoveIfSparesAnotherObjectOfTheKey) {
   const Ref<const Object> second = object_of("k", 2, 100);
   tier.put(first);
   tier.put(second);
-  EXPECT_FALSE(tier.remove_if(*first));
+  EXPECT_FALSE(tier.remove_if_current(*first));
   EXPECT_EQ(find(tier, "k").get(), second.get());
-  EXPECT_TRUE(tier.remove_if(*second));
+  EXPECT_TRUE(tier.remove_if_current(*second));
   EXPECT_FALSE(find(tier, "k"));
-  EXPECT_TRUE(tier.remove_if(*second)) << "no other is there";
+  EXPECT_TRUE(tier.remove_if_current(*second)) << "no other is there";
   EXPECT_EQ(tier.stats().objects, 0U);
 }
 
@@ -225,7 +225,7 @@ TEST_P(RamTierModel, AgreesWithAModelAndCountsEveryByte) {
       tier.remove(key);
       model.erase(key);
     } else if (action < 99) {
-      if (model[key]) tier.remove_if(*model[key]);
+      if (model[key]) tier.remove_if_current(*model[key]);
       model.erase(key);
     } else {
       tier.set_capacity((1 + below(3)) * kMiB);

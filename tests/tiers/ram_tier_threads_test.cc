@@ -46,7 +46,7 @@ TEST(RamTierThreads, NoWrongByteWhileAllChangeEverything) {
           tier.remove(key);
           break;
         case 1:
-          if (found) tier.remove_if(*found);
+          if (found) tier.remove_if_current(*found);
           break;
         case 2:
         case 3:

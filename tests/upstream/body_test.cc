@@ -96,7 +96,7 @@ TEST_F(BodyTest, ALargeChunkedUploadKeepsItsFraming) {
   rest.remove_prefix(rest.find("\r\n\r\n") + 4);
   std::string decoded;
   for (;;) {
-    const auto step = decoder.next(rest);
+    const auto step = decoder.decode_next(rest);
     decoded += step.data;
     rest.remove_prefix(step.consumed);
     ASSERT_NE(step.state, http::ParseState::kBad);
@@ -205,7 +205,7 @@ TEST_F(BodyTest, SlicesStayWhatTheyWere) {
   origin.always("HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n" + std::string(100'000, 'z'));
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(run()->done);
   std::string kept;
-  for (const Slice& s : first.slices) kept += s.view();
+  for (const SharedBytes& s : first.slices) kept += s.view();
   EXPECT_TRUE(kept == body);
   EXPECT_EQ(origin.connections.size(), 1U);
 }
@@ -235,7 +235,7 @@ TEST_F(BodyTest, InterleavedResponsesDoNotMix) {
   for (auto& client : clients) {
     ASSERT_TRUE(client->done);
     std::string kept;
-    for (const Slice& s : client->slices) kept += s.view();
+    for (const SharedBytes& s : client->slices) kept += s.view();
     EXPECT_TRUE(kept == client->body) << "a slice changed after it was handed on";
     EXPECT_EQ(kept.size(), 20'000U);
     EXPECT_EQ(kept.find_first_not_of(std::string{kept[0], static_cast<char>(kept[0] - 'a' + 'A')}),

@@ -7,26 +7,26 @@ namespace meridian::upstream::test {
 namespace {
 
 TEST(RateBudget, BooksTheNextFreeMoment) {
-  RateBudget budget;
+  RequestPacer budget;
   EXPECT_FALSE(budget.is_limited());
-  budget.set(10);
+  budget.set_rate(10);
   EXPECT_TRUE(budget.is_limited());
-  EXPECT_EQ(budget.book(1000, 500), 0);
-  EXPECT_EQ(budget.book(1000, 500), 0) << "one may come a little early";
-  EXPECT_EQ(budget.book(1000, 500), 100);
-  EXPECT_EQ(budget.book(1000, 500), 200);
-  EXPECT_EQ(budget.book(1000, 150), std::nullopt);
-  EXPECT_EQ(budget.book(1000, 500), 300) << "what is refused costs nothing";
-  EXPECT_EQ(budget.book(9000, 500), 0) << "what was not used is not saved up";
-  EXPECT_EQ(budget.book(9000, 500), 0);
-  EXPECT_EQ(budget.book(9000, 500), 100);
+  EXPECT_EQ(budget.reserve_send_time(1000, 500), 0);
+  EXPECT_EQ(budget.reserve_send_time(1000, 500), 0) << "one may come a little early";
+  EXPECT_EQ(budget.reserve_send_time(1000, 500), 100);
+  EXPECT_EQ(budget.reserve_send_time(1000, 500), 200);
+  EXPECT_EQ(budget.reserve_send_time(1000, 150), std::nullopt);
+  EXPECT_EQ(budget.reserve_send_time(1000, 500), 300) << "what is refused costs nothing";
+  EXPECT_EQ(budget.reserve_send_time(9000, 500), 0) << "what was not used is not saved up";
+  EXPECT_EQ(budget.reserve_send_time(9000, 500), 0);
+  EXPECT_EQ(budget.reserve_send_time(9000, 500), 100);
 }
 
 TEST(RateBudget, HoldsOverTime) {
-  RateBudget budget;
-  budget.set(50);
+  RequestPacer budget;
+  budget.set_rate(50);
   int sent = 0;
-  for (std::int64_t ms = 0; ms < 10'000; ++ms) sent += budget.book(ms, 0) == 0 ? 1 : 0;
+  for (std::int64_t ms = 0; ms < 10'000; ++ms) sent += budget.reserve_send_time(ms, 0) == 0 ? 1 : 0;
   EXPECT_NEAR(sent, 500, 6);
 }
 
@@ -41,7 +41,7 @@ TEST_F(BudgetTest, RequestsWaitForTheirTurnAndNotForLong) {
   options.targets = {{.url = origin.url(), .requests_per_s = 20}};
   use_options();
   set_budget_share(*shared, 0.1);
-  EXPECT_EQ(state().most_per_s, 2);
+  EXPECT_EQ(state().max_requests_per_s, 2);
   EXPECT_TRUE(run()->done);
   const auto second = start();
   const auto third = start();

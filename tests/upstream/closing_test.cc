@@ -18,7 +18,7 @@ class ClosingOriginTest : public UpstreamTest {
     ASSERT_TRUE(drive([&] { return client->pieces == 1; }));
     ScriptedOrigin trigger{*loop};
     const auto shared_trigger = make_shared_group({.name = "trigger", .targets = {{.url = trigger.url()}}});
-    const auto paused_group = std::exchange(group, Group::create(*loop, resolver, *shared_trigger));
+    const auto paused_group = std::exchange(group, UpstreamGroup::create(*loop, resolver, *shared_trigger));
     auto other = start();
     other->hook = [&](std::string_view) { client->fetch->resume(); };
     ASSERT_TRUE(drive([&] { return trigger.heads() == 1; }));

@@ -53,20 +53,20 @@ TEST_F(ConnectingTest, ANameWithoutAddressIsAnError) {
 
 TEST_F(ConnectingTest, WhatMayNotBeConnectedToIsLeftOut) {
   // The rules of a document's sites: nothing on loopback but 127.0.0.1, where the test's origin is.
-  options.reach =
-      std::make_shared<const AddressRules>(AddressRules::Options{.allowed = {*Cidr::parse("127.0.0.1")}});
+  options.allowed_addresses = std::make_shared<const OutboundAddressRules>(
+      OutboundAddressRules::Options{.allowed = {*Cidr::parse("127.0.0.1")}});
   resolver.names["app.test"] = {at("127.0.0.2"), at("169.254.169.254"), at("::1"), at("127.0.0.1")};
   use({origin.url("app.test")});
   origin.always(std::string(kOk));
   auto client = run();
   EXPECT_TRUE(client->done) << (client->error ? client->error->context : "");
-  EXPECT_EQ(snapshot(*shared)[0].forbidden, 0U);
+  EXPECT_EQ(snapshot_targets(*shared)[0].forbidden, 0U);
 }
 
 // DNS rebinding: the name that was good when it was looked at stands for something else when it is used.
 TEST_F(ConnectingTest, ANameThatChangesItsMindIsJudgedEachTime) {
-  options.reach =
-      std::make_shared<const AddressRules>(AddressRules::Options{.allowed = {*Cidr::parse("127.0.0.1")}});
+  options.allowed_addresses = std::make_shared<const OutboundAddressRules>(
+      OutboundAddressRules::Options{.allowed = {*Cidr::parse("127.0.0.1")}});
   resolver.names["app.test"] = {at("127.0.0.1")};
   use({origin.url("app.test")});
   origin.always("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
@@ -79,7 +79,7 @@ TEST_F(ConnectingTest, ANameThatChangesItsMindIsJudgedEachTime) {
     EXPECT_EQ(client->error->code, ErrorCode::kRefused) << ip;
     EXPECT_NE(client->error->context.find("is not allowed: "), std::string::npos) << client->error->context;
   }
-  EXPECT_EQ(snapshot(*shared)[0].forbidden, 5U);
+  EXPECT_EQ(snapshot_targets(*shared)[0].forbidden, 5U);
   EXPECT_EQ(origin.connections.size(), 1U) << "nothing of it got through";
 }
 
@@ -95,7 +95,7 @@ TEST_F(ConnectingTest, TheDeadlineHoldsForTheNameToo) {
   SilentResolver silent;
   options.targets = {{.url = "http://app.test"}};
   shared = make_shared_group(options).value();
-  group = Group::create(*loop, silent, shared);
+  group = UpstreamGroup::create(*loop, silent, shared);
   auto client = start();
   advance(options.connect_timeout_ms - 50);
   EXPECT_FALSE(client->over());

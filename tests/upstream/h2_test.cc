@@ -34,7 +34,7 @@ TEST_F(H2Test, ARequestAndItsResponse) {
 
 TEST_F(H2Test, APinnedRequestGetsAConnectionOfItsOwn) {
   use({origin.url()});
-  const auto pinned = std::make_shared<PinnedPool>(PinnedPool::Keep::kAlways);
+  const auto pinned = std::make_shared<PinnedConnectionPool>(PinnedConnectionPool::KeepPolicy::kAlways);
   const auto first = start({.pinned = &pinned});
   asked(0, 1).fields(1, {{":status", "401"}}, true);
   ASSERT_TRUE(ends(*first));

@@ -28,7 +28,7 @@ class OriginConnection final : public StreamHandler {
  public:
   explicit OriginConnection(std::unique_ptr<Stream> stream) : stream_(std::move(stream)) {
     stream_->set_handler(this);
-    stream_->want(true, false);
+    stream_->set_interest(true, false);
   }
 
   void send(std::string_view bytes) {
@@ -48,7 +48,7 @@ class OriginConnection final : public StreamHandler {
   // FIN without whatever the stream would say before it.
   void cut() { ::shutdown(stream_->fd(), SHUT_RDWR); }
   // Stops taking bytes, so that the sender's side fills up.
-  void deafen(bool deaf) { stream_->want(!deaf, false); }
+  void deafen(bool deaf) { stream_->set_interest(!deaf, false); }
 
   bool open() const { return stream_ != nullptr; }
   bool sent_all() const { return unsent_.empty(); }
@@ -71,7 +71,7 @@ class OriginConnection final : public StreamHandler {
     if (got.kind == IoResult::Kind::kWouldBlock) return;
     if (got.kind != IoResult::Kind::kOk) {
       ended = true;
-      return stream_->want(false, false);
+      return stream_->set_interest(false, false);
     }
     received.append(buffer, got.bytes);
     if (on_bytes) on_bytes(*this);
@@ -86,7 +86,7 @@ class OriginConnection final : public StreamHandler {
     }
     if (!stream_) return;
     if (unsent_.empty() && close_when_sent_) return stream_.reset();
-    stream_->want(!ended, !unsent_.empty());
+    stream_->set_interest(!ended, !unsent_.empty());
   }
 
   std::unique_ptr<Stream> stream_;
@@ -174,7 +174,7 @@ class Client final : public FetchHandler {
       fields += std::string(f.name) + ": " + std::string(f.value) + "\n";
     note("head");
   }
-  void on_body(Slice bytes) override {
+  void on_body(SharedBytes bytes) override {
     body += bytes.view();
     ++pieces;
     if (keep_slices) slices.push_back(bytes);
@@ -190,7 +190,7 @@ class Client final : public FetchHandler {
     note("error");
   }
   void on_request_writable() override { note("writable"); }
-  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> s, Slice bytes) override {
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> s, SharedBytes bytes) override {
     status = head.status;
     stream = std::move(s);
     early = bytes.view();
@@ -209,7 +209,7 @@ class Client final : public FetchHandler {
   std::string fields, body, trailers, early;
   int pieces = 0;
   bool keep_slices = false;
-  std::vector<Slice> slices;
+  std::vector<SharedBytes> slices;
   bool done = false;
   std::optional<Error> error;
   std::unique_ptr<Stream> stream;
@@ -231,7 +231,7 @@ struct Ask {
   bool upgrade = false;
   std::uint64_t hash = 0;
   std::string_view authority = "www.example.test";
-  const std::shared_ptr<PinnedPool>* pinned = nullptr;
+  const std::shared_ptr<PinnedConnectionPool>* pinned = nullptr;
 };
 
 class UpstreamTest : public ::testing::Test {
@@ -244,7 +244,7 @@ class UpstreamTest : public ::testing::Test {
   }
   void use_options() {
     shared = make_shared_group(options).value();
-    group = Group::create(*loop, resolver, shared);
+    group = UpstreamGroup::create(*loop, resolver, shared);
   }
   std::unique_ptr<Client> start(const Ask& ask = {}) {
     auto client = std::make_unique<Client>();
@@ -254,7 +254,7 @@ class UpstreamTest : public ::testing::Test {
   void start_into(Client& client, const Ask& ask = {}) {
     http::RequestHead head;
     head.method_name = ask.method;
-    head.method = http::method_of(ask.method);
+    head.method = http::parse_method(ask.method);
     head.path = ask.path;
     head.fields.add("Accept", "*/*");
     Request request;
@@ -291,7 +291,7 @@ class UpstreamTest : public ::testing::Test {
     clock.advance_ms(ms);
     turns();
   }
-  TargetState state(std::size_t i = 0) { return snapshot(*shared, clock.mono_ms()).at(i); }
+  TargetState state(std::size_t i = 0) { return snapshot_targets(*shared, clock.mono_ms()).at(i); }
   // A port where nobody listens.
   std::string dead_url() {
     ListenSocket socket = ListenSocket::open(SocketAddress::parse("127.0.0.1:0").value()).value();
@@ -303,7 +303,7 @@ class UpstreamTest : public ::testing::Test {
   FakeResolver resolver;
   GroupOptions options{.name = "test"};
   std::shared_ptr<SharedGroup> shared;
-  std::unique_ptr<Group> group;
+  std::unique_ptr<UpstreamGroup> group;
 };
 
 inline constexpr std::string_view kOk = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";

@@ -14,21 +14,21 @@ using Health = TargetState::Health;
 TEST(ServerHealth, ChangesAfterSeveralProbesInARowAndOnceAtTheStart) {
   ServerHealth health(nullptr, {.fall = 3, .rise = 2});
   EXPECT_FALSE(health.is_down()) << "not known yet";
-  EXPECT_TRUE(health.take("status 500", 10)) << "the first probe decides";
+  EXPECT_TRUE(health.record_check_result("status 500", 10)) << "the first probe decides";
   EXPECT_TRUE(health.is_down());
-  EXPECT_FALSE(health.take("", 20));
-  EXPECT_TRUE(health.is_in_doubt());
-  EXPECT_FALSE(health.take("status 500", 30));
-  EXPECT_FALSE(health.take("", 40)) << "not in a row";
-  EXPECT_TRUE(health.take("", 50));
+  EXPECT_FALSE(health.record_check_result("", 20));
+  EXPECT_TRUE(health.needs_early_check());
+  EXPECT_FALSE(health.record_check_result("status 500", 30));
+  EXPECT_FALSE(health.record_check_result("", 40)) << "not in a row";
+  EXPECT_TRUE(health.record_check_result("", 50));
   EXPECT_FALSE(health.is_down());
-  EXPECT_FALSE(health.is_in_doubt());
-  EXPECT_FALSE(health.take("silent", 60));
-  EXPECT_FALSE(health.take("silent", 70));
+  EXPECT_FALSE(health.needs_early_check());
+  EXPECT_FALSE(health.record_check_result("silent", 60));
+  EXPECT_FALSE(health.record_check_result("silent", 70));
   EXPECT_FALSE(health.is_down());
-  EXPECT_TRUE(health.take("silent", 80));
+  EXPECT_TRUE(health.record_check_result("silent", 80));
   TargetState state;
-  health.show(state, 1080);
+  health.copy_health_to(state, 1080);
   EXPECT_EQ(state.health, Health::kDown);
   EXPECT_EQ(state.why_down, "silent");
   EXPECT_EQ(state.down_ms, 1000);
@@ -49,9 +49,9 @@ class HealthCheckTest : public UpstreamTest {
     options.targets.clear();
     for (const std::string& url : urls) options.targets.push_back({.url = url});
     shared = make_shared_group(options, &board).value();
-    group = Group::create(*loop, resolver, shared);
+    group = UpstreamGroup::create(*loop, resolver, shared);
     if (prober == nullptr) prober = std::make_unique<HealthProber>(*loop, resolver, board, say);
-    prober->look();
+    prober->sync_checks();
   }
   // Moves the clock until the server has got so many probes more, and returns the time that took.
   std::int64_t pass_probes(std::uint64_t count, std::size_t i = 0) {
@@ -66,7 +66,7 @@ class HealthCheckTest : public UpstreamTest {
   }
   void refuse(ScriptedOrigin& from) { from.always("HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n"); }
 
-  HealthBoard board;
+  ServerHealthRegistry board;
   std::vector<std::string> said;
   std::function<void(const std::string&)> say = [this](const std::string& text) { said.push_back(text); };
   ScriptedOrigin origin{*loop};
@@ -166,7 +166,7 @@ TEST_F(HealthCheckTest, AFailedRequestBringsTheNextProbeForwardAndChangesNothing
 TEST_F(HealthCheckTest, TheRateHoldsForAllEdgesAndSitesTogether) {
   options.health_check->interval_ms = 1000;
   options.health_check->rate = 10;
-  board.set_edges(100);
+  board.set_edge_count(100);
   probe({origin.url()});
   const std::shared_ptr<SharedGroup> first = shared;
   pass_probes(1);
@@ -189,7 +189,7 @@ TEST_F(HealthCheckTest, GroupsThatAskTheSameShareTheProbes) {
   options.connect_timeout_ms = 1234;
   probe({origin.url(), other.url()});
   EXPECT_EQ(state(0).health, Health::kDown) << "known before the next probe";
-  EXPECT_EQ(board.all().size(), 2U);
+  EXPECT_EQ(board.servers_in_use().size(), 2U);
 }
 
 TEST_F(HealthCheckTest, AServerThatNobodyUsesIsNoLongerProbed) {
@@ -197,8 +197,8 @@ TEST_F(HealthCheckTest, AServerThatNobodyUsesIsNoLongerProbed) {
   pass_probes(1);
   group.reset();
   shared.reset();
-  prober->look();
-  EXPECT_TRUE(board.all().empty());
+  prober->sync_checks();
+  EXPECT_TRUE(board.servers_in_use().empty());
   const std::size_t asked = origin.heads();
   for (int i = 0; i < 100; ++i) advance(100);
   EXPECT_EQ(origin.heads(), asked);

@@ -9,102 +9,103 @@ namespace {
 using State = TargetState::Breaker;
 
 TEST(Breaker, OpensAfterFailuresInARowAndLetsOneTrialThrough) {
-  Breaker breaker(3, 0, 1000);
-  const auto fail_once = [&](std::int64_t now) { breaker.failed(breaker.enter(now), now); };
+  CircuitBreaker breaker(3, 0, 1000);
+  const auto fail_once = [&](std::int64_t now) { breaker.record_failure(breaker.try_admit(now), now); };
   fail_once(1);
   fail_once(2);
-  breaker.succeeded(breaker.enter(3));
+  breaker.record_success(breaker.try_admit(3));
   fail_once(4);
   fail_once(5);
-  EXPECT_EQ(breaker.state(5), Breaker::State::kClosed) << "not in a row";
+  EXPECT_EQ(breaker.state(5), CircuitBreaker::State::kClosed) << "not in a row";
   fail_once(6);
-  EXPECT_EQ(breaker.state(6), Breaker::State::kOpen);
-  EXPECT_EQ(breaker.enter(1005), Breaker::Pass::kRefused);
-  EXPECT_EQ(breaker.state(1006), Breaker::State::kHalfOpen);
-  EXPECT_TRUE(breaker.would_pass(1006));
-  EXPECT_EQ(breaker.enter(1006), Breaker::Pass::kTrial);
-  EXPECT_FALSE(breaker.would_pass(1006));
-  EXPECT_EQ(breaker.enter(1006), Breaker::Pass::kRefused) << "one trial at a time";
-  breaker.failed(Breaker::Pass::kTrial, 1010);
-  EXPECT_EQ(breaker.state(2009), Breaker::State::kOpen);
-  EXPECT_EQ(breaker.enter(2010), Breaker::Pass::kTrial);
-  breaker.abandoned(Breaker::Pass::kTrial);
-  EXPECT_EQ(breaker.enter(2011), Breaker::Pass::kTrial)
+  EXPECT_EQ(breaker.state(6), CircuitBreaker::State::kOpen);
+  EXPECT_EQ(breaker.try_admit(1005), CircuitBreaker::Admission::kRefused);
+  EXPECT_EQ(breaker.state(1006), CircuitBreaker::State::kHalfOpen);
+  EXPECT_TRUE(breaker.would_admit(1006));
+  EXPECT_EQ(breaker.try_admit(1006), CircuitBreaker::Admission::kTrial);
+  EXPECT_FALSE(breaker.would_admit(1006));
+  EXPECT_EQ(breaker.try_admit(1006), CircuitBreaker::Admission::kRefused) << "one trial at a time";
+  breaker.record_failure(CircuitBreaker::Admission::kTrial, 1010);
+  EXPECT_EQ(breaker.state(2009), CircuitBreaker::State::kOpen);
+  EXPECT_EQ(breaker.try_admit(2010), CircuitBreaker::Admission::kTrial);
+  breaker.record_abandoned(CircuitBreaker::Admission::kTrial);
+  EXPECT_EQ(breaker.try_admit(2011), CircuitBreaker::Admission::kTrial)
       << "a trial that came to nothing leaves room for another";
-  breaker.succeeded(Breaker::Pass::kTrial);
-  EXPECT_EQ(breaker.state(2011), Breaker::State::kClosed);
-  EXPECT_EQ(breaker.enter(2011), Breaker::Pass::kNormal);
+  breaker.record_success(CircuitBreaker::Admission::kTrial);
+  EXPECT_EQ(breaker.state(2011), CircuitBreaker::State::kClosed);
+  EXPECT_EQ(breaker.try_admit(2011), CircuitBreaker::Admission::kNormal);
 }
 
 // Requests that run at once fail at once: that is one bad moment, and no outage.
 TEST(Breaker, ABurstOfFailuresDoesNotOpenIt) {
-  Breaker breaker(3, 1000, 5000);
-  for (int i = 0; i < 50; ++i) breaker.failed(breaker.enter(100 + i), 100 + i);
-  EXPECT_EQ(breaker.state(150), Breaker::State::kClosed);
-  breaker.succeeded(breaker.enter(200));
-  for (int i = 0; i < 50; ++i) breaker.failed(breaker.enter(1100), 1100 + i);
-  EXPECT_EQ(breaker.state(1149), Breaker::State::kClosed) << "the success between them began a new row";
-  breaker.failed(breaker.enter(2099), 2099);
-  EXPECT_EQ(breaker.state(2099), Breaker::State::kClosed);
-  breaker.failed(breaker.enter(2100), 2100);
-  EXPECT_EQ(breaker.state(2100), Breaker::State::kOpen) << "a second of nothing but failures";
+  CircuitBreaker breaker(3, 1000, 5000);
+  for (int i = 0; i < 50; ++i) breaker.record_failure(breaker.try_admit(100 + i), 100 + i);
+  EXPECT_EQ(breaker.state(150), CircuitBreaker::State::kClosed);
+  breaker.record_success(breaker.try_admit(200));
+  for (int i = 0; i < 50; ++i) breaker.record_failure(breaker.try_admit(1100), 1100 + i);
+  EXPECT_EQ(breaker.state(1149), CircuitBreaker::State::kClosed)
+      << "the success between them began a new row";
+  breaker.record_failure(breaker.try_admit(2099), 2099);
+  EXPECT_EQ(breaker.state(2099), CircuitBreaker::State::kClosed);
+  breaker.record_failure(breaker.try_admit(2100), 2100);
+  EXPECT_EQ(breaker.state(2100), CircuitBreaker::State::kOpen) << "a second of nothing but failures";
 }
 
 TEST(Breaker, LateOutcomesOfOldRequestsChangeNothing) {
-  Breaker breaker(1, 0, 1000);
-  const Breaker::Pass a = breaker.enter(0);
-  const Breaker::Pass b = breaker.enter(0);
-  const Breaker::Pass c = breaker.enter(0);
-  breaker.failed(a, 0);
-  breaker.failed(b, 500);
-  EXPECT_EQ(breaker.state(1000), Breaker::State::kHalfOpen) << "not open longer";
-  breaker.succeeded(c);
-  EXPECT_EQ(breaker.state(999), Breaker::State::kOpen) << "not closed early";
+  CircuitBreaker breaker(1, 0, 1000);
+  const CircuitBreaker::Admission a = breaker.try_admit(0);
+  const CircuitBreaker::Admission b = breaker.try_admit(0);
+  const CircuitBreaker::Admission c = breaker.try_admit(0);
+  breaker.record_failure(a, 0);
+  breaker.record_failure(b, 500);
+  EXPECT_EQ(breaker.state(1000), CircuitBreaker::State::kHalfOpen) << "not open longer";
+  breaker.record_success(c);
+  EXPECT_EQ(breaker.state(999), CircuitBreaker::State::kOpen) << "not closed early";
 }
 
 TEST(RetryBudget, AShareOfTenSecondsAndAFewAlways) {
   RetryBudget budget(0.1);
   int taken = 0;
-  for (int i = 0; i < 10; ++i) taken += budget.take(0) ? 1 : 0;
+  for (int i = 0; i < 10; ++i) taken += budget.try_consume(0) ? 1 : 0;
   EXPECT_EQ(taken, 3);
   for (int i = 0; i < 100; ++i) budget.count_request(5000);
-  while (budget.take(5000)) ++taken;
+  while (budget.try_consume(5000)) ++taken;
   EXPECT_EQ(taken, 10);
-  EXPECT_FALSE(budget.take(9999));
+  EXPECT_FALSE(budget.try_consume(9999));
   // The three of second 0 and the others of second 5 have gone by then; so have the requests.
   taken = 0;
-  while (budget.take(16'000)) ++taken;
+  while (budget.try_consume(16'000)) ++taken;
   EXPECT_EQ(taken, 3);
 }
 
 TEST(RateWindow, ForgetsSecondBySecond) {
   RateWindow window;
   for (int s = 0; s < 10; ++s) {
-    window.count_all(s * 1000);
-    window.count_some(s * 1000 + 999);
+    window.increment_total(s * 1000);
+    window.increment_subset(s * 1000 + 999);
   }
-  EXPECT_EQ(window.sums(9999).all, 10U);
-  EXPECT_EQ(window.sums(10'000).all, 9U);
-  EXPECT_EQ(window.sums(14'500).some, 5U);
-  EXPECT_EQ(window.sums(60'000).all, 0U);
-  window.count_all(60'000);
-  EXPECT_EQ(window.sums(60'000).all, 1U);
+  EXPECT_EQ(window.window_counts(9999).all, 10U);
+  EXPECT_EQ(window.window_counts(10'000).all, 9U);
+  EXPECT_EQ(window.window_counts(14'500).some, 5U);
+  EXPECT_EQ(window.window_counts(60'000).all, 0U);
+  window.increment_total(60'000);
+  EXPECT_EQ(window.window_counts(60'000).all, 1U);
   window.clear();
-  EXPECT_EQ(window.sums(60'000).all, 0U);
+  EXPECT_EQ(window.window_counts(60'000).all, 0U);
 }
 
 // Whoever has no other server asks all the same, and learns that it is back.
 TEST(Breaker, ALastResortClosesItAndNeverKeepsItOpenLonger) {
-  Breaker breaker(1, 0, 1000);
-  breaker.failed(breaker.enter(0), 0);
-  breaker.failed(Breaker::Pass::kLastResort, 500);
-  EXPECT_EQ(breaker.state(999), Breaker::State::kOpen);
-  EXPECT_EQ(breaker.state(1000), Breaker::State::kHalfOpen);
-  EXPECT_EQ(breaker.enter(1000), Breaker::Pass::kTrial);
-  breaker.abandoned(Breaker::Pass::kLastResort);
-  EXPECT_EQ(breaker.enter(1000), Breaker::Pass::kRefused) << "the trial is still under way";
-  breaker.succeeded(Breaker::Pass::kLastResort);
-  EXPECT_EQ(breaker.state(1000), Breaker::State::kClosed);
+  CircuitBreaker breaker(1, 0, 1000);
+  breaker.record_failure(breaker.try_admit(0), 0);
+  breaker.record_failure(CircuitBreaker::Admission::kLastResort, 500);
+  EXPECT_EQ(breaker.state(999), CircuitBreaker::State::kOpen);
+  EXPECT_EQ(breaker.state(1000), CircuitBreaker::State::kHalfOpen);
+  EXPECT_EQ(breaker.try_admit(1000), CircuitBreaker::Admission::kTrial);
+  breaker.record_abandoned(CircuitBreaker::Admission::kLastResort);
+  EXPECT_EQ(breaker.try_admit(1000), CircuitBreaker::Admission::kRefused) << "the trial is still under way";
+  breaker.record_success(CircuitBreaker::Admission::kLastResort);
+  EXPECT_EQ(breaker.state(1000), CircuitBreaker::State::kClosed);
 }
 
 class HealthTest : public UpstreamTest {
@@ -271,8 +272,8 @@ TEST_F(HealthTest, ATargetThatMayBeBackIsAskedWhenTheOtherIsAway) {
   options.breaker_failures = 1;
   use({origin.url(), dead_url()});
   origin.always(std::string(kOk));
-  Breaker& breaker = shared->target(0).breaker();
-  breaker.failed(breaker.enter(clock.mono_ms()), clock.mono_ms());
+  CircuitBreaker& breaker = shared->target(0).breaker();
+  breaker.record_failure(breaker.try_admit(clock.mono_ms()), clock.mono_ms());
   ASSERT_EQ(state(0).breaker, State::kOpen);
   auto client = start();
   for (int i = 0; i < 100 && !client->over(); ++i) advance(10);
@@ -365,7 +366,8 @@ TEST_F(HealthTest, PrimariesThatAreBackTogetherShareOneTenth) {
   use_options();
   origin.always(std::string(kOk));
   other.always(std::string(kOk));
-  for (std::size_t i = 0; i < 2; ++i) shared->target(i).succeeded(Breaker::Pass::kTrial, clock.mono_ms());
+  for (std::size_t i = 0; i < 2; ++i)
+    shared->target(i).record_success(CircuitBreaker::Admission::kTrial, clock.mono_ms());
   for (int i = 0; i < 500; ++i) run();
   EXPECT_NEAR(static_cast<double>(state(2).requests), 450, 40);
   // Without a backup that is well, they get everything.

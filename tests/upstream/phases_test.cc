@@ -10,21 +10,21 @@ using stats::OriginPhase;
 class PhasesTest : public UpstreamTest {
  protected:
   ScriptedOrigin origin{*loop};
-  std::shared_ptr<PhaseCells> cells = std::make_shared<PhaseCells>();
+  std::shared_ptr<PhaseHistograms> cells = std::make_shared<PhaseHistograms>();
   void SetUp() override {
     options.retries = 0;
     measure(origin.url());
   }
   void measure(const std::string& url) {
     use({url});
-    group->count_phases(cells);
+    group->set_phase_histograms(cells);
   }
   std::uint64_t count(OriginPhase phase) const { return sums(phase).count(); }
   std::uint64_t sum_us(OriginPhase phase) const { return sums(phase).sum; }
 
  private:
-  stats::HistogramSums<stats::buckets::kPhaseDuration> sums(OriginPhase phase) const {
-    stats::HistogramSums<stats::buckets::kPhaseDuration> sums;
+  stats::HistogramTotals<stats::buckets::kPhaseDuration> sums(OriginPhase phase) const {
+    stats::HistogramTotals<stats::buckets::kPhaseDuration> sums;
     cells->at(static_cast<std::size_t>(phase)).add_to(sums);
     return sums;
   }
@@ -72,7 +72,7 @@ TEST_F(PhasesTest, TheHandshakeIsMeasuredByItself) {
   }));
   secure.at(0).send(kOk);
   ASSERT_TRUE(drive([&] { return client->done; }));
-  const Phases& phases = client->fetch->info().phases;
+  const PhaseDurations& phases = client->fetch->info().phases;
   EXPECT_GT(phases.connect_us, 0);
   EXPECT_GT(phases.tls_us, 0);
   EXPECT_LE(phases.connect_us + phases.tls_us + phases.first_byte_us, (clock.mono_ms() - began_ms) * 1000);
@@ -96,7 +96,7 @@ TEST_F(PhasesTest, WhoWaitsForASlotIsNotTakenForASlowOrigin) {
 }
 
 TEST_F(PhasesTest, NorAClientThatSendsItsBodySlowly) {
-  options.gather_bytes = 0;
+  options.max_buffered_body_bytes = 0;
   measure(origin.url());
   auto client = start({.method = "POST", .has_body = true, .body_length = 2});
   ASSERT_TRUE(drive([&] { return origin.heads() == 1; }));

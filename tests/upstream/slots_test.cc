@@ -105,7 +105,7 @@ class SlowClientTest : public SlotsTest {
   void SetUp() override {
     options.connections = 2;
     options.retries = 0;
-    options.gather_bytes = 1000;
+    options.max_buffered_body_bytes = 1000;
     options.slow_client_bytes = 100;
     use({origin.url()});
   }
@@ -166,7 +166,7 @@ TEST_F(SlowClientTest, OneThatGoesOnKeepsItsSlot) {
 // One worker of its own: takes slots, holds each for a moment, gives it back, until its share is done.
 class Holder final : public SlotWaiter {
  public:
-  Holder(Slots& slots, std::atomic<int>& running, std::atomic<int>& most, int rounds)
+  Holder(ConcurrencyLimiter& slots, std::atomic<int>& running, std::atomic<int>& most, int rounds)
       : slots_(slots), running_(running), most_(most), left_(rounds) {}
   void run() {
     loop_->post([this] { ask(); });
@@ -176,21 +176,21 @@ class Holder final : public SlotWaiter {
  private:
   void ask() {
     if (left_ == 0) return loop_->stop();
-    if (Slot slot = slots_.try_acquire()) return hold(std::move(slot));
-    ticket_ = slots_.wait(*loop_, *this);
+    if (ConcurrencySlot slot = slots_.try_acquire()) return hold(std::move(slot));
+    ticket_ = slots_.enqueue_waiter(*loop_, *this);
     ASSERT_TRUE(ticket_);
     // Now and then it changes its mind, perhaps just when the slot is on its way.
     if (left_ % 7 == 0) {
-      ticket_ = SlotTicket();
+      ticket_ = SlotQueueTicket();
       --left_;
       loop_->post([this] { ask(); });
     }
   }
-  void on_slot(Slot slot) override {
-    ticket_ = SlotTicket();
+  void on_slot_granted(ConcurrencySlot slot) override {
+    ticket_ = SlotQueueTicket();
     hold(std::move(slot));
   }
-  void hold(Slot slot) {
+  void hold(ConcurrencySlot slot) {
     const int now = running_.fetch_add(1) + 1;
     int seen = most_.load();
     while (now > seen && !most_.compare_exchange_weak(seen, now)) {
@@ -198,23 +198,23 @@ class Holder final : public SlotWaiter {
     held_ = std::move(slot);
     loop_->post([this] {
       running_.fetch_sub(1);
-      held_ = Slot();
+      held_ = ConcurrencySlot();
       --left_;
       ask();
     });
   }
 
   std::unique_ptr<EventLoop> loop_ = EventLoop::create().value();
-  Slots& slots_;
+  ConcurrencyLimiter& slots_;
   std::atomic<int>& running_;
   std::atomic<int>& most_;
   int left_;
-  SlotTicket ticket_;
-  Slot held_;
+  SlotQueueTicket ticket_;
+  ConcurrencySlot held_;
 };
 
 TEST(Slots, ManyWorkersNeverExceedTheCapAndNoneIsForgotten) {
-  auto slots = std::make_shared<Slots>(2, 100);
+  auto slots = std::make_shared<ConcurrencyLimiter>(2, 100);
   std::atomic<int> running{0};
   std::atomic<int> most{0};
   std::vector<std::unique_ptr<Holder>> holders;
@@ -231,15 +231,16 @@ TEST(Slots, ManyWorkersNeverExceedTheCapAndNoneIsForgotten) {
 
 TEST(Slots, WhoeverWaitsBeginsWhenThereAreMore) {
   struct Waiter final : SlotWaiter {
-    Slot slot;
-    void on_slot(Slot given) override { slot = std::move(given); }
+    ConcurrencySlot slot;
+    void on_slot_granted(ConcurrencySlot given) override { slot = std::move(given); }
   };
   const auto loop = EventLoop::create().value();
-  const auto slots = std::make_shared<Slots>(1, 10);
-  const Slot first = slots->try_acquire();
+  const auto slots = std::make_shared<ConcurrencyLimiter>(1, 10);
+  const ConcurrencySlot first = slots->try_acquire();
   Waiter second, third;
-  const SlotTicket tickets[] = {slots->wait(*loop, second), slots->wait(*loop, third)};
-  slots->set_most(2);
+  const SlotQueueTicket tickets[] = {slots->enqueue_waiter(*loop, second),
+                                     slots->enqueue_waiter(*loop, third)};
+  slots->set_limit(2);
   loop->post([&] { loop->stop(); });
   loop->run();
   EXPECT_TRUE(second.slot);
@@ -250,13 +251,13 @@ TEST(Slots, WhoeverWaitsBeginsWhenThereAreMore) {
 class Lanes : public testing::Test {
  protected:
   struct Waiter final : SlotWaiter {
-    Slot slot;
-    SlotTicket ticket;
-    void on_slot(Slot given) override { slot = std::move(given); }
+    ConcurrencySlot slot;
+    SlotQueueTicket ticket;
+    void on_slot_granted(ConcurrencySlot given) override { slot = std::move(given); }
   };
-  Waiter& wait(Lane lane) {
+  Waiter& wait(QueueClass lane) {
     Waiter& waiter = waiters.emplace_back();
-    waiter.ticket = slots->wait(*loop, waiter, lane);
+    waiter.ticket = slots->enqueue_waiter(*loop, waiter, lane);
     turn();
     return waiter;
   }
@@ -266,17 +267,17 @@ class Lanes : public testing::Test {
   }
 
   const std::unique_ptr<EventLoop> loop = EventLoop::create().value();
-  const std::shared_ptr<Slots> slots = std::make_shared<Slots>(4, 2);
+  const std::shared_ptr<ConcurrencyLimiter> slots = std::make_shared<ConcurrencyLimiter>(4, 2);
   std::list<Waiter> waiters;
 };
 
 TEST_F(Lanes, TheSideLaneLeavesAQuarterOfTheSlotsAndTheOtherQueue) {
-  Slot held[] = {slots->try_acquire(Lane::kSide), slots->try_acquire(Lane::kSide),
-                 slots->try_acquire(Lane::kSide)};
-  EXPECT_FALSE(slots->try_acquire(Lane::kSide));
-  const Waiter &first = wait(Lane::kSide), &second = wait(Lane::kSide);
-  EXPECT_FALSE(wait(Lane::kSide).ticket);
-  EXPECT_TRUE(wait(Lane::kMain).slot);
+  ConcurrencySlot held[] = {slots->try_acquire(QueueClass::kSide), slots->try_acquire(QueueClass::kSide),
+                            slots->try_acquire(QueueClass::kSide)};
+  EXPECT_FALSE(slots->try_acquire(QueueClass::kSide));
+  const Waiter &first = wait(QueueClass::kSide), &second = wait(QueueClass::kSide);
+  EXPECT_FALSE(wait(QueueClass::kSide).ticket);
+  EXPECT_TRUE(wait(QueueClass::kMain).slot);
   EXPECT_FALSE(first.slot);
   held[0].reset();
   turn();
@@ -285,10 +286,11 @@ TEST_F(Lanes, TheSideLaneLeavesAQuarterOfTheSlotsAndTheOtherQueue) {
 }
 
 TEST_F(Lanes, TakeTurns) {
-  Slot held[] = {slots->try_acquire(), slots->try_acquire(), slots->try_acquire(), slots->try_acquire()};
-  const Waiter &side_1 = wait(Lane::kSide), &side_2 = wait(Lane::kSide);
-  const Waiter &main_1 = wait(Lane::kMain), &main_2 = wait(Lane::kMain);
-  Slot* freed = held;
+  ConcurrencySlot held[] = {slots->try_acquire(), slots->try_acquire(), slots->try_acquire(),
+                            slots->try_acquire()};
+  const Waiter &side_1 = wait(QueueClass::kSide), &side_2 = wait(QueueClass::kSide);
+  const Waiter &main_1 = wait(QueueClass::kMain), &main_2 = wait(QueueClass::kMain);
+  ConcurrencySlot* freed = held;
   for (const Waiter* next : {&main_1, &side_1, &main_2, &side_2}) {
     EXPECT_FALSE(next->slot);
     (freed++)->reset();
@@ -312,7 +314,7 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
   const auto worker = [&] {
     std::unique_ptr<EventLoop> loop = EventLoop::create().value();
     FakeResolver resolver;
-    std::unique_ptr<Group> group = Group::create(*loop, resolver, shared);
+    std::unique_ptr<UpstreamGroup> group = UpstreamGroup::create(*loop, resolver, shared);
     std::vector<std::unique_ptr<Client>> clients;
     int left = 400;
     http::RequestHead head;
@@ -340,14 +342,14 @@ TEST(SharedGroup, TwoWorkersOnTwoThreads) {
   std::thread a(worker);
   std::thread b(worker);
   // A third looks on.
-  for (int i = 0; i < 100; ++i) EXPECT_LE(snapshot(*shared)[0].running, 3U);
+  for (int i = 0; i < 100; ++i) EXPECT_LE(snapshot_targets(*shared)[0].running, 3U);
   a.join();
   b.join();
   origin_loop->stop();
   origin_thread.join();
   EXPECT_EQ(done.load(), 800);
-  EXPECT_EQ(snapshot(*shared)[0].requests, 800U);
-  EXPECT_EQ(snapshot(*shared)[0].running, 0U);
+  EXPECT_EQ(snapshot_targets(*shared)[0].requests, 800U);
+  EXPECT_EQ(snapshot_targets(*shared)[0].running, 0U);
 }
 
 }  // namespace

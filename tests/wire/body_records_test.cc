@@ -32,13 +32,14 @@ struct DecodedRecords {
 DecodedRecords decode_records(std::string_view input, std::optional<std::uint64_t> length,
                               std::size_t piece_bytes = 5) {
   RecordDecoder decoder(length);
-  std::deque<Slice> verified;
+  std::deque<SharedBytes> verified;
   for (std::size_t at = 0; at < input.size(); at += piece_bytes) {
-    if (decoder.add(Slice::of_static(input.substr(at, piece_bytes)), verified) != RecordError::kNone) break;
+    if (decoder.add(SharedBytes::from_static(input.substr(at, piece_bytes)), verified) != RecordError::kNone)
+      break;
   }
   DecodedRecords decoded;
   decoded.error = decoder.finish(verified);
-  for (const Slice& piece : verified) decoded.body.append(piece.view());
+  for (const SharedBytes& piece : verified) decoded.body.append(piece.view());
   return decoded;
 }
 
@@ -50,8 +51,8 @@ TEST(BodyRecords, EmptyBodyHasAFixedEncoding) {
 TEST(BodyRecords, LastPayloadIsReleasedOnlyAtTheEnd) {
   const std::string records = records_of("abcdef", 3);
   RecordDecoder decoder(6);
-  std::deque<Slice> verified;
-  EXPECT_EQ(decoder.add(Slice::of_static(records), verified), RecordError::kNone);
+  std::deque<SharedBytes> verified;
+  EXPECT_EQ(decoder.add(SharedBytes::from_static(records), verified), RecordError::kNone);
   EXPECT_EQ(verified.size(), 1U);
   EXPECT_EQ(decoder.finish(verified), RecordError::kNone);
   EXPECT_EQ(verified.size(), 2U);
@@ -101,29 +102,29 @@ TEST(BodyRecords, RandomDamageFailsAndReleasesOnlyAPrefix) {
 }
 
 TEST(DigestParameters, RequestNamesTheAlgorithm) {
-  const HopAsk ask{.edge = "a", .accepts_digest = true};
+  const PeerRequestHeader ask{.edge = "a", .accepts_digest = true};
   EXPECT_EQ(serialize(ask), "role=peer;edge=a;least-seq=0;digest=xxh3");
-  EXPECT_EQ(parse_hop_ask("role=peer;edge=a;digest=xxh3"), ask);
-  EXPECT_EQ(parse_hop_ask("role=peer;edge=a;digest=other"), HopAsk{.edge = "a"});
+  EXPECT_EQ(parse_peer_request_header("role=peer;edge=a;digest=xxh3"), ask);
+  EXPECT_EQ(parse_peer_request_header("role=peer;edge=a;digest=other"), PeerRequestHeader{.edge = "a"});
 }
 
 TEST(DigestParameters, IncompleteAnnouncementIsInvalid) {
-  const std::string plain = serialize(HopFill());
+  const std::string plain = serialize(PeerResponseHeader());
   for (const char* rest : {";digest=xxh3", ";length=5", ";digest=other;length=5", ";digest=xxh3;length=-1",
                            ";digest=xxh3;length=18446744073709551616"})
-    EXPECT_EQ(parse_hop_fill(plain + rest), std::nullopt) << rest;
+    EXPECT_EQ(parse_peer_response_header(plain + rest), std::nullopt) << rest;
 }
 
 TEST(DigestParameters, OneChangedByteNeverHidesTheAnnouncement) {
   for (unsigned seed = 1; seed <= 2000; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937_64 random(seed);
-    HopFill fill{.fill_seq = random(), .key_hash = random(), .has_digest = true};
+    PeerResponseHeader fill{.fill_seq = random(), .key_hash = random(), .has_digest = true};
     if (seed % 4 != 0) fill.length = random() >> (seed % 64);
     std::string value = serialize(fill);
-    ASSERT_EQ(parse_hop_fill(value), fill);
+    ASSERT_EQ(parse_peer_response_header(value), fill);
     value[random() % value.size()] = static_cast<char>(random());
-    const std::optional<HopFill> damaged = parse_hop_fill(value);
+    const std::optional<PeerResponseHeader> damaged = parse_peer_response_header(value);
     ASSERT_TRUE(!damaged || damaged->has_digest) << value;
   }
 }

@@ -13,7 +13,7 @@ TEST(EdgeCondition, SurvivesTheRoundTrip) {
   std::mt19937_64 random(28);
   for (int i = 0; i < 500; ++i) {
     EdgeCondition condition{random() % 2 == 0, {}};
-    for (std::uint64_t sites = random() % (EdgeCondition::kMostSites + 1); sites > 0; --sites) {
+    for (std::uint64_t sites = random() % (EdgeCondition::kMaxSites + 1); sites > 0; --sites) {
       const std::uint64_t token = random();
       condition.failing_sites.push_back(token >> (random() % 64));
     }
@@ -23,7 +23,7 @@ TEST(EdgeCondition, SurvivesTheRoundTrip) {
 
 TEST(EdgeCondition, SkipsUnknownWordsAndExcessSites) {
   EXPECT_EQ(parse_edge_condition("later=1  ff 12345678901234567 -1 draining"), (EdgeCondition{true, {255}}));
-  EXPECT_EQ(parse_edge_condition("1 2 3 4 5 6 7 8 9 a").failing_sites.size(), EdgeCondition::kMostSites);
+  EXPECT_EQ(parse_edge_condition("1 2 3 4 5 6 7 8 9 a").failing_sites.size(), EdgeCondition::kMaxSites);
 }
 
 TEST(AddressFaults, SurviveTheRoundTrip) {

@@ -65,17 +65,18 @@ TEST(Event, WhatIsBrokenIsRefused) {
 }
 
 TEST(Chain, TellsHistoriesApart) {
-  const std::uint64_t one = next_chain(0, 1, 5, "purge", "{}");
-  EXPECT_EQ(one, next_chain(0, 1, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain(1, 1, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain(0, 2, 5, "purge", "{}"));
-  EXPECT_NE(one, next_chain(0, 1, 6, "purge", "{}")) << "a wish that a log has lost, and that comes again";
-  EXPECT_NE(one, next_chain(0, 1, 5, "purg", "e{}"));
-  EXPECT_NE(next_chain(next_chain(0, 1, 5, "a", "x"), 2, 5, "a", "y"),
-            next_chain(next_chain(0, 1, 5, "a", "y"), 2, 5, "a", "x"));
+  const std::uint64_t one = next_chain_checksum(0, 1, 5, "purge", "{}");
+  EXPECT_EQ(one, next_chain_checksum(0, 1, 5, "purge", "{}"));
+  EXPECT_NE(one, next_chain_checksum(1, 1, 5, "purge", "{}"));
+  EXPECT_NE(one, next_chain_checksum(0, 2, 5, "purge", "{}"));
+  EXPECT_NE(one, next_chain_checksum(0, 1, 6, "purge", "{}"))
+      << "a wish that a log has lost, and that comes again";
+  EXPECT_NE(one, next_chain_checksum(0, 1, 5, "purg", "e{}"));
+  EXPECT_NE(next_chain_checksum(next_chain_checksum(0, 1, 5, "a", "x"), 2, 5, "a", "y"),
+            next_chain_checksum(next_chain_checksum(0, 1, 5, "a", "y"), 2, 5, "a", "x"));
   // The same in every version: edges keep it on disk.
-  EXPECT_EQ(chain_text(next_chain(0, 1, 5, "purge", "{}")), "67ac8d01e8829001");
-  EXPECT_EQ(*parse_chain(chain_text(0x0123456789abcdefULL)), 0x0123456789abcdefULL);
+  EXPECT_EQ(format_chain_checksum(next_chain_checksum(0, 1, 5, "purge", "{}")), "67ac8d01e8829001");
+  EXPECT_EQ(*parse_chain_checksum(format_chain_checksum(0x0123456789abcdefULL)), 0x0123456789abcdefULL);
 }
 
 }  // namespace

@@ -7,10 +7,11 @@
 namespace meridian::wire {
 namespace {
 
-Stage all(std::int64_t wait_ms = 0) { return {{}, {}, wait_ms}; }
-Stage region(std::string name) { return {{std::move(name)}, {}, 1000}; }
+RolloutStage all(std::int64_t wait_ms = 0) { return {{}, {}, wait_ms}; }
+RolloutStage region(std::string name) { return {{std::move(name)}, {}, 1000}; }
 
-ConfigEntry version(std::uint64_t number, const std::string& text, std::vector<Stage> stages = {all()}) {
+ConfigEntry version(std::uint64_t number, const std::string& text,
+                    std::vector<RolloutStage> stages = {all()}) {
   ConfigEntry entry;
   entry.version = number;
   entry.text = text;
@@ -24,7 +25,7 @@ RolloutEntry step(std::uint64_t number, RolloutStep what, std::uint64_t stage = 
   return entry;
 }
 std::uint64_t wanted(const FleetConfig& fleet, std::string_view region, std::vector<Label> labels = {}) {
-  const FleetDocument* const document = fleet.wanted(region, labels);
+  const FleetConfigVersion* const document = fleet.version_for_edge(region, labels);
   return document == nullptr ? 0 : document->version;
 }
 std::string text_of(const FleetConfig& fleet) {
@@ -44,12 +45,12 @@ FleetConfig again(const FleetConfig& fleet) {
 // Why a version is rolled back, or halted, may be in an edge's words, and those as long as it likes.
 TEST(ConfigEntries, CanBeReadWhateverTheirReason) {
   std::string reason = "x";
-  for (std::size_t i = 0; i < kMostMessageBytes; ++i) reason += "\xC3\xBC";
+  for (std::size_t i = 0; i < kMaxMessageBytes; ++i) reason += "\xC3\xBC";
   ConfigEntry back = version(2, "a");
   back.message = reason;
   const auto read = parse_config_entry(*Json::parse(serialize(back)));
   ASSERT_TRUE(read) << read.error().context;
-  EXPECT_EQ(read->message, reason.substr(0, kMostMessageBytes - 1));
+  EXPECT_EQ(read->message, reason.substr(0, kMaxMessageBytes - 1));
   RolloutEntry halt = step(2, RolloutStep::kHalt);
   halt.why = reason;
   const auto halted = parse_rollout_entry(*Json::parse(serialize(halt)));
@@ -59,20 +60,20 @@ TEST(ConfigEntries, CanBeReadWhateverTheirReason) {
 
 TEST(Stage, SaysWhoBelongsToIt) {
   const std::vector<Label> labels = {{"canary", "yes"}, {"rack", "7"}};
-  EXPECT_TRUE(all().selects("eu", labels));
-  EXPECT_TRUE(region("eu").selects("eu", {}));
-  EXPECT_FALSE(region("eu").selects("us", labels));
-  const Stage both{{"eu", "us"}, {{"canary", "yes"}}, 0};
-  EXPECT_TRUE(both.selects("us", labels));
-  EXPECT_FALSE(both.selects("us", {}));
-  EXPECT_FALSE(both.selects("ap", labels));
+  EXPECT_TRUE(all().includes_edge("eu", labels));
+  EXPECT_TRUE(region("eu").includes_edge("eu", {}));
+  EXPECT_FALSE(region("eu").includes_edge("us", labels));
+  const RolloutStage both{{"eu", "us"}, {{"canary", "yes"}}, 0};
+  EXPECT_TRUE(both.includes_edge("us", labels));
+  EXPECT_FALSE(both.includes_edge("us", {}));
+  EXPECT_FALSE(both.includes_edge("ap", labels));
 }
 
 TEST(Stage, IsSaidOnACommandLine) {
   const auto one = parse_stage_text("region=eu-west,label=canary:yes,label=rack:,wait=5m");
   ASSERT_TRUE(one) << one.error().context;
-  EXPECT_EQ(*one, (Stage{{"eu-west"}, {{"canary", "yes"}, {"rack", ""}}, 300'000}));
-  EXPECT_EQ(stage_text(*one), "region eu-west, label canary=yes, label rack=");
+  EXPECT_EQ(*one, (RolloutStage{{"eu-west"}, {{"canary", "yes"}, {"rack", ""}}, 300'000}));
+  EXPECT_EQ(describe_stage(*one), "region eu-west, label canary=yes, label rack=");
   EXPECT_EQ(*parse_stage_text("all"), all());
   EXPECT_EQ(*parse_stage_text("wait=250ms,all"), all(250));
   for (const std::string_view bad :
@@ -84,7 +85,7 @@ TEST(Stage, IsSaidOnACommandLine) {
 TEST(RolloutPlan, EndsWithEveryEdge) {
   RolloutPlan plan;
   plan.stages = {region("eu"), {{}, {{"a", "b"}}, 7}, all(5)};
-  plan.error_budget_ppm = 1, plan.least_requests = 2, plan.apply_timeout_ms = 3;
+  plan.error_budget_ppm = 1, plan.min_requests = 2, plan.apply_timeout_ms = 3;
   std::string text;
   JsonWriter writer(text);
   write(plan, writer);
@@ -119,7 +120,8 @@ TEST(FleetConfig, StagesLetEdgesIn) {
   // The first version has no other to fall back to: who is not in its stage has none.
   EXPECT_EQ(wanted(fleet, "eu"), 1U);
   ASSERT_TRUE(fleet.apply(step(1, RolloutStep::kFinish)));
-  ASSERT_TRUE(fleet.apply(version(2, "two", {Stage{{}, {{"canary", "yes"}}, 0}, region("eu"), all()})));
+  ASSERT_TRUE(
+      fleet.apply(version(2, "two", {RolloutStage{{}, {{"canary", "yes"}}, 0}, region("eu"), all()})));
   EXPECT_EQ(wanted(fleet, "eu"), 1U);
   EXPECT_EQ(wanted(fleet, "us", {{"canary", "yes"}}), 2U);
   ASSERT_TRUE(fleet.apply(step(2, RolloutStep::kStage, 1)));
@@ -202,7 +204,7 @@ TEST(FleetConfig, TheWayBackHoldsEverywhereAtOnce) {
 TEST(FleetConfig, LongDocumentsComeInPieces) {
   std::string text;
   while (text.size() < 700'000) text += "line \"\xC3\xA9\" \\ of a document\n";
-  const std::vector<std::string> pieces = pieces_of(text);
+  const std::vector<std::string> pieces = split_into_entry_chunks(text);
   ASSERT_GT(pieces.size(), 5U);
   FleetConfig fleet;
   const std::string digest = sha256_hex(text);
@@ -211,7 +213,7 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
   EXPECT_FALSE(fleet.apply(entry));
   for (std::size_t i = 0; i + 1 < pieces.size(); ++i) {
     const ConfigPart part{digest, i, pieces[i]};
-    EXPECT_LE(serialize(part).size(), kMostPieceBytes + 1024);
+    EXPECT_LE(serialize(part).size(), kMaxPieceBytes + 1024);
     EXPECT_TRUE(is_utf8(pieces[i]));
     EXPECT_FALSE(fleet.apply(ConfigPart{digest, i + 1, pieces[i]}));
     EXPECT_FALSE(fleet.apply(entry));
@@ -219,7 +221,7 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
     fleet = again(fleet);
   }
   ASSERT_TRUE(fleet.apply(entry));
-  EXPECT_EQ(*fleet.wanted("eu", {})->text, text);
+  EXPECT_EQ(*fleet.version_for_edge("eu", {})->text, text);
   // Nothing is kept of what is whole.
   EXPECT_LT(text_of(fleet).size(), text.size() * 5 / 4);
 }
@@ -227,14 +229,14 @@ TEST(FleetConfig, LongDocumentsComeInPieces) {
 TEST(FleetConfig, OnlySoManyDocumentsWaitForTheirEnd) {
   FleetConfig fleet;
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(fleet.apply(ConfigPart{sha256_hex(std::to_string(i)), 0, "x"}));
-  EXPECT_LT(text_of(fleet).size(), FleetConfig::kMostPending * 150);
+  EXPECT_LT(text_of(fleet).size(), FleetConfig::kMaxPending * 150);
   EXPECT_FALSE(fleet.apply(ConfigPart{sha256_hex("0"), 1, "x"}));
   EXPECT_TRUE(fleet.apply(ConfigPart{sha256_hex("19"), 1, "x"}));
   // One that is too long is refused when it becomes so.
   const std::string digest = sha256_hex("long"), piece(90'000, 'x');
   std::uint64_t part = 0;
   while (fleet.apply(ConfigPart{digest, part, piece})) ++part;
-  EXPECT_EQ(part, kMostDocumentBytes / piece.size());
+  EXPECT_EQ(part, kMaxDocumentBytes / piece.size());
 }
 
 TEST(FleetConfig, DamagedTextsAreRefused) {

@@ -5,18 +5,18 @@
 namespace meridian::wire {
 namespace {
 
-FollowedEdge read(std::string_view record) { return read_followed_edge(*Json::parse(record)); }
+EdgeRecordView read(std::string_view record) { return parse_edge_record_view(*Json::parse(record)); }
 
 TEST(FollowedEdge, HasWhatTheRecordSays) {
-  const FollowedEdge expected{"eu-1", "eu", {"https://192.0.2.1"}, "10.0.0.1:90", {{"disk", "ssd"}}, 3, true,
-                              true,   false};
+  const EdgeRecordView expected{
+      "eu-1", "eu", {"https://192.0.2.1"}, "10.0.0.1:90", {{"disk", "ssd"}}, 3, true, true, false};
   EXPECT_EQ(read(R"({"name":"eu-1","region":"eu","addresses":["https://192.0.2.1"],"peer":"10.0.0.1:90",
                      "labels":{"disk":"ssd"},"weight":3,"draining":true,"serials":["a1"],"later":{}})"),
             expected);
 }
 
 TEST(FollowedEdge, WhatIsMissingOrOddIsNotSet) {
-  EXPECT_EQ(read("{}"), FollowedEdge());
+  EXPECT_EQ(read("{}"), EdgeRecordView());
   EXPECT_EQ(read(R"({"name":"a","serials":[]})").has_joined, false);
   EXPECT_EQ(read(R"({"name":"a","serials":["1"],"removed":true})").has_joined, false);
   EXPECT_EQ(read(R"({"weight":"heavy","labels":[1],"addresses":3,"draining":1})").weight, 1U);

@@ -8,11 +8,11 @@
 namespace meridian::wire {
 namespace {
 
-HopAsk whole_ask() {
-  return {.role = HopRole::kShield,
+PeerRequestHeader whole_ask() {
+  return {.role = PeerRequestRole::kShield,
           .edge = "edge-1",
           .region = "eu-west",
-          .least_seq = 12345,
+          .min_seq = 12345,
           .client = "2001:db8::1",
           .scheme = "https",
           .request_id = "id \"7\"",
@@ -25,28 +25,28 @@ TEST(HopAsk, IsReadAsItWasWritten) {
   EXPECT_EQ(value,
             "role=shield;edge=edge-1;region=eu-west;least-seq=12345;client=\"2001:db8::1\";scheme=https;"
             "id=\"id \\\"7\\\"\";rules=77.0.3.;traced=yes");
-  EXPECT_EQ(parse_hop_ask(*value), whole_ask());
-  const HopAsk small{.role = HopRole::kPeer, .edge = "a"};
+  EXPECT_EQ(parse_peer_request_header(*value), whole_ask());
+  const PeerRequestHeader small{.role = PeerRequestRole::kPeer, .edge = "a"};
   EXPECT_EQ(serialize(small), "role=peer;edge=a;least-seq=0");
-  EXPECT_EQ(parse_hop_ask(*serialize(small)), small);
+  EXPECT_EQ(parse_peer_request_header(*serialize(small)), small);
 }
 
 TEST(HopAsk, OnlyPassedRequestsHaveARoleThatEarlierReleasesReject) {
-  HopAsk ask{.role = HopRole::kShieldPeer, .edge = "a", .relay = HopRelay::kCached};
+  PeerRequestHeader ask{.role = PeerRequestRole::kShieldPeer, .edge = "a", .relay = PeerRelayMode::kCached};
   EXPECT_EQ(serialize(ask), "role=shield-peer;edge=a;least-seq=0;relay=yes");
-  EXPECT_EQ(parse_hop_ask(*serialize(ask)), ask);
-  ask.relay = HopRelay::kPass;
+  EXPECT_EQ(parse_peer_request_header(*serialize(ask)), ask);
+  ask.relay = PeerRelayMode::kPass;
   EXPECT_EQ(serialize(ask), "role=pass;edge=a;least-seq=0");
-  EXPECT_EQ(parse_hop_ask(*serialize(ask)), ask);
-  EXPECT_EQ(parse_hop_ask("relay=yes;role=pass;edge=a"), ask);
-  EXPECT_EQ(parse_hop_ask("role=pass;relay=yes;edge=a"), ask);
+  EXPECT_EQ(parse_peer_request_header(*serialize(ask)), ask);
+  EXPECT_EQ(parse_peer_request_header("relay=yes;role=pass;edge=a"), ask);
+  EXPECT_EQ(parse_peer_request_header("role=pass;relay=yes;edge=a"), ask);
 }
 
 TEST(HopAsk, WhatCannotBeSaidIsNotSaid) {
-  HopAsk ask = whole_ask();
+  PeerRequestHeader ask = whole_ask();
   ask.request_id = "a\r\nb";
   EXPECT_FALSE(serialize(ask));
-  ask.request_id = std::string(kMostHopText + 1, 'x');
+  ask.request_id = std::string(kMaxPeerParameterBytes + 1, 'x');
   EXPECT_FALSE(serialize(ask));
   ask = whole_ask();
   ask.edge = "two words";
@@ -54,14 +54,15 @@ TEST(HopAsk, WhatCannotBeSaidIsNotSaid) {
   ask.edge = "";
   EXPECT_FALSE(serialize(ask));
   ask = whole_ask();
-  ask.role = HopRole::kNone;
+  ask.role = PeerRequestRole::kNone;
   EXPECT_FALSE(serialize(ask));
 }
 
 TEST(HopAsk, Reading) {
-  EXPECT_TRUE(parse_hop_ask("role=peer;edge=a"));
-  EXPECT_TRUE(parse_hop_ask(" role=peer ; edge=\"a\" ; later=\"new; thing\" "));
-  EXPECT_EQ(parse_hop_ask("role=peer;edge=a;least-seq=18446744073709551615")->least_seq, UINT64_MAX);
+  EXPECT_TRUE(parse_peer_request_header("role=peer;edge=a"));
+  EXPECT_TRUE(parse_peer_request_header(" role=peer ; edge=\"a\" ; later=\"new; thing\" "));
+  EXPECT_EQ(parse_peer_request_header("role=peer;edge=a;least-seq=18446744073709551615")->min_seq,
+            UINT64_MAX);
   for (const std::string_view bad : {"",
                                      "role=peer",
                                      "edge=a",
@@ -85,44 +86,47 @@ TEST(HopAsk, Reading) {
                                      "role = peer;edge=a",
                                      "role=peer;edge=a\r\n",
                                      "=peer;edge=a"}) {
-    EXPECT_FALSE(parse_hop_ask(bad)) << bad;
+    EXPECT_FALSE(parse_peer_request_header(bad)) << bad;
   }
-  EXPECT_FALSE(parse_hop_ask("role=peer;edge=a;client=" + std::string(300, 'x')));
-  EXPECT_FALSE(parse_hop_ask("role=peer;edge=a;x=" + std::string(kMostHopBytes, 'x')));
+  EXPECT_FALSE(parse_peer_request_header("role=peer;edge=a;client=" + std::string(300, 'x')));
+  EXPECT_FALSE(parse_peer_request_header("role=peer;edge=a;x=" + std::string(kMaxPeerHeaderBytes, 'x')));
   std::string many = "role=peer;edge=a";
   for (int i = 0; i < 20; ++i) many += ";x" + std::to_string(i) + "=1";
-  EXPECT_FALSE(parse_hop_ask(many));
+  EXPECT_FALSE(parse_peer_request_header(many));
 }
 
 // Roles only ever grow along a request's way, so it has an end.
 TEST(HopRole, NoWayComesBack) {
-  constexpr HopRole kAll[] = {HopRole::kNone, HopRole::kPeer, HopRole::kShield, HopRole::kShieldPeer};
-  for (const HopRole came : kAll) {
-    EXPECT_FALSE(may_follow(came, HopRole::kNone));
-    for (const HopRole goes : kAll) EXPECT_FALSE(may_follow(came, goes) && may_follow(goes, came));
-    EXPECT_FALSE(may_follow(came, came));
+  constexpr PeerRequestRole kAll[] = {PeerRequestRole::kNone, PeerRequestRole::kPeer,
+                                      PeerRequestRole::kShield, PeerRequestRole::kShieldPeer};
+  for (const PeerRequestRole came : kAll) {
+    EXPECT_FALSE(may_forward_with_role(came, PeerRequestRole::kNone));
+    for (const PeerRequestRole goes : kAll)
+      EXPECT_FALSE(may_forward_with_role(came, goes) && may_forward_with_role(goes, came));
+    EXPECT_FALSE(may_forward_with_role(came, came));
   }
-  EXPECT_TRUE(may_follow(HopRole::kNone, HopRole::kPeer) && may_follow(HopRole::kNone, HopRole::kShield));
-  EXPECT_TRUE(may_follow(HopRole::kPeer, HopRole::kShield) &&
-              may_follow(HopRole::kShield, HopRole::kShieldPeer));
+  EXPECT_TRUE(may_forward_with_role(PeerRequestRole::kNone, PeerRequestRole::kPeer) &&
+              may_forward_with_role(PeerRequestRole::kNone, PeerRequestRole::kShield));
+  EXPECT_TRUE(may_forward_with_role(PeerRequestRole::kPeer, PeerRequestRole::kShield) &&
+              may_forward_with_role(PeerRequestRole::kShield, PeerRequestRole::kShieldPeer));
 }
 
 TEST(HopFill, IsReadAsItWasWritten) {
-  HopFill fill{.fill_seq = UINT64_MAX,
-               .age_s = 5,
-               .lifetime_s = 0xFFFFFFFF,
-               .stale_revalidate_s = 7,
-               .stale_error_s = 8,
-               .may_keep = true,
-               .key_hash = 77};
+  PeerResponseHeader fill{.fill_seq = UINT64_MAX,
+                          .age_s = 5,
+                          .lifetime_s = 0xFFFFFFFF,
+                          .stale_revalidate_s = 7,
+                          .stale_error_s = 8,
+                          .may_store = true,
+                          .key_hash = 77};
   EXPECT_EQ(serialize(fill),
             "seq=18446744073709551615;age=5;lifetime=4294967295;swr=7;sie=8;keep=yes;key=77");
-  EXPECT_EQ(parse_hop_fill(serialize(fill)), fill);
+  EXPECT_EQ(parse_peer_response_header(serialize(fill)), fill);
   fill.rules = "77.0.3.";
   EXPECT_TRUE(serialize(fill).ends_with(";key=77;rules=77.0.3."));
-  EXPECT_EQ(parse_hop_fill(serialize(fill)), fill);
-  EXPECT_EQ(parse_hop_fill(serialize(HopFill{})), HopFill{});
-  EXPECT_FALSE(parse_hop_fill("seq=1;age=1;lifetime=1;key=1")->may_keep)
+  EXPECT_EQ(parse_peer_response_header(serialize(fill)), fill);
+  EXPECT_EQ(parse_peer_response_header(serialize(PeerResponseHeader{})), PeerResponseHeader{});
+  EXPECT_FALSE(parse_peer_response_header("seq=1;age=1;lifetime=1;key=1")->may_store)
       << "what is not said may not be kept";
   for (const std::string_view bad :
        {"", "seq=1;key=1", "seq=1;age=1;key=1", "age=1;lifetime=1;key=1", "seq=1;age=1;lifetime=1",
@@ -130,21 +134,22 @@ TEST(HopFill, IsReadAsItWasWritten) {
         "seq=1;age=1;lifetime=1;key=1;keep=maybe", "seq=1;age=1;lifetime=1;key=1;seq=2",
         "seq=;age=1;lifetime=1;key=1", "seq=1;age=1;lifetime=1;key=1;swr=x",
         "seq=1;age=1;lifetime=1;key=x"}) {
-    EXPECT_FALSE(parse_hop_fill(bad)) << bad;
+    EXPECT_FALSE(parse_peer_response_header(bad)) << bad;
   }
 }
 
 TEST(HopRefusal, IsNoFillAndAFillIsNoRefusal) {
-  for (const HopRefusal refusal : {HopRefusal::kBehind, HopRefusal::kLoop, HopRefusal::kOverload,
-                                   HopRefusal::kUnable, HopRefusal::kUnreachable}) {
+  for (const PeerRefusalReason refusal :
+       {PeerRefusalReason::kBehind, PeerRefusalReason::kLoop, PeerRefusalReason::kOverload,
+        PeerRefusalReason::kUnable, PeerRefusalReason::kUnreachable}) {
     EXPECT_EQ(serialize(refusal), "refused=" + std::string(name_of(refusal)));
-    EXPECT_EQ(parse_hop_refusal(serialize(refusal)), refusal);
-    EXPECT_FALSE(parse_hop_fill(serialize(refusal)));
+    EXPECT_EQ(parse_peer_refusal(serialize(refusal)), refusal);
+    EXPECT_FALSE(parse_peer_response_header(serialize(refusal)));
   }
-  EXPECT_FALSE(parse_hop_refusal(serialize(HopFill{})));
+  EXPECT_FALSE(parse_peer_refusal(serialize(PeerResponseHeader{})));
   for (const std::string_view bad :
        {"", "refused", "refused=", "refused=no", "refused=loop;refused=loop", "refused=loop;"}) {
-    EXPECT_FALSE(parse_hop_refusal(bad)) << bad;
+    EXPECT_FALSE(parse_peer_refusal(bad)) << bad;
   }
 }
 
@@ -180,9 +185,9 @@ TEST(CdnLoop, OursAreCounted) {
 }
 
 TEST(CdnLoop, IsAddedAtTheEnd) {
-  EXPECT_EQ(with_cdn_info("", "meridian"), "meridian");
-  EXPECT_EQ(with_cdn_info("a; x=\"1,2\"", "meridian"), "a; x=\"1,2\", meridian");
-  EXPECT_EQ(count_in_cdn_loop(with_cdn_info("a; x=\"1,2\"", "meridian"), "meridian"), 1U);
+  EXPECT_EQ(append_to_cdn_loop("", "meridian"), "meridian");
+  EXPECT_EQ(append_to_cdn_loop("a; x=\"1,2\"", "meridian"), "a; x=\"1,2\", meridian");
+  EXPECT_EQ(count_in_cdn_loop(append_to_cdn_loop("a; x=\"1,2\"", "meridian"), "meridian"), 1U);
 }
 
 TEST(CdnLoop, MembersAndTheirParameters) {
@@ -195,20 +200,20 @@ TEST(CdnLoop, MembersAndTheirParameters) {
   EXPECT_EQ(parameters.name(), "x");
   ASSERT_TRUE(parameters.next());
   EXPECT_EQ(parameters.value(), "z");
-  EXPECT_FALSE(parameters.next() || parameters.is_broken());
+  EXPECT_FALSE(parameters.next() || parameters.is_malformed());
   EXPECT_EQ(reader.next()->id, "[::1]:80");
   EXPECT_FALSE(reader.next());
-  EXPECT_FALSE(reader.is_broken());
+  EXPECT_FALSE(reader.is_malformed());
 }
 
 TEST(Hop, AVerifierIsNoEdge) {
-  const std::string value = serialize_verifier("5d41");
+  const std::string value = serialize_purge_verifier("5d41");
   EXPECT_EQ(value, "verifier=5d41");
-  EXPECT_EQ(parse_verifier(value), "5d41");
-  EXPECT_FALSE(parse_hop_ask(value));
+  EXPECT_EQ(parse_purge_verifier(value), "5d41");
+  EXPECT_FALSE(parse_peer_request_header(value));
   for (const std::string_view wrong :
        {"", "verifier=", "verifier", "verifier=a;verifier=b", "role=peer;edge=a;verifier=b", "edge=a"})
-    EXPECT_FALSE(parse_verifier(wrong)) << wrong;
+    EXPECT_FALSE(parse_purge_verifier(wrong)) << wrong;
 }
 
 }  // namespace

@@ -10,8 +10,8 @@ TEST(HotObjects, ALineIsReadAsItWasWritten) {
   const HotObject variant{
       "http://a.test:8080/\"caf\xc3\xa9\"", {{"accept-encoding", "br,gzip"}, {"x-kind", ""}}, 5};
   std::string text;
-  ASSERT_TRUE(append_line(plain, text));
-  ASSERT_TRUE(append_line(variant, text));
+  ASSERT_TRUE(append_hot_object_line(plain, text));
+  ASSERT_TRUE(append_hot_object_line(variant, text));
   const std::size_t end = text.find('\n');
   EXPECT_EQ(text.substr(0, end), R"({"url":"https://a.test/x?y=1","bytes":700})");
   EXPECT_EQ(*parse_hot_object(std::string_view(text).substr(0, end)), plain);
@@ -21,9 +21,9 @@ TEST(HotObjects, ALineIsReadAsItWasWritten) {
 
 TEST(HotObjects, WhatJsonCannotCarryIsLeftOut) {
   std::string text = "before";
-  EXPECT_FALSE(append_line({"http://a.test/caf\xe9", {}, 1}, text));
-  EXPECT_FALSE(append_line({"http://a.test/", {{"accept-language", "\xff"}}, 1}, text));
-  EXPECT_FALSE(append_line({std::string(HotObject::kMostUrlBytes + 1, 'a'), {}, 1}, text));
+  EXPECT_FALSE(append_hot_object_line({"http://a.test/caf\xe9", {}, 1}, text));
+  EXPECT_FALSE(append_hot_object_line({"http://a.test/", {{"accept-language", "\xff"}}, 1}, text));
+  EXPECT_FALSE(append_hot_object_line({std::string(HotObject::kMaxUrlBytes + 1, 'a'), {}, 1}, text));
   EXPECT_EQ(text, "before");
 }
 

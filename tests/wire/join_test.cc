@@ -32,14 +32,14 @@ TEST(JoinRequest, IsReadAsItWasWritten) {
 }
 
 TEST(JoinAnswer, IsReadAsItWasWritten) {
-  const JoinAnswer answer{"a", "eu", "CERT\n", "CA\n", 1'800'000'000'000};
-  EXPECT_EQ(*parse_join_answer(serialize(answer)), answer);
-  EXPECT_TRUE(parse_join_answer(
+  const JoinResponse answer{"a", "eu", "CERT\n", "CA\n", 1'800'000'000'000};
+  EXPECT_EQ(*parse_join_response(serialize(answer)), answer);
+  EXPECT_TRUE(parse_join_response(
       R"({"edge":"a","region":"","certificate":"c","authority":"d","until_ms":1,"later":[]})"));
   for (const std::string_view bad :
        {"", "{}", R"({"edge":"A","region":"","certificate":"c","authority":"d","until_ms":1})",
         R"({"edge":"a","region":"","certificate":"","authority":"d","until_ms":1})"})
-    EXPECT_FALSE(parse_join_answer(bad)) << bad;
+    EXPECT_FALSE(parse_join_response(bad)) << bad;
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ TEST(Json, Bounds) {
   EXPECT_EQ(code_of("[1,2,3,4,5]"), ErrorCode::kTooLarge);
   EXPECT_EQ(code_of("\"123456789012345678901\""), ErrorCode::kTooLarge);
   std::string wide = "{\"m0\":0";
-  for (std::size_t i = 1; i < Json::kMostMembers; ++i) wide += ",\"m" + std::to_string(i) + "\":0";
+  for (std::size_t i = 1; i < Json::kMaxMembers; ++i) wide += ",\"m" + std::to_string(i) + "\":0";
   EXPECT_TRUE(Json::parse(wide + "}"));
   EXPECT_FALSE(Json::parse(wide + ",\"one more\":0}"));
   EXPECT_FALSE(Json::parse(std::string(100'000, '[')));
@@ -101,7 +101,7 @@ TEST(JsonWriter, PutsCommasWhereTheyBelong) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object().key("a").begin_array().number(1).integer(-2).begin_object().end_object().end_array();
-  writer.key("b\n").null().key("c").flag(true).key("d").raw("[]").key("e").begin_object().key("f").string(
+  writer.key("b\n").null().key("c").boolean(true).key("d").raw("[]").key("e").begin_object().key("f").string(
       "\x7F");
   writer.end_object().end_object();
   EXPECT_EQ(text, R"({"a":[1,-2,{}],"b\n":null,"c":true,"d":[],"e":{"f":"\u007f"}})");
@@ -117,10 +117,10 @@ TEST(JsonWriter, BytesThatAreNoTextBecomeReplacementCharacters) {
 TEST(JsonFields, SaysTheFirstMistake) {
   const auto problem = [](std::string_view text) {
     const Result<Json> json = Json::parse(text);
-    JsonFields fields(*json, "job");
+    JsonObjectReader fields(*json, "job");
     (void)fields.text("name", 1, 5);
     (void)fields.number_or("count", 1, 10);
-    (void)fields.flag_or("now", false);
+    (void)fields.boolean_or("now", false);
     const Result<void> end = fields.finish();
     return end ? std::string("ok") : end.error().context;
   };

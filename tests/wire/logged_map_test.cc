@@ -5,9 +5,9 @@
 namespace meridian::wire {
 namespace {
 
-bool takes(LoggedMap& map, const std::string& payload) { return map.apply(*Json::parse(payload)); }
+bool takes(SteeringMapAssembler& map, const std::string& payload) { return map.apply(*Json::parse(payload)); }
 
-std::string written(const LoggedMap& map) {
+std::string written(const SteeringMapAssembler& map) {
   std::string text;
   JsonWriter writer(text);
   writer.begin_object();
@@ -24,22 +24,23 @@ std::string long_text(char c) {
 }
 
 TEST(LoggedMap, FitsIntoEntries) {
-  const std::vector<std::string> entries = LoggedMap::entries(long_text('a'));
+  const std::vector<std::string> entries = SteeringMapAssembler::make_entry_payloads(long_text('a'));
   EXPECT_GE(entries.size(), 3U);
   for (const std::string& entry : entries) EXPECT_LT(entry.size(), 120U * 1024);
-  EXPECT_EQ(LoggedMap::entries("{}"), std::vector<std::string>{R"({"part":0,"parts":1,"text":"{}"})"});
+  EXPECT_EQ(SteeringMapAssembler::make_entry_payloads("{}"),
+            std::vector<std::string>{R"({"part":0,"parts":1,"text":"{}"})"});
 }
 
 TEST(LoggedMap, ComesIntoForceWithItsLastPiece) {
-  LoggedMap map;
+  SteeringMapAssembler map;
   EXPECT_TRUE(map.empty());
-  ASSERT_TRUE(takes(map, LoggedMap::entries("first").front()));
+  ASSERT_TRUE(takes(map, SteeringMapAssembler::make_entry_payloads("first").front()));
   const std::string text = long_text('b');
-  for (const std::string& entry : LoggedMap::entries(text)) {
+  for (const std::string& entry : SteeringMapAssembler::make_entry_payloads(text)) {
     EXPECT_EQ(*map.text(), "first");
     ASSERT_TRUE(takes(map, entry));
     // Whoever begins to follow in the middle of a map gets all of it.
-    const auto again = LoggedMap::parse(*Json::parse(written(map)));
+    const auto again = SteeringMapAssembler::parse(*Json::parse(written(map)));
     ASSERT_TRUE(again) << again.error().context;
     map = *again;
   }
@@ -47,17 +48,17 @@ TEST(LoggedMap, ComesIntoForceWithItsLastPiece) {
 }
 
 TEST(LoggedMap, AnotherLeaderBeginsAnew) {
-  LoggedMap map;
-  const std::vector<std::string> broken_off = LoggedMap::entries(long_text('a'));
+  SteeringMapAssembler map;
+  const std::vector<std::string> broken_off = SteeringMapAssembler::make_entry_payloads(long_text('a'));
   ASSERT_TRUE(takes(map, broken_off[0]));
-  ASSERT_TRUE(takes(map, LoggedMap::entries("next").front()));
+  ASSERT_TRUE(takes(map, SteeringMapAssembler::make_entry_payloads("next").front()));
   EXPECT_EQ(*map.text(), "next");
   EXPECT_FALSE(takes(map, broken_off[1])) << "its first piece is gone";
   EXPECT_EQ(*map.text(), "next");
 }
 
 TEST(LoggedMap, RefusesWhatDoesNotFollow) {
-  LoggedMap map;
+  SteeringMapAssembler map;
   ASSERT_TRUE(takes(map, R"({"part":0,"parts":3,"text":"a"})"));
   for (const char* const bad : {R"({"part":2,"parts":3,"text":"c"})", R"({"part":1,"parts":2,"text":"b"})",
                                 R"({"part":1,"parts":3})", R"({"part":0,"parts":0,"text":"a"})",

@@ -16,7 +16,7 @@ struct RetainedList {
     Purge purge;
     for (const std::string& site : sites)
       purge.targets.push_back({PurgeScope::kTag, std::string(tag_bytes, 't'), site});
-    all.push_back({all.size() + 1, 5000, serialize(purge), sites_of(purge)});
+    all.push_back({all.size() + 1, 5000, serialize(purge), purge_target_sites(purge)});
     retention.append(kept, all.back());
   }
   bool has(const RetainedPurge& purge) const {
@@ -45,11 +45,11 @@ TEST(PurgeRetention, AFloodForOneSiteKeepsTheFloorAndOtherPurges) {
     list.append({"bank"});
     list.append({"bank", "blog"});
     for (int i = 0; i < 2000; ++i) list.append({"blog"}, tag_bytes);
-    EXPECT_EQ(list.retention.floor(), 0U);
+    EXPECT_EQ(list.retention.discarded_through_seq(), 0U);
     for (std::size_t i = 0; i < 3; ++i) EXPECT_TRUE(list.has(list.all[i])) << i;
     EXPECT_EQ(list.summary_of("bank"), 0U);
-    EXPECT_EQ(list.summary_of("blog"), list.retention.exact_after());
-    EXPECT_GT(list.retention.exact_after(), 1500U);
+    EXPECT_EQ(list.summary_of("blog"), list.retention.complete_after_seq());
+    EXPECT_GT(list.retention.complete_after_seq(), 1500U);
   }
 }
 
@@ -65,8 +65,8 @@ TEST(PurgeRetention, EveryDiscardedPurgeIsCoveredByTheFloorOrASummary) {
     ASSERT_LE(bytes, RetainedList::kMaxBytes);
     ASSERT_LE(list.kept.size(), RetainedList::kMaxPurges);
     for (const RetainedPurge& purge : list.all) {
-      if (purge.seq <= list.retention.floor() || list.has(purge)) continue;
-      ASSERT_LE(purge.seq, list.retention.exact_after()) << "seed " << seed;
+      if (purge.seq <= list.retention.discarded_through_seq() || list.has(purge)) continue;
+      ASSERT_LE(purge.seq, list.retention.complete_after_seq()) << "seed " << seed;
       ASSERT_FALSE(purge.sites.empty()) << "seed " << seed;
       for (const std::string& name : purge.sites)
         ASSERT_GE(list.summary_of(name), purge.seq) << "seed " << seed;

@@ -70,7 +70,7 @@ TEST(Purge, UrlsHaveOneForm) {
 
 TEST(Purge, Matching) {
   const std::string_view tags[] = {"red", "blue"};
-  const PurgeSubject subject{"https://h/img/a.png?v=1", "shop", tags};
+  const PurgeableObject subject{"https://h/img/a.png?v=1", "shop", tags};
   const auto hits = [&](PurgeScope scope, std::string value, std::string site = "") {
     return matches(PurgeTarget{scope, std::move(value), std::move(site)}, subject);
   };
@@ -98,13 +98,13 @@ TEST(Purge, Matching) {
 
 TEST(Purge, LargeOnesAreSplitAndStayWhole) {
   std::vector<PurgeTarget> targets;
-  for (std::size_t i = 0; i < kMostPurgeTargets; ++i)
+  for (std::size_t i = 0; i < kMaxPurgeTargets; ++i)
     targets.push_back({PurgeScope::kUrl, "https://h/\"" + std::to_string(i) + std::string(i % 300, 'x'), ""});
-  targets[77].value = "https://h/" + std::string(kMostPurgeUrlBytes - 10, 'y');
+  targets[77].value = "https://h/" + std::string(kMaxPurgeUrlBytes - 10, 'y');
   std::vector<PurgeTarget> joined;
   const std::vector<Purge> purges = split_purge({PurgeMode::kSoft, targets, std::string(64, 'a')});
   for (const Purge& purge : purges) {
-    EXPECT_LE(serialize(purge).size(), kMostPurgeBytes);
+    EXPECT_LE(serialize(purge).size(), kMaxPurgeBytes);
     EXPECT_EQ(purge.mode, PurgeMode::kSoft);
     EXPECT_EQ(purge.challenge, std::string(64, 'a'));
     const Result<Purge> again = parse_purge(serialize(purge));

@@ -7,8 +7,8 @@
 namespace meridian::wire {
 namespace {
 
-Report full() {
-  Report report;
+EdgeStatusReport full() {
+  EdgeStatusReport report;
   report.edge = "fra-1", report.region = "eu", report.version = "0.4.0";
   report.started_ms = 1'700'000'000'000, report.after_crash = true, report.draining = true;
   report.applied_seq = 121, report.epoch = 3, report.era = 7, report.chain = 0xff;
@@ -30,14 +30,14 @@ TEST(Report, IsReadAsItWasWritten) {
       R"("hits":900,"errors":2,"purge_hits":[{"seq":120,"objects":3},{"seq":121,"objects":14}],)"
       R"("widened":[{"seq":119,"to":"site shop","why":"its target is of a kind that is not known here"}]})");
   EXPECT_EQ(*parse_report(serialize(full())), full());
-  Report least;
+  EdgeStatusReport least;
   least.edge = "a";
   EXPECT_EQ(*parse_report(serialize(least)), least);
 }
 
 TEST(Report, NamesAnOlderNode) {
-  Report report = full();
-  report.older_node = OlderNode{"https://control-2:7400", kFirstLogFormat};
+  EdgeStatusReport report = full();
+  report.older_node = OutdatedControlNode{"https://control-2:7400", kFirstLogFormat};
   const std::string text = serialize(report);
   EXPECT_TRUE(text.ends_with(R"("older_node":{"url":"https://control-2:7400","log_format":1}})")) << text;
   EXPECT_EQ(*parse_report(text), report);
@@ -52,19 +52,19 @@ TEST(Report, WhatALaterVersionAddsIsPassedOver) {
   const auto report =
       parse_report(with(R"("edge":"a","mood":"good","purge_hits":[{"seq":1,"objects":2,"x":0}])"));
   ASSERT_TRUE(report) << report.error().context;
-  EXPECT_EQ(report->purge_hits, (std::vector<PurgeHits>{{1, 2}}));
+  EXPECT_EQ(report->purge_hits, (std::vector<PurgeMatchCount>{{1, 2}}));
 }
 
 TEST(Report, SaysWhatTheEdgeSeesOfOtherRegions) {
-  Report report = full();
-  report.sight = Sight{1000, 2, false, {{"us", RegionState::kDead, "no answer: refused"}}};
+  EdgeStatusReport report = full();
+  report.health_view = HealthView{1000, 2, false, {{"us", RegionState::kDead, "no answer: refused"}}};
   EXPECT_EQ(*parse_report(serialize(report)), report);
   EXPECT_FALSE(parse_report(with(R"("edge":"a","sight":{"again_ms":1,"regions":[{"region":"us"}]})")));
   EXPECT_FALSE(parse_report(with(R"("edge":"a","sight":[])")));
 }
 
 TEST(Report, SaysWhereClientsAre) {
-  Report report = full();
+  EdgeStatusReport report = full();
   report.areas = {{"DE-west", 6400, 23, 460'000}, {"BE", 64, 0, 0}};
   EXPECT_NE(serialize(report).find(R"("areas":"DE-west 6400 23 460000, BE 64 0 0")"), std::string::npos);
   EXPECT_EQ(*parse_report(serialize(report)), report);
@@ -74,7 +74,7 @@ TEST(Report, SaysWhereClientsAre) {
 }
 
 TEST(Report, SaysWhatSitesServe) {
-  Report report = full();
+  EdgeStatusReport report = full();
   SiteCounts counts;
   counts.requests = 120, counts.hits = 90, counts.origin_errors = 1;
   counts.from_cache = {80, 10}, counts.from_origin = {0, 20, 9, 1};
@@ -92,12 +92,12 @@ TEST(Report, SaysWhatSitesServe) {
   for (const std::string& broken :
        {numbers.substr(0, numbers.size() - 3), numbers + " x", numbers + " -1", std::string("x")})
     EXPECT_FALSE(parse_report(site(broken))) << broken;
-  report.sites.assign(kMostReportedSites + 1, {"s", 1, counts});
-  EXPECT_EQ(parse_report(serialize(report))->sites.size(), kMostReportedSites);
+  report.sites.assign(kMaxReportedSites + 1, {"s", 1, counts});
+  EXPECT_EQ(parse_report(serialize(report))->sites.size(), kMaxReportedSites);
 }
 
 TEST(Report, SaysWhereMetricsAre) {
-  Report report = full();
+  EdgeStatusReport report = full();
   report.metrics = "https://10.0.1.11:9180";
   EXPECT_TRUE(serialize(report).ends_with(R"(,"metrics":"https://10.0.1.11:9180"})"));
   EXPECT_EQ(*parse_report(serialize(report)), report);
@@ -119,20 +119,20 @@ TEST(Report, WhatIsBrokenIsRefused) {
 }
 
 TEST(Report, WhatIsTooLongIsCutWhenItIsWritten) {
-  Report report = full();
-  report.refused->why = std::string(kMostReasonBytes - 1, 'x') + "\xC3\xA9";
-  report.widened.assign(kMostWidened + 5, {1, "all", std::string("\xff", 1) + std::string(5000, 'y')});
+  EdgeStatusReport report = full();
+  report.refused->why = std::string(kMaxReasonBytes - 1, 'x') + "\xC3\xA9";
+  report.widened.assign(kMaxWidened + 5, {1, "all", std::string("\xff", 1) + std::string(5000, 'y')});
   report.purge_hits.clear();
-  for (std::uint64_t seq = 0; seq < kMostPurgeHits + 10; ++seq) report.purge_hits.push_back({seq, seq});
+  for (std::uint64_t seq = 0; seq < kMaxPurgeHits + 10; ++seq) report.purge_hits.push_back({seq, seq});
   report.load_permille = 5000;
   const auto read = parse_report(serialize(report));
   ASSERT_TRUE(read) << read.error().context;
-  EXPECT_EQ(read->refused->why, std::string(kMostReasonBytes - 1, 'x'));
-  EXPECT_EQ(read->widened.size(), kMostWidened);
+  EXPECT_EQ(read->refused->why, std::string(kMaxReasonBytes - 1, 'x'));
+  EXPECT_EQ(read->widened.size(), kMaxWidened);
   EXPECT_EQ(read->widened[0].why.substr(0, 2), "?y");
   // The newest stay.
-  ASSERT_EQ(read->purge_hits.size(), kMostPurgeHits);
-  EXPECT_EQ(read->purge_hits.back().seq, kMostPurgeHits + 9);
+  ASSERT_EQ(read->purge_hits.size(), kMaxPurgeHits);
+  EXPECT_EQ(read->purge_hits.back().seq, kMaxPurgeHits + 9);
   EXPECT_EQ(read->load_permille, 1000U);
 }
 
@@ -141,8 +141,8 @@ TEST(EdgeName, MayStandInACertificateAndAFieldOfAHeader) {
   for (const std::string_view bad :
        {"", "A", "fra-B", "-a", "a-", ".", "a b", "a/b", "a\n", "\xC3\xA9", "a=b", "a\"", "*"})
     EXPECT_FALSE(is_edge_name(bad)) << bad;
-  EXPECT_TRUE(is_edge_name(std::string(kMostEdgeNameBytes, 'a')));
-  EXPECT_FALSE(is_edge_name(std::string(kMostEdgeNameBytes + 1, 'a')));
+  EXPECT_TRUE(is_edge_name(std::string(kMaxEdgeNameBytes, 'a')));
+  EXPECT_FALSE(is_edge_name(std::string(kMaxEdgeNameBytes + 1, 'a')));
 }
 
 }  // namespace

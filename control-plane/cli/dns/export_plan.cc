@@ -22,7 +22,7 @@ Result<void> add_region_addresses(const config::FleetConfig& fleet, ExportPlan& 
   for (const config::FleetRegionConfig& region : fleet.regions) {
     if (region.listed_addresses.empty())
       return export_error("the region " + region.name + " needs `addresses`, to which the records lead");
-    if (region.country.unknown() && !region.location)
+    if (region.country.is_unknown() && !region.location)
       return export_error("the region " + region.name + " needs `country` or `location`");
     RegionAddresses& to = plan.regions[region.name];
     to.host_names = region.host_names;
@@ -70,32 +70,32 @@ std::vector<std::string> names_in_zone(const config::SiteConfig& site, ExportPla
 
 }  // namespace
 
-bool ExportPlan::any_has(const SitePlan& site, Kind kind) const {
+bool ExportPlan::any_region_has(const SitePlan& site, AddressKind kind) const {
   return std::any_of(site.regions.begin(), site.regions.end(),
                      [&](const std::string& region) { return !(regions.at(region).*kind).empty(); });
 }
 
-bool ExportPlan::all_have(const SitePlan& site, Kind kind) const {
+bool ExportPlan::all_regions_have(const SitePlan& site, AddressKind kind) const {
   return std::all_of(site.regions.begin(), site.regions.end(),
                      [&](const std::string& region) { return !(regions.at(region).*kind).empty(); });
 }
 
-Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steering::Snapshot healthy,
+Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steering::SteeringSnapshot healthy,
                                const ExportSettings& settings) {
   ExportPlan plan;
   plan.settings = settings;
   plan.ttl_s = static_cast<std::uint32_t>(healthy.ttl_ms / 1000);
   if (auto added = add_region_addresses(fleet, plan); !added) return Failure(added.error());
   warn_of_fleet_settings(fleet, plan.warnings);
-  const steering::Map map =
-      control::steering::settled(control::steering::next(steering::Map(), healthy), healthy);
-  const control::steering::World world(healthy);
+  const steering::SteeringMap map = control::steering::converged_map(
+      control::steering::next_steering_map(steering::SteeringMap(), healthy), healthy);
+  const control::steering::SteeringModel world(healthy);
   std::vector<std::string> region_names;
   region_names.reserve(fleet.regions.size());
   for (const config::FleetRegionConfig& region : fleet.regions) region_names.push_back(region.name);
   const config::RegionHosts region_hosts(fleet.sites, region_names);
 
-  std::map<steering::Map::ClassId, std::vector<GeoRule>> rules;
+  std::map<steering::SteeringMap::ClassId, std::vector<GeoRule>> rules;
   for (const config::SiteConfig& site : fleet.sites) {
     if (!settings.site.empty() && site.name != settings.site) continue;
     SitePlan made;
@@ -106,8 +106,8 @@ Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steeri
     if (site.serve_from && (site.serve_from->next || site.serve_from->anycast))
       plan.warnings.push_back("site " + site.name +
                               ": `next` and `anycast` of `serve_from` are not exported");
-    const steering::Fence fence = control::steering::fence_of(site);
-    const auto of = map.class_of(fence);
+    const steering::RegionConstraint fence = control::steering::site_region_constraint(site);
+    const auto of = map.find_site_class(fence);
     if (!of) return export_error("the steering map lacks the site " + site.name);
     if (!rules.contains(*of)) rules[*of] = geo_rules(world, map, *of, plan.warnings);
     for (const std::string& name : names) made.names.push_back({name, rules[*of]});
@@ -115,9 +115,9 @@ Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steeri
       if (!fence.allows(region->name, region->country)) continue;
       made.regions.push_back(region->name);
       for (const std::string& host : names) {
-        const std::string name = region_hosts.name_of(region->name, host);
+        const std::string name = region_hosts.regional_name(region->name, host);
         if (is_in_zone(name, settings.zone))
-          made.names.push_back({name, {GeoRule{"", "", "", chain_from(world, fence, *region)}}});
+          made.names.push_back({name, {GeoRule{"", "", "", failover_chain_from(world, fence, *region)}}});
         else if (!name.empty())
           plan.warnings.push_back("site " + site.name + ": " + name +
                                   " is not a name in the zone, and is left out");
@@ -131,23 +131,23 @@ Result<ExportPlan> plan_export(const config::FleetConfig& fleet, control::steeri
   return plan;
 }
 
-std::vector<WeightedValue> values_of(const ExportPlan& plan, const Pool& pool,
-                                     const std::vector<ExportPlan::Kind>& kinds) {
-  constexpr unsigned kMostWeight = 100;
+std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionPool& pool,
+                                           const std::vector<ExportPlan::AddressKind>& kinds) {
+  constexpr unsigned kMaxWeight = 100;
   unsigned total = 0;
   for (const RegionShare& share : pool) total += share.weight;
   std::vector<WeightedValue> values;
   std::set<std::string> seen;
   for (const RegionShare& share : pool) {
     std::vector<std::string> own;
-    for (const ExportPlan::Kind kind : kinds) {
+    for (const ExportPlan::AddressKind kind : kinds) {
       for (const std::string& value : plan.regions.at(share.region).*kind) {
         if (seen.insert(value).second) own.push_back(value);
       }
     }
     const unsigned divisor = total * static_cast<unsigned>(own.size());
     if (divisor == 0) continue;
-    const unsigned weight = std::max(1U, (share.weight * kMostWeight + divisor / 2) / divisor);
+    const unsigned weight = std::max(1U, (share.weight * kMaxWeight + divisor / 2) / divisor);
     for (const std::string& value : own) values.push_back({share.region, value, weight});
   }
   unsigned common = 0;

@@ -46,14 +46,14 @@ struct ExportPlan {
   std::vector<std::string> warnings;
 
   // Whether some region of the site has addresses of this kind, and whether all have.
-  using Kind = std::vector<std::string> RegionAddresses::*;
-  bool any_has(const SitePlan& site, Kind kind) const;
-  bool all_have(const SitePlan& site, Kind kind) const;
+  using AddressKind = std::vector<std::string> RegionAddresses::*;
+  bool any_region_has(const SitePlan& site, AddressKind kind) const;
+  bool all_regions_have(const SitePlan& site, AddressKind kind) const;
 };
 
 // `healthy`: the fleet's snapshot without verdicts and drains, which reach a provider by its health checks.
 [[nodiscard]] Result<ExportPlan> plan_export(const config::FleetConfig& fleet,
-                                             control::steering::Snapshot healthy,
+                                             control::steering::SteeringSnapshot healthy,
                                              const ExportSettings& settings);
 
 struct WeightedValue {
@@ -62,8 +62,8 @@ struct WeightedValue {
   unsigned weight = 1;  // 1 to 100
 };
 // Spreads the weight of each region over its addresses of these kinds. Each value occurs once.
-std::vector<WeightedValue> values_of(const ExportPlan& plan, const Pool& pool,
-                                     const std::vector<ExportPlan::Kind>& kinds);
+std::vector<WeightedValue> weighted_values(const ExportPlan& plan, const RegionPool& pool,
+                                           const std::vector<ExportPlan::AddressKind>& kinds);
 
 // Returns a DNS label of at most 40 characters: the start of `hint`, and a hash of `identity`.
 std::string hashed_label(std::string_view hint, std::string_view identity);

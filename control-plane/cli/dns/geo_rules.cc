@@ -10,33 +10,34 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-using control::steering::World;
+using control::steering::SteeringModel;
 
 // After so many single regions a chain falls back on all regions. Longer chains would make nearly every
 // country differ from its continent.
 constexpr std::size_t kNearestFallbacks = 2;
 // In thousands. Providers lack some tiny territories, and one unknown location fails a whole change.
-constexpr std::uint64_t kLeastPeople = 50;
+constexpr std::uint64_t kMinPeople = 50;
 
 // Countries that GeoIP vendors place in different continents, with the continents in question.
 constexpr std::pair<std::string_view, std::string_view> kDisputedContinents[] = {
     {"AM", "AS EU"}, {"AZ", "AS EU"}, {"CY", "AS EU"}, {"GE", "AS EU"},
     {"KZ", "AS EU"}, {"RU", "AS EU"}, {"TL", "AS OC"}, {"TR", "AS EU"}};
 
-Chain with_fallbacks(const World& world, const steering::Fence& fence, geo::AreaId area, const Pool& first) {
-  Chain chain = {first};
-  Pool all, resting;
+FailoverChain with_fallbacks(const SteeringModel& world, const steering::RegionConstraint& constraint,
+                             geo::AreaId area, const RegionPool& first) {
+  FailoverChain chain = {first};
+  RegionPool all, resting;
   bool has_more = false;
-  for (const World::RegionId id : world.by_cost(area)) {
+  for (const SteeringModel::RegionId id : world.regions_by_cost(area)) {
     const control::steering::Region& region = *world.regions()[id];
-    if (!fence.allows(region.name, region.country)) continue;
+    if (!constraint.allows(region.name, region.country)) continue;
     if (region.weight > 0) all.push_back({region.name});
     const auto is_it = [&](const RegionShare& share) { return share.region == region.name; };
     if (std::any_of(first.begin(), first.end(), is_it)) continue;
     if (region.weight == 0)
       resting.push_back({region.name});
     else if (chain.size() <= kNearestFallbacks)
-      chain.push_back(Pool{{region.name}});
+      chain.push_back(RegionPool{{region.name}});
     else
       has_more = true;
   }
@@ -47,12 +48,12 @@ Chain with_fallbacks(const World& world, const steering::Fence& fence, geo::Area
   return chain;
 }
 
-Chain chain_of_area(const World& world, const steering::Map& map, steering::Map::ClassId of,
-                    geo::AreaId area) {
+FailoverChain chain_of_area(const SteeringModel& world, const steering::SteeringMap& map,
+                            steering::SteeringMap::ClassId of, geo::AreaId area) {
   std::map<std::string, unsigned> parts;
-  for (const steering::Share& share : map.shares(of, area))
+  for (const steering::SteeringShare& share : map.shares(of, area))
     parts[map.regions()[share.region].name] += share.parts;
-  Pool first;
+  RegionPool first;
   for (const auto& [region, weight] : parts) first.push_back({region, parts.size() == 1 ? 1 : weight});
   return with_fallbacks(world, map.classes()[of], area, first);
 }
@@ -60,13 +61,13 @@ Chain chain_of_area(const World& world, const steering::Map& map, steering::Map:
 // Votes for the one chain that stands for several places.
 class ChainVotes {
  public:
-  void add(const Chain& chain, std::uint64_t votes) {
+  void add(const FailoverChain& chain, std::uint64_t votes) {
     chains_[chain] += votes;
     first_pools_[chain.front()] += votes;
     total_ += votes;
   }
   // The first pool decides, because the fallbacks matter only in an outage.
-  const Chain& winner() const {
+  const FailoverChain& winner() const {
     const auto rank = [&](const auto& each) {
       return std::pair(first_pools_.at(each.first.front()), each.second);
     };
@@ -78,8 +79,8 @@ class ChainVotes {
   std::uint64_t total() const { return total_; }
 
  private:
-  std::map<Chain, std::uint64_t> chains_;
-  std::map<Pool, std::uint64_t> first_pools_;
+  std::map<FailoverChain, std::uint64_t> chains_;
+  std::map<RegionPool, std::uint64_t> first_pools_;
   std::uint64_t total_ = 0;
 };
 
@@ -89,7 +90,7 @@ struct RankedRule {
   std::uint64_t people = UINT64_MAX;
 };
 
-bool is_pinned(const World& world, geo::Country country) {
+bool is_pinned(const SteeringModel& world, geo::Country country) {
   for (const control::steering::Region* region : world.regions()) {
     for (const geo::AreaId area : region->first_for) {
       if (geo::areas()[area].country == country) return true;
@@ -114,12 +115,12 @@ std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<st
   std::string moved, fallbacks;
   for (RankedRule& each : ranked) {
     const std::string name = each.rule.country + (each.rule.state.empty() ? "" : "-" + each.rule.state);
-    if (rules.size() < kMostGeoRules)
+    if (rules.size() < kMaxGeoRules)
       rules.push_back(std::move(each.rule));
     else
       (each.moves_clients ? moved : fallbacks).append(" ").append(name);
   }
-  const std::string limit = "a name can have only " + std::to_string(kMostGeoRules) + " locations, so these ";
+  const std::string limit = "a name can have only " + std::to_string(kMaxGeoRules) + " locations, so these ";
   if (!moved.empty()) warnings.push_back(limit + "get the region of the location around them:" + moved);
   if (!fallbacks.empty()) warnings.push_back(limit + "fail over like the location around them:" + fallbacks);
   const auto order = [](const GeoRule& rule) {
@@ -132,21 +133,22 @@ std::vector<GeoRule> within_quota(std::vector<RankedRule> ranked, std::vector<st
 
 }  // namespace
 
-std::vector<GeoRule> geo_rules(const World& world, const steering::Map& map, steering::Map::ClassId of,
-                               std::vector<std::string>& warnings) {
+std::vector<GeoRule> geo_rules(const SteeringModel& world, const steering::SteeringMap& map,
+                               steering::SteeringMap::ClassId of, std::vector<std::string>& warnings) {
   const std::span<const geo::Area> areas = geo::areas();
-  std::vector<Chain> chains;
+  std::vector<FailoverChain> chains;
   std::map<geo::Country, ChainVotes> countries;
   for (std::size_t i = 0; i < areas.size(); ++i) {
     chains.push_back(chain_of_area(world, map, of, static_cast<geo::AreaId>(i)));
-    if (!areas[i].country.unknown()) countries[areas[i].country].add(chains.back(), areas[i].people);
+    if (!areas[i].country.is_unknown())
+      countries[areas[i].country].add(chains.back(), areas[i].users_thousands);
   }
   // Each country has one vote, which minimizes the number of rules.
   std::map<std::string, ChainVotes> continents;
   for (const auto& [country, votes] : countries)
     continents[std::string(country.continent())].add(votes.winner(), 1);
 
-  const Chain& otherwise = chains[geo::area_of(geo::Country(), std::nullopt)];
+  const FailoverChain& otherwise = chains[geo::nearest_area(geo::Country(), std::nullopt)];
   std::vector<RankedRule> ranked = {{{"", "", "", otherwise}}};
   for (const auto& [continent, votes] : continents) {
     if (votes.winner() != otherwise) ranked.push_back({{continent, "", "", votes.winner()}});
@@ -156,8 +158,8 @@ std::vector<GeoRule> geo_rules(const World& world, const steering::Map& map, ste
   for (const auto& [country, votes] : countries) {
     if (votes.is_split() && country != us) split.append(" ").append(country.text());
     const bool is_wanted = is_pinned(world, country);
-    if (votes.total() < kLeastPeople && !is_wanted) continue;
-    const Chain& chain = votes.winner();
+    if (votes.total() < kMinPeople && !is_wanted) continue;
+    const FailoverChain& chain = votes.winner();
     // The rules of the states depend on that of the US, so it is never dropped.
     RankedRule rule{{std::string(country.continent()), country.text(), "", chain},
                     country == us,
@@ -170,13 +172,13 @@ std::vector<GeoRule> geo_rules(const World& world, const steering::Map& map, ste
     }
     if (differs) ranked.push_back(std::move(rule));
   }
-  const Chain& of_us = countries[us].winner();
+  const FailoverChain& of_us = countries[us].winner();
   for (const UsState& state : kUsStates) {
-    const geo::AreaId area = geo::area_of(us, state.centre);
+    const geo::AreaId area = geo::nearest_area(us, state.centre);
     if (chains[area] == of_us) continue;
     ranked.push_back({{"NA", "US", std::string(state.code), chains[area]},
                       chains[area].front() != of_us.front(),
-                      areas[area].people});
+                      areas[area].users_thousands});
   }
   if (!split.empty()) {
     warnings.push_back(
@@ -186,8 +188,10 @@ std::vector<GeoRule> geo_rules(const World& world, const steering::Map& map, ste
   return within_quota(std::move(ranked), warnings);
 }
 
-Chain chain_from(const World& world, const steering::Fence& fence, const control::steering::Region& first) {
-  return with_fallbacks(world, fence, geo::area_of(first.country, first.at), Pool{{first.name}});
+FailoverChain failover_chain_from(const SteeringModel& world, const steering::RegionConstraint& constraint,
+                                  const control::steering::Region& first) {
+  return with_fallbacks(world, constraint, geo::nearest_area(first.country, first.location),
+                        RegionPool{{first.name}});
 }
 
 }  // namespace meridian::cli::dns_export

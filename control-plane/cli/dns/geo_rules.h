@@ -17,31 +17,33 @@ struct RegionShare {
   auto operator<=>(const RegionShare&) const = default;
 };
 // Regions that share clients by weight, as long as one of them is healthy.
-using Pool = std::vector<RegionShare>;
+using RegionPool = std::vector<RegionShare>;
 // Pools in the order of failover. Never empty.
-using Chain = std::vector<Pool>;
+using FailoverChain = std::vector<RegionPool>;
 
 // A US state, a country, a continent, or with all members empty the default.
 struct GeoRule {
   std::string continent;
   std::string country;
   std::string state;
-  Chain chain;
+  FailoverChain chain;
 
   // 0 for a state, up to 3 for the default.
   int breadth() const { return !state.empty() ? 0 : !country.empty() ? 1 : !continent.empty() ? 2 : 3; }
 };
 
 // Route 53's quota of geolocation records with the same name and type.
-inline constexpr std::size_t kMostGeoRules = 100;
+inline constexpr std::size_t kMaxGeoRules = 100;
 
 // The rules for the sites of one class of the map: the narrowest first, the default last. A location has a
 // rule only if it differs from the one around it. `map` must have been made from the world's snapshot.
-std::vector<GeoRule> geo_rules(const control::steering::World& world, const steering::Map& map,
-                               steering::Map::ClassId of, std::vector<std::string>& warnings);
+std::vector<GeoRule> geo_rules(const control::steering::SteeringModel& world,
+                               const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
+                               std::vector<std::string>& warnings);
 
 // The chain that begins with this region and goes on to its nearest neighbours that the fence allows.
-Chain chain_from(const control::steering::World& world, const steering::Fence& fence,
-                 const control::steering::Region& first);
+FailoverChain failover_chain_from(const control::steering::SteeringModel& world,
+                                  const steering::RegionConstraint& constraint,
+                                  const control::steering::Region& first);
 
 }  // namespace meridian::cli::dns_export

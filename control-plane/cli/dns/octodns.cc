@@ -42,7 +42,7 @@ std::string octodns_geo(const GeoRule& rule) {
 // Writes one dynamic record. All values come from a checked configuration, so none needs escaping.
 class DynamicRecord {
  public:
-  DynamicRecord(const ExportPlan& plan, const SitePlan& site, std::string type, ExportPlan::Kind kind)
+  DynamicRecord(const ExportPlan& plan, const SitePlan& site, std::string type, ExportPlan::AddressKind kind)
       : plan_(plan), site_(site), type_(std::move(type)), kind_(kind) {}
 
   std::string write(const SteeredName& name) {
@@ -54,7 +54,7 @@ class DynamicRecord {
             "\n      protocol: " + (plan_.settings.uses_https ? "HTTPS" : "HTTP") +
             "\n  ttl: " + std::to_string(plan_.ttl_s) + "\n  type: " + type_ + "\n";
     // Providers answer with these when all pools are unhealthy.
-    const std::vector<WeightedValue> last = values_of(plan_, name.rules.back().chain.front(), {kind_});
+    const std::vector<WeightedValue> last = weighted_values(plan_, name.rules.back().chain.front(), {kind_});
     if (type_ == "CNAME") return text + "  value: " + quoted(last.front()) + "\n";
     text += "  values:\n";
     for (const WeightedValue& value : last) text.append("  - ").append(quoted(value)).append("\n");
@@ -67,12 +67,12 @@ class DynamicRecord {
   }
 
   // Adds the pools of the chain, and returns the name of the first. `variant` makes that one a copy.
-  std::string add_chain(const Chain& chain, int variant) {
+  std::string add_chain(const FailoverChain& chain, int variant) {
     std::string name;
     for (std::size_t i = chain.size(); i-- > 0;) {
       std::string body = name.empty() ? "" : "        fallback: '" + name + "'\n";
       body += "        values:\n";
-      for (const WeightedValue& value : values_of(plan_, chain[i], {kind_})) {
+      for (const WeightedValue& value : weighted_values(plan_, chain[i], {kind_})) {
         body.append("        - value: ").append(quoted(value)).append("\n");
         if (value.weight != 1)
           body.append("          weight: ").append(std::to_string(value.weight)).append("\n");
@@ -91,7 +91,7 @@ class DynamicRecord {
     std::string text;
     std::set<std::string> used;
     for (int breadth = 0; breadth < rules.back().breadth(); ++breadth) {
-      std::map<Chain, std::string> geos;
+      std::map<FailoverChain, std::string> geos;
       for (const GeoRule& rule : rules) {
         const std::string code = rule.breadth() == breadth ? octodns_geo(rule) : "";
         if (!code.empty()) geos[rule.chain].append("      - '").append(code).append("'\n");
@@ -109,7 +109,7 @@ class DynamicRecord {
   const ExportPlan& plan_;
   const SitePlan& site_;
   const std::string type_;
-  const ExportPlan::Kind kind_;
+  const ExportPlan::AddressKind kind_;
   YamlEntries pools_;
 };
 
@@ -119,18 +119,18 @@ Result<std::string> octodns_zone(ExportPlan& plan) {
   const std::string& zone = plan.settings.zone;
   YamlEntries names;
   for (const SitePlan& site : plan.sites) {
-    std::vector<std::pair<std::string, ExportPlan::Kind>> types;
-    if (plan.all_have(site, &RegionAddresses::v4)) types.emplace_back("A", &RegionAddresses::v4);
-    if (plan.all_have(site, &RegionAddresses::v6)) types.emplace_back("AAAA", &RegionAddresses::v6);
+    std::vector<std::pair<std::string, ExportPlan::AddressKind>> types;
+    if (plan.all_regions_have(site, &RegionAddresses::v4)) types.emplace_back("A", &RegionAddresses::v4);
+    if (plan.all_regions_have(site, &RegionAddresses::v6)) types.emplace_back("AAAA", &RegionAddresses::v6);
     const bool needs_cname = types.empty();
-    if (needs_cname && !plan.all_have(site, &RegionAddresses::host_names)) {
+    if (needs_cname && !plan.all_regions_have(site, &RegionAddresses::host_names)) {
       return export_error("site " + site.name +
                           ": some regions have only IP addresses and others only host names, which octoDNS "
                           "cannot mix in one record; give each region a host name");
     }
     if (needs_cname)
       types.emplace_back("CNAME", &RegionAddresses::host_names);
-    else if (plan.any_has(site, &RegionAddresses::host_names))
+    else if (plan.any_region_has(site, &RegionAddresses::host_names))
       plan.warnings.push_back("site " + site.name +
                               ": all regions have IP addresses, so host names are left out");
     for (const SteeredName& name : site.names) {

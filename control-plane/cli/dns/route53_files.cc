@@ -27,7 +27,7 @@ class ChangeBatches {
     };
     for (const RecordSet& set : deleted) append(set, "DELETE", 1);
     for (const RecordSet& set : upserted) append(set, "UPSERT", 2);
-    if (batches_.empty() || values_ + values > kMostValues || characters_ + characters > kMostCharacters) {
+    if (batches_.empty() || values_ + values > kMaxValues || characters_ + characters > kMaxCharacters) {
       batches_.emplace_back();
       values_ = characters_ = 0;
     }
@@ -36,7 +36,7 @@ class ChangeBatches {
     characters_ += characters;
   }
   // Makes the next change begin a batch.
-  void close() { values_ = kMostValues; }
+  void close() { values_ = kMaxValues; }
 
   std::size_t size() const { return batches_.size(); }
   std::string json(std::size_t index) const {
@@ -44,8 +44,8 @@ class ChangeBatches {
   }
 
  private:
-  static constexpr std::size_t kMostValues = 1000;
-  static constexpr std::size_t kMostCharacters = 32'000;
+  static constexpr std::size_t kMaxValues = 1000;
+  static constexpr std::size_t kMaxCharacters = 32'000;
   std::vector<std::string> batches_;  // each change begins with a comma
   std::size_t values_ = 0;
   std::size_t characters_ = 0;

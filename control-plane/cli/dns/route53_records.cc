@@ -11,9 +11,9 @@
 namespace meridian::cli::dns_export {
 namespace {
 
-constexpr std::size_t kMostWeightedRecords = 100;  // with the same name and type
-constexpr std::size_t kDefaultCheckQuota = 200;    // of an AWS account
-constexpr std::size_t kMostNameBytes = 253;
+constexpr std::size_t kMaxWeightedRecords = 100;  // with the same name and type
+constexpr std::size_t kDefaultCheckQuota = 200;   // of an AWS account
+constexpr std::size_t kMaxNameBytes = 253;
 
 using RecordFields = std::function<void(wire::JsonWriter&)>;
 
@@ -31,7 +31,7 @@ RecordSet record_set(const std::string& name, const std::string& type, const std
 void write_alias(std::string_view zone, const std::string& target, bool inherits_health,
                  wire::JsonWriter& json) {
   json.key("AliasTarget").begin_object().key("HostedZoneId").string(zone).key("DNSName").string(target + ".");
-  json.key("EvaluateTargetHealth").flag(inherits_health).end_object();
+  json.key("EvaluateTargetHealth").boolean(inherits_health).end_object();
 }
 
 // Builds the records of one site and one record type. Inner names contain a hash of their content, so a new
@@ -44,7 +44,7 @@ class RecordTree {
     const SitePlan& site;
     std::string subtree;
     std::string type;
-    std::vector<ExportPlan::Kind> kinds;
+    std::vector<ExportPlan::AddressKind> kinds;
   };
   RecordTree(Parts parts, Route53Records& to) : parts_(std::move(parts)), to_(to) {}
 
@@ -72,13 +72,13 @@ class RecordTree {
 
  private:
   // The label begins with the height in the tree, which gives the order in which stale records are deleted.
-  std::string inner_name(std::size_t height, const Pool& pool, const std::string& content) const {
+  std::string inner_name(std::size_t height, const RegionPool& pool, const std::string& content) const {
     const std::string hint =
         std::to_string(height) + "-" + (pool.size() == 1 ? pool.front().region : "shared");
     return hashed_label(hint, parts_.type + content) + "." + parts_.subtree;
   }
 
-  std::string add_chain(const Chain& chain) {
+  std::string add_chain(const FailoverChain& chain) {
     std::string next = add_pool(chain.back());
     for (std::size_t i = chain.size() - 1; i-- > 0;) {
       const std::string primary = add_pool(chain[i]);
@@ -99,8 +99,8 @@ class RecordTree {
     }));
   }
 
-  std::string add_pool(const Pool& pool) {
-    const std::vector<WeightedValue> values = values_of(parts_.plan, pool, parts_.kinds);
+  std::string add_pool(const RegionPool& pool) {
+    const std::vector<WeightedValue> values = weighted_values(parts_.plan, pool, parts_.kinds);
     largest_pool_ = std::max(largest_pool_, values.size());
     std::string content;
     for (const WeightedValue& each : values)
@@ -135,7 +135,7 @@ class RecordTree {
     json.begin_object().key("Type").string(settings.uses_https ? "HTTPS" : "HTTP");
     json.key(is_ip ? "IPAddress" : "FullyQualifiedDomainName").string(target.value);
     json.key("Port").number(settings.port).key("ResourcePath").string(parts_.site.check_path);
-    if (settings.uses_https) json.key("EnableSNI").flag(!is_ip);
+    if (settings.uses_https) json.key("EnableSNI").boolean(!is_ip);
     json.key("RequestInterval").number(10).key("FailureThreshold").number(2).end_object();
     // The same CallerReference returns the existing check, so an export can be applied any number of times.
     std::string key = hashed_label(target.region, config + settings.zone + parts_.settings.reference);
@@ -150,7 +150,7 @@ class RecordTree {
   std::size_t largest_pool_ = 0;
 };
 
-using RecordTypes = std::map<std::string, std::vector<ExportPlan::Kind>>;
+using RecordTypes = std::map<std::string, std::vector<ExportPlan::AddressKind>>;
 
 // A host name becomes an alias if its hosted zone is known. CNAME records need no such ID, but cannot stand
 // at the apex or beside addresses.
@@ -164,7 +164,8 @@ Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settin
   if (!unknown.empty()) {
     const auto is_apex = [&](const SteeredName& name) { return name.name == plan.settings.zone; };
     const bool has_apex = std::any_of(site.names.begin(), site.names.end(), is_apex);
-    if (!has_apex && !plan.any_has(site, &RegionAddresses::v4) && !plan.any_has(site, &RegionAddresses::v6))
+    if (!has_apex && !plan.any_region_has(site, &RegionAddresses::v4) &&
+        !plan.any_region_has(site, &RegionAddresses::v6))
       return RecordTypes{{"CNAME", {&RegionAddresses::host_names}}};
     return export_error("site " + site.name + ": a CNAME record cannot stand " +
                         (has_apex ? "at the apex of the zone" : "beside IP addresses") + "; give --alias " +
@@ -176,9 +177,9 @@ Result<RecordTypes> record_types(ExportPlan& plan, const Route53Settings& settin
   };
   if (std::all_of(site.regions.begin(), site.regions.end(), has_v4))
     types["A"] = {&RegionAddresses::v4, &RegionAddresses::host_names};
-  if (plan.all_have(site, &RegionAddresses::v6))
+  if (plan.all_regions_have(site, &RegionAddresses::v6))
     types["AAAA"] = {&RegionAddresses::v6};
-  else if (plan.any_has(site, &RegionAddresses::v6))
+  else if (plan.any_region_has(site, &RegionAddresses::v6))
     plan.warnings.push_back("site " + site.name +
                             " gets no AAAA records, because a region has no IPv6 address");
   if (types.empty())
@@ -199,15 +200,15 @@ Result<Route53Records> route53_records(ExportPlan& plan, const Route53Settings& 
     for (const auto& [type, kinds] : *types) {
       RecordTree tree({plan, settings, site, subtree, type, kinds}, records);
       for (const SteeredName& name : site.names) tree.add(name);
-      if (tree.largest_pool() > kMostWeightedRecords) {
+      if (tree.largest_pool() > kMaxWeightedRecords) {
         return export_error("site " + site.name + ": its regions have " +
                             std::to_string(tree.largest_pool()) + " addresses, and Route 53 allows " +
-                            std::to_string(kMostWeightedRecords) + " weighted records for a name");
+                            std::to_string(kMaxWeightedRecords) + " weighted records for a name");
       }
     }
   }
   for (const RecordSet& set : records.inner) {
-    if (set.name.size() > kMostNameBytes) return export_error("the zone's name is too long for " + set.name);
+    if (set.name.size() > kMaxNameBytes) return export_error("the zone's name is too long for " + set.name);
   }
   if (records.health_checks.size() > kDefaultCheckQuota) {
     plan.warnings.push_back(std::to_string(records.health_checks.size()) +

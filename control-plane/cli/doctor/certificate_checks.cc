@@ -14,23 +14,23 @@ namespace meridian::doctor {
 namespace {
 
 // A certificate that a program shows, with its key.
-struct Shown {
+struct OwnCertificate {
   std::string key;  // of the configuration: "listen[0].tls"
   std::string certificate_file, key_file;
   bool is_one_of_many = false;  // the program goes on without it
 };
-struct Trusted {
+struct TrustedCaFile {
   std::string key;
   std::string file;
 };
 
-void add(std::string key, const config::UpstreamTlsConfig& tls, std::vector<Shown>& shown,
-         std::vector<Trusted>& trusted) {
+void add(std::string key, const config::UpstreamTlsConfig& tls, std::vector<OwnCertificate>& shown,
+         std::vector<TrustedCaFile>& trusted) {
   shown.push_back({key + ".certificate", tls.certificate_file, tls.key_file});
   trusted.push_back({key + ".ca", tls.ca_file});
 }
 
-void add(const std::string& key, const config::ListenTlsConfig& tls, std::vector<Shown>& shown) {
+void add(const std::string& key, const config::ListenTlsConfig& tls, std::vector<OwnCertificate>& shown) {
   if (!tls.certificate.empty()) shown.push_back({key + ".certificate", tls.certificate, tls.key});
   for (const config::CertificateFilesConfig& each : tls.certificates)
     shown.push_back({key + ".certificates", each.certificate, each.key, true});
@@ -40,7 +40,8 @@ void add(const std::string& key, const config::ListenTlsConfig& tls, std::vector
     shown.push_back({key + ".folder", each.certificate, each.key, true});
 }
 
-void collect(const config::EdgeConfig& edge, std::vector<Shown>& shown, std::vector<Trusted>& trusted) {
+void collect(const config::EdgeConfig& edge, std::vector<OwnCertificate>& shown,
+             std::vector<TrustedCaFile>& trusted) {
   for (std::size_t i = 0; i < edge.listen.size(); ++i) {
     if (edge.listen[i].tls) add("listen[" + std::to_string(i) + "].tls", *edge.listen[i].tls, shown);
   }
@@ -60,7 +61,8 @@ void collect(const config::EdgeConfig& edge, std::vector<Shown>& shown, std::vec
 }
 
 // All of them, each file once.
-void collect(const Subject& subject, std::vector<Shown>& shown, std::vector<Trusted>& trusted) {
+void collect(const CheckContext& subject, std::vector<OwnCertificate>& shown,
+             std::vector<TrustedCaFile>& trusted) {
   if (subject.edge) collect(*subject.edge, shown, trusted);
   if (subject.control && subject.control->tls)
     shown.push_back(
@@ -72,8 +74,9 @@ void collect(const Subject& subject, std::vector<Shown>& shown, std::vector<Trus
   }
   if (subject.dns && subject.dns->control) trusted.push_back({"control.ca", subject.dns->control->ca_file});
   std::set<std::string> seen = {""};
-  std::erase_if(shown, [&](const Shown& each) { return !seen.insert(each.certificate_file).second; });
-  std::erase_if(trusted, [&](const Trusted& each) { return !seen.insert(each.file).second; });
+  std::erase_if(shown,
+                [&](const OwnCertificate& each) { return !seen.insert(each.certificate_file).second; });
+  std::erase_if(trusted, [&](const TrustedCaFile& each) { return !seen.insert(each.file).second; });
 }
 
 // Empty: the file cannot be read, or holds none.
@@ -88,11 +91,11 @@ std::vector<CertificateInfo> certificates_in(const std::string& file) {
   return found;
 }
 
-Validity validity_of(const CertificateInfo& info) { return {info.not_before_ms, info.not_after_ms}; }
+ValidityPeriod validity_of(const CertificateInfo& info) { return {info.not_before_ms, info.not_after_ms}; }
 
 // Of a chain all have to be valid.
-Validity common_validity(const std::vector<CertificateInfo>& chain) {
-  Validity common = validity_of(chain.front());
+ValidityPeriod common_validity(const std::vector<CertificateInfo>& chain) {
+  ValidityPeriod common = validity_of(chain.front());
   for (const CertificateInfo& each : chain) {
     common.not_before_ms = std::max(common.not_before_ms, each.not_before_ms);
     common.not_after_ms = std::min(common.not_after_ms, each.not_after_ms);
@@ -100,20 +103,21 @@ Validity common_validity(const std::vector<CertificateInfo>& chain) {
   return common;
 }
 
-void tell_time(const std::string& key, const std::string& file, const Validity& validity,
-               const std::string& means, const Subject& subject, Findings& to) {
+void report_validity(const std::string& key, const std::string& file, const ValidityPeriod& validity,
+                     const std::string& means, const CheckContext& subject, Findings& to) {
   const std::int64_t now_ms = system_clock().wall_ms();
-  const std::string trouble = config::trouble_of(validity, now_ms);
+  const std::string trouble = config::certificate_validity_warning(validity, now_ms);
   if (trouble.empty()) return;
   const std::string what = "the certificate of `" + key + "` (" + file + ") " + trouble;
   const std::string next =
-      "Renew it, write it to the same file, and run `systemctl reload " + unit_of(subject) + "`.";
-  if (validity.not_after_ms > now_ms && validity.not_before_ms <= now_ms) return to.warn(what, means, next);
-  to.wrong(what, means, next);
+      "Renew it, write it to the same file, and run `systemctl reload " + systemd_unit_name(subject) + "`.";
+  if (validity.not_after_ms > now_ms && validity.not_before_ms <= now_ms)
+    return to.add_warning(what, means, next);
+  to.add_error(what, means, next);
 }
 
 // "*.example.test" is for one label in place of the star (RFC 6125 section 6.4.3).
-bool is_for(const std::vector<std::string>& names, const std::string& host) {
+bool matches_host(const std::vector<std::string>& names, const std::string& host) {
   const auto lower = [](std::string text) {
     for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
     return text;
@@ -132,9 +136,9 @@ std::optional<std::vector<std::string>> names_for_clients(const config::EdgeConf
   for (const config::ListenConfig& listen : edge.listen) {
     if (!listen.tls) continue;
     if (!listen.trusted_proxies.empty()) return std::nullopt;
-    std::vector<Shown> shown;
+    std::vector<OwnCertificate> shown;
     add({}, *listen.tls, shown);
-    for (const Shown& each : shown) {
+    for (const OwnCertificate& each : shown) {
       const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
       if (chain.empty()) continue;
       if (!names) names.emplace();
@@ -150,76 +154,78 @@ void check_hosts(const config::EdgeConfig& edge, Findings& to) {
   std::vector<std::string> hosts;
   for (const config::SiteConfig& site : edge.sites) {
     for (const config::HostPattern& host : site.hosts) {
-      if (host.kind == config::HostPattern::Kind::kExact && !is_for(*names, host.name))
+      if (host.kind == config::HostPattern::Kind::kExact && !matches_host(*names, host.name))
         hosts.push_back(host.name);
     }
   }
   if (hosts.empty()) return;
-  const std::string what = "no certificate of a listener is for " + some_of(hosts);
+  const std::string what = "no certificate of a listener is for " + abbreviated_list(hosts);
   const std::string next =
       "Get a certificate with these names, write it to the files of `listen.tls`, and run "
       "`systemctl reload meridian-edge`.";
   const bool has_plain = std::any_of(edge.listen.begin(), edge.listen.end(),
                                      [](const config::ListenConfig& listen) { return !listen.tls; });
   // Such a host may be meant for http alone.
-  if (has_plain) return to.warn(what, "Browsers refuse https for these hosts. Plain http works.", next);
-  to.wrong(what, "Browsers refuse these hosts.", next);
+  if (has_plain)
+    return to.add_warning(what, "Browsers refuse https for these hosts. Plain http works.", next);
+  to.add_error(what, "Browsers refuse these hosts.", next);
 }
 
 }  // namespace
 
-void check_certificate_times(const Subject& subject, Findings& to) {
-  std::vector<Shown> shown;
-  std::vector<Trusted> trusted;
+void check_certificate_expiry(const CheckContext& subject, Findings& to) {
+  std::vector<OwnCertificate> shown;
+  std::vector<TrustedCaFile> trusted;
   collect(subject, shown, trusted);
-  for (const Shown& each : shown) {
+  for (const OwnCertificate& each : shown) {
     const std::vector<CertificateInfo> chain = certificates_in(each.certificate_file);
     if (!chain.empty())
-      tell_time(each.key, each.certificate_file, common_validity(chain),
-                "Once the certificate has expired, connections that rely on it fail.", subject, to);
+      report_validity(each.key, each.certificate_file, common_validity(chain),
+                      "Once the certificate has expired, connections that rely on it fail.", subject, to);
   }
-  for (const Trusted& each : trusted) {
+  for (const TrustedCaFile& each : trusted) {
     const std::vector<CertificateInfo> authorities = certificates_in(each.file);
     // A collection may hold some that have ended. The last one counts.
     const auto last = std::max_element(
         authorities.begin(), authorities.end(),
         [](const CertificateInfo& a, const CertificateInfo& b) { return a.not_after_ms < b.not_after_ms; });
     if (last != authorities.end())
-      tell_time(each.key, each.file, validity_of(*last),
-                "Once this certificate has expired, no certificate that it signed is trusted.", subject, to);
+      report_validity(each.key, each.file, validity_of(*last),
+                      "Once this certificate has expired, no certificate that it signed is trusted.", subject,
+                      to);
   }
 }
 
-void check_certificate_keys(const Subject& subject, Findings& to) {
-  std::vector<Shown> shown;
-  std::vector<Trusted> trusted;
+void check_certificate_keys(const CheckContext& subject, Findings& to) {
+  std::vector<OwnCertificate> shown;
+  std::vector<TrustedCaFile> trusted;
   collect(subject, shown, trusted);
-  for (const Shown& each : shown) {
+  for (const OwnCertificate& each : shown) {
     TlsServerOptions options;
     options.certificate_file = each.certificate_file;
     options.key_file = each.key_file;
     // As the program would do it.
     const auto used = TlsServerContext::create(options);
     if (used) continue;
-    to.wrong("`" + each.key + "` cannot be used: " + used.error().context,
-             each.is_one_of_many
-                 ? "After the next start, the hosts of this certificate will have no certificate."
-                 : "The program refuses the file at a reload, and does not start with it.",
-             "Write the certificate and its matching key to the two files, then run `systemctl reload " +
-                 unit_of(subject) + "`.");
+    to.add_error("`" + each.key + "` cannot be used: " + used.error().context,
+                 each.is_one_of_many
+                     ? "After the next start, the hosts of this certificate will have no certificate."
+                     : "The program refuses the file at a reload, and does not start with it.",
+                 "Write the certificate and its matching key to the two files, then run `systemctl reload " +
+                     systemd_unit_name(subject) + "`.");
   }
 }
 
-void check_certificate_names(const Subject& subject, Findings& to) {
+void check_certificate_names(const CheckContext& subject, Findings& to) {
   if (!subject.edge) return;
   const config::EdgeConfig& edge = *subject.edge;
-  if (!config::follows_control(edge)) check_hosts(edge, to);
+  if (!config::has_control_plane(edge)) check_hosts(edge, to);
   if (!edge.peers || !edge.peers->tls) return;
   const std::vector<CertificateInfo> chain = certificates_in(edge.peers->tls->certificate_file);
-  if (chain.empty() || is_for(chain.front().names, edge.peers->self)) return;
-  to.wrong("the certificate of `peers.tls` is not for the name of this edge, " + edge.peers->self,
-           "Other edges refuse this one, and ask the origin instead.",
-           "Get a certificate with the DNS name " + edge.peers->self + " (subjectAltName).");
+  if (chain.empty() || matches_host(chain.front().names, edge.peers->self)) return;
+  to.add_error("the certificate of `peers.tls` is not for the name of this edge, " + edge.peers->self,
+               "Other edges refuse this one, and ask the origin instead.",
+               "Get a certificate with the DNS name " + edge.peers->self + " (subjectAltName).");
 }
 
 }  // namespace meridian::doctor

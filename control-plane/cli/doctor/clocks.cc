@@ -6,37 +6,38 @@ namespace meridian::doctor {
 namespace {
 
 // By how much `a` is ahead of `b`, at the least; 0: perhaps not at all.
-std::int64_t least_ahead_ms(const ReadClock& a, const ReadClock& b) {
-  return std::max<std::int64_t>(a.ahead.least_ms - b.ahead.most_ms, 0);
+std::int64_t min_ahead_ms(const ClockReading& a, const ClockReading& b) {
+  return std::max<std::int64_t>(a.offset.min_ms - b.offset.max_ms, 0);
 }
 
-bool is_apart(const ReadClock& a, const ReadClock& b) {
-  return std::max(least_ahead_ms(a, b), least_ahead_ms(b, a)) > kMostApartMs;
+bool is_apart(const ClockReading& a, const ClockReading& b) {
+  return std::max(min_ahead_ms(a, b), min_ahead_ms(b, a)) > kMaxClockSkewMs;
 }
 
 std::string seconds(std::int64_t ms) { return std::to_string(ms / 1000) + " s"; }
 
 }  // namespace
 
-void tell_clocks(const std::vector<ReadClock>& clocks, Findings& to) {
+void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to) {
   if (clocks.empty()) return;
-  const auto apart_from = [&](const ReadClock& clock) {
+  const auto apart_from = [&](const ClockReading& clock) {
     return std::count_if(clocks.begin(), clocks.end(),
-                         [&](const ReadClock& each) { return is_apart(clock, each); });
+                         [&](const ClockReading& each) { return is_apart(clock, each); });
   };
   // The one that most others agree with.
-  const ReadClock& good = *std::min_element(
+  const ClockReading& good = *std::min_element(
       clocks.begin(), clocks.end(),
-      [&](const ReadClock& a, const ReadClock& b) { return apart_from(a) < apart_from(b); });
-  for (const ReadClock& clock : clocks) {
+      [&](const ClockReading& a, const ClockReading& b) { return apart_from(a) < apart_from(b); });
+  for (const ClockReading& clock : clocks) {
     if (!is_apart(clock, good)) continue;
-    const std::int64_t ahead_ms = least_ahead_ms(clock, good), behind_ms = least_ahead_ms(good, clock);
-    to.wrong("the clock of " + clock.name + " is " + seconds(std::max(ahead_ms, behind_ms)) +
-                 (ahead_ms > 0 ? " ahead of" : " behind") + " that of " + good.name,
-             "Certificates and join tokens may be refused, and stored responses count as older or younger "
-             "than they "
-             "are.",
-             "Run `timedatectl` on both: NTP must set both clocks.");
+    const std::int64_t ahead_ms = min_ahead_ms(clock, good), behind_ms = min_ahead_ms(good, clock);
+    to.add_error(
+        "the clock of " + clock.name + " is " + seconds(std::max(ahead_ms, behind_ms)) +
+            (ahead_ms > 0 ? " ahead of" : " behind") + " that of " + good.name,
+        "Certificates and join tokens may be refused, and stored responses count as older or younger "
+        "than they "
+        "are.",
+        "Run `timedatectl` on both: NTP must set both clocks.");
   }
 }
 

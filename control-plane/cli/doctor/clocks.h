@@ -10,15 +10,15 @@
 namespace meridian::doctor {
 
 // Clocks that are set by NTP never differ by more than this.
-inline constexpr std::int64_t kMostApartMs = 5000;
+inline constexpr std::int64_t kMaxClockSkewMs = 5000;
 
-struct ReadClock {
+struct ClockReading {
   std::string name = {};  // of the clock's owner
-  Answer::Ahead ahead = {};
+  ProbeResponse::ClockOffset offset = {};
 };
 
 // Reports the clocks that certainly differ from most of the others. With only two clocks the wrong one is
 // unknown, and the finding names none as wrong.
-void tell_clocks(const std::vector<ReadClock>& clocks, Findings& to);
+void report_clock_skew(const std::vector<ClockReading>& clocks, Findings& to);
 
 }  // namespace meridian::doctor

@@ -15,7 +15,7 @@ namespace meridian::doctor {
 namespace {
 
 // Less than this is gone in a moment.
-constexpr std::uint64_t kLeastRoom = 64 * config::kMiB;
+constexpr std::uint64_t kMinFreeBytes = 64 * config::kMiB;
 
 std::string mib(std::uint64_t bytes) {
   return config::show(config::Bytes{}, bytes / config::kMiB * config::kMiB);
@@ -28,7 +28,7 @@ struct Disk {
 };
 
 // Another user may write where this one may not.
-Disk look_at(const std::string& folder) {
+Disk inspect_disk(const std::string& folder) {
   struct statvfs info {};
   if (::statvfs(folder.c_str(), &info) != 0) {
     const std::string why = folder + ": " + std::strerror(errno);
@@ -42,7 +42,7 @@ Disk look_at(const std::string& folder) {
 }
 
 // What the file has of the disk already.
-std::uint64_t taken_by(const std::string& file) {
+std::uint64_t allocated_size(const std::string& file) {
   struct stat info {};
   constexpr std::uint64_t kBlockBytes = 512;
   return ::stat(file.c_str(), &info) == 0 ? static_cast<std::uint64_t>(info.st_blocks) * kBlockBytes : 0;
@@ -53,60 +53,60 @@ void check_data(const std::string& key, const std::string& folder, std::uint64_t
   std::error_code failed;
   // The program makes the folder.
   if (folder.empty() || !std::filesystem::exists(folder, failed)) return;
-  const Disk disk = look_at(folder);
+  const Disk disk = inspect_disk(folder);
   const std::string means = "The program loses its state at the next start, and may not start at all.";
-  if (!disk.unknown.empty()) to.unknown(disk.unknown);
+  if (!disk.unknown.empty()) to.add_inconclusive(disk.unknown);
   if (!disk.trouble.empty())
-    return to.wrong(
+    return to.add_error(
         "`" + key + "` cannot be written: " + disk.trouble, means,
         "Mount the disk for writing, or name another folder. `dmesg` says whether the disk is broken.");
   if (disk.free_bytes >= needed) return;
-  to.wrong("the disk of `" + key + "` (" + folder + ") has only " + mib(disk.free_bytes) + " left", means,
-           "Free " + mib(needed) + " at least: `du -xh --max-depth=2` shows what uses the space.");
+  to.add_error("the disk of `" + key + "` (" + folder + ") has only " + mib(disk.free_bytes) + " left", means,
+               "Free " + mib(needed) + " at least: `du -xh --max-depth=2` shows what uses the space.");
 }
 
 }  // namespace
 
-void check_ssd(const Subject& subject, Findings& to) {
+void check_ssd(const CheckContext& subject, Findings& to) {
   if (!subject.edge || !subject.edge->cache.ssd) return;
   const config::SsdConfig& ssd = *subject.edge->cache.ssd;
   const std::string means =
       "The edge serves without its disk tier: responses that are not in memory come from the origin.";
-  const Disk disk = look_at(ssd.path);
-  if (!disk.unknown.empty()) to.unknown(disk.unknown);
+  const Disk disk = inspect_disk(ssd.path);
+  if (!disk.unknown.empty()) to.add_inconclusive(disk.unknown);
   if (!disk.trouble.empty())
-    return to.wrong(
+    return to.add_error(
         "`cache.ssd.path` cannot be written: " + disk.trouble, means,
         "Mount the disk for writing, or name another folder. `dmesg` says whether the disk is broken.");
   const std::uint64_t needed =
-      ssd.size_bytes - std::min(ssd.size_bytes, taken_by(ssd.path + "/meridian.cache"));
+      ssd.size_bytes - std::min(ssd.size_bytes, allocated_size(ssd.path + "/meridian.cache"));
   if (disk.free_bytes >= needed) return;
-  to.wrong("`cache.ssd.size` is " + mib(ssd.size_bytes) + ", for which " + mib(needed) +
-               " are missing on the disk of " + ssd.path + "; it has " + mib(disk.free_bytes) + " left",
-           means, "Lower `cache.ssd.size`, or free disk space.");
+  to.add_error("`cache.ssd.size` is " + mib(ssd.size_bytes) + ", for which " + mib(needed) +
+                   " are missing on the disk of " + ssd.path + "; it has " + mib(disk.free_bytes) + " left",
+               means, "Lower `cache.ssd.size`, or free disk space.");
 }
 
-void check_folders(const Subject& subject, Findings& to) {
+void check_folders(const CheckContext& subject, Findings& to) {
   if (subject.edge && subject.edge->control)
     // The journal is written anew beside the old one.
     check_data("control.data", subject.edge->control->data_folder,
-               std::max(kLeastRoom, 2 * subject.edge->control->journal_bytes), to);
-  if (subject.control) check_data("data", subject.control->data_folder, kLeastRoom, to);
+               std::max(kMinFreeBytes, 2 * subject.edge->control->journal_bytes), to);
+  if (subject.control) check_data("data", subject.control->data_folder, kMinFreeBytes, to);
   if (subject.dns && subject.dns->control)
-    check_data("control.data", subject.dns->control->data_folder, kLeastRoom, to);
+    check_data("control.data", subject.dns->control->data_folder, kMinFreeBytes, to);
   if (!subject.edge) return;
   const std::string& log = subject.edge->access_log.path;
   // /dev/stdout needs no room there.
   if (log.empty() || log == "-" || log.starts_with("/dev/")) return;
   const std::string folder = std::filesystem::path(log).parent_path();
-  const Disk disk = look_at(folder.empty() ? "." : folder);
+  const Disk disk = inspect_disk(folder.empty() ? "." : folder);
   const std::string means = "Lines of the access log are lost. Requests are still answered.";
   if (!disk.trouble.empty())
-    return to.wrong("`access_log.path` cannot be written: " + disk.trouble, means,
-                    "Mount the disk for writing, or name a file on another one.");
-  if (disk.free_bytes >= kLeastRoom) return;
-  to.wrong("the disk of `access_log.path` (" + folder + ") has only " + mib(disk.free_bytes) + " left", means,
-           "Free disk space, and check that old logs are removed (logrotate).");
+    return to.add_error("`access_log.path` cannot be written: " + disk.trouble, means,
+                        "Mount the disk for writing, or name a file on another one.");
+  if (disk.free_bytes >= kMinFreeBytes) return;
+  to.add_error("the disk of `access_log.path` (" + folder + ") has only " + mib(disk.free_bytes) + " left",
+               means, "Free disk space, and check that old logs are removed (logrotate).");
 }
 
 }  // namespace meridian::doctor

@@ -7,15 +7,15 @@
 namespace meridian::doctor {
 namespace {
 
-void run_checks(const Subject& subject, const std::string& where, Findings& to) {
+void run_checks(const CheckContext& subject, const std::string& where, Findings& to) {
   for (const FileCheck& check : file_checks()) {
-    to.begin(check.name, where);
+    to.begin_check(check.name, where);
     check.run(subject, to);
   }
 }
 
-Result<void> examine(const std::string& file, const std::vector<Program>& programs, Diagnosis& to) {
-  const Result<Subject> subject = look_at_file(file, programs);
+Result<void> examine(const std::string& file, const std::vector<RunningProgram>& programs, DoctorReport& to) {
+  const Result<CheckContext> subject = load_check_context(file, programs);
   if (!subject) return Failure(subject.error());
   run_checks(*subject, file, to.findings);
   to.examined.push_back(file);
@@ -23,25 +23,25 @@ Result<void> examine(const std::string& file, const std::vector<Program>& progra
 }
 
 // Of a program whose file is not known, only what the machine says of it.
-void examine_alone(const Program& program, Diagnosis& to) {
+void examine_alone(const RunningProgram& program, DoctorReport& to) {
   const std::string name = program.name + " (process " + program.process + ")";
-  Subject subject;
+  CheckContext subject;
   subject.program = program;
   run_checks(subject, name, to.findings);
-  to.findings.begin("configuration", name);
-  if (!program.why_no_file.empty()) to.findings.unknown(program.why_no_file);
+  to.findings.begin_check("configuration", name);
+  if (!program.why_no_file.empty()) to.findings.add_inconclusive(program.why_no_file);
   to.examined.push_back(name);
 }
 
 }  // namespace
 
-Result<void> examine_file(const std::string& file, Diagnosis& to) {
+Result<void> examine_file(const std::string& file, DoctorReport& to) {
   return examine(file, running_programs(), to);
 }
 
-Result<void> examine_machine(Diagnosis& to) {
-  const std::vector<Program> programs = running_programs();
-  for (const Program& program : programs) {
+Result<void> examine_machine(DoctorReport& to) {
+  const std::vector<RunningProgram> programs = running_programs();
+  for (const RunningProgram& program : programs) {
     if (std::find(to.examined.begin(), to.examined.end(), program.file) != to.examined.end()) continue;
     if (program.file.empty()) {
       examine_alone(program, to);
@@ -53,11 +53,11 @@ Result<void> examine_machine(Diagnosis& to) {
 }
 
 Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                           const FleetCalls& calls, Diagnosis& to) {
-  const Result<Fleet> fleet = look_at_fleet(urls, trust, calls);
+                           const FleetApiCallbacks& calls, DoctorReport& to) {
+  const Result<FleetStatus> fleet = collect_fleet_status(urls, trust, calls);
   if (!fleet) return Failure(fleet.error());
   for (const FleetCheck& check : fleet_checks()) {
-    to.findings.begin(check.name, kFleet);
+    to.findings.begin_check(check.name, kFleet);
     check.run(*fleet, to.findings);
   }
   to.examined.emplace_back(kFleet);

@@ -11,17 +11,17 @@
 // do.
 namespace meridian::doctor {
 
-struct Diagnosis {
+struct DoctorReport {
   Findings findings = {};
   std::vector<std::string> examined = {};
 };
 
 // Looks at a configuration file, with the machine and the servers that it needs.
-[[nodiscard]] Result<void> examine_file(const std::string& file, Diagnosis& to);
+[[nodiscard]] Result<void> examine_file(const std::string& file, DoctorReport& to);
 // The same for all programs of Meridian that run on this machine.
-[[nodiscard]] Result<void> examine_machine(Diagnosis& to);
+[[nodiscard]] Result<void> examine_machine(DoctorReport& to);
 // `urls`, `trust`, `calls`: see look_at_fleet().
 [[nodiscard]] Result<void> examine_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                                         const FleetCalls& calls, Diagnosis& to);
+                                         const FleetApiCallbacks& calls, DoctorReport& to);
 
 }  // namespace meridian::doctor

@@ -13,7 +13,7 @@ std::vector<const wire::Json*> parts_of(const wire::Json& status, std::string_vi
   return parts;
 }
 
-struct Trouble {
+struct StatusProblemRule {
   std::string_view part;    // "geo"
   std::string_view member;  // that says what is wrong; it is missing, or empty, when nothing is
   std::string_view name;    // a member with the name of the thing; "": there is one only
@@ -25,7 +25,7 @@ struct Trouble {
 constexpr std::string_view kSeeTiers =
     "Run `journalctl -u meridian-edge` on the edge's machine to see when this began.";
 
-constexpr Trouble kOwn[] = {
+constexpr StatusProblemRule kOwn[] = {
     {"tiers", "trouble", "tier", "the tier", "The edge serves without a part of this tier.", kSeeTiers},
     {"geo", "trouble", "file", "the database file", "The edge uses the data that it read before, if any.",
      "Correct the file, or fetch it again: `meridian geo fetch`."},
@@ -34,7 +34,7 @@ constexpr Trouble kOwn[] = {
     {"control", "trouble", "", "the journal of the control plane", "Purges may be forgotten at a restart.",
      "Look at the disk of `control.data`."},
 };
-constexpr Trouble kOfMachine[] = {
+constexpr StatusProblemRule kOfMachine[] = {
     {"certificates", "warning", "", "", "Once the certificate has expired, connections that rely on it fail.",
      "Renew it, then run `systemctl reload meridian-edge` there."},
     {"names", "trouble", "name", "the name", "The edge keeps using the last known addresses for a while.",
@@ -43,54 +43,55 @@ constexpr Trouble kOfMachine[] = {
      "Start the server, or make it reachable."},
 };
 
-void tell(const wire::Json& status, const Trouble& kind, Findings& to) {
+void report_matching(const wire::Json& status, const StatusProblemRule& kind, Findings& to) {
   for (const wire::Json* const part : parts_of(status, kind.part)) {
-    const std::string trouble = text_at(*part, kind.member);
+    const std::string trouble = json_text_at(*part, kind.member);
     if (trouble.empty()) continue;
     std::string what(kind.kind);
-    if (!kind.name.empty()) what.append(" ").append(text_at(*part, kind.name));
+    if (!kind.name.empty()) what.append(" ").append(json_text_at(*part, kind.name));
     what.append(what.empty() ? "" : ": ").append(trouble);
     // A certificate that has expired.
-    const bool is_over = text_at(*part, "left_s").starts_with('-');
+    const bool is_over = json_text_at(*part, "left_s").starts_with('-');
     if (is_over)
-      to.wrong(what, std::string(kind.means), std::string(kind.next));
+      to.add_error(what, std::string(kind.means), std::string(kind.next));
     else
-      to.warn(what, std::string(kind.means), std::string(kind.next));
+      to.add_warning(what, std::string(kind.means), std::string(kind.next));
   }
 }
 
 }  // namespace
 
-std::string text_at(const wire::Json& json, std::string_view name) {
+std::string json_text_at(const wire::Json& json, std::string_view name) {
   const wire::Json* const value = json.find(name);
   return value == nullptr ? std::string() : value->text();
 }
 
-void tell_waiting(const wire::Json& status, Findings& to) {
+void report_pending_restart(const wire::Json& status, Findings& to) {
   const wire::Json* const waits = status.find("waits_for_restart");
   if (waits == nullptr)
-    return to.unknown("this release of the edge does not report which changes need a restart");
+    return to.add_inconclusive("this release of the edge does not report which changes need a restart");
   std::string keys;
   for (const wire::Json& key : waits->items())
     keys.append(keys.empty() ? "`" : ", `").append(key.text()).append("`");
   if (keys.empty()) return;
-  to.warn("the change of " + keys + " waits for a restart of the edge", "The edge works with the old values.",
-          "Run `systemctl restart meridian-edge` at a quiet time, or send the edge SIGUSR2: then no request "
-          "is lost.");
+  to.add_warning(
+      "the change of " + keys + " waits for a restart of the edge", "The edge works with the old values.",
+      "Run `systemctl restart meridian-edge` at a quiet time, or send the edge SIGUSR2: then no request "
+      "is lost.");
 }
 
-void tell_troubles(const wire::Json& status, Findings& to) {
-  for (const Trouble& each : kOwn) tell(status, each, to);
+void report_edge_problems(const wire::Json& status, Findings& to) {
+  for (const StatusProblemRule& each : kOwn) report_matching(status, each, to);
   for (const wire::Json* const tier : parts_of(status, "tiers")) {
-    const std::string state = text_at(*tier, "state");
+    const std::string state = json_text_at(*tier, "state");
     if (state.empty() || state == "ok" || state == "recovering") continue;
-    to.warn("the tier " + text_at(*tier, "tier") + " is " + state,
-            "The edge serves without this tier, or writes nothing to it.", std::string(kSeeTiers));
+    to.add_warning("the tier " + json_text_at(*tier, "tier") + " is " + state,
+                   "The edge serves without this tier, or writes nothing to it.", std::string(kSeeTiers));
   }
 }
 
-void tell_troubles_of_machine(const wire::Json& status, Findings& to) {
-  for (const Trouble& each : kOfMachine) tell(status, each, to);
+void report_machine_problems(const wire::Json& status, Findings& to) {
+  for (const StatusProblemRule& each : kOfMachine) report_matching(status, each, to);
 }
 
 }  // namespace meridian::doctor

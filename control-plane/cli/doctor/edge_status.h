@@ -11,15 +11,15 @@
 namespace meridian::doctor {
 
 // A member of an object as text; "" when it is missing.
-std::string text_at(const wire::Json& json, std::string_view name);
+std::string json_text_at(const wire::Json& json, std::string_view name);
 
 // Reports what waits for a restart of the edge.
-void tell_waiting(const wire::Json& status, Findings& to);
+void report_pending_restart(const wire::Json& status, Findings& to);
 
 // Reports troubles that the edge alone sees: with its tiers, its database files of places, its announcements
 // and its journal.
-void tell_troubles(const wire::Json& status, Findings& to);
+void report_edge_problems(const wire::Json& status, Findings& to);
 // The troubles that a check of the edge's machine finds too: certificates, names, origins.
-void tell_troubles_of_machine(const wire::Json& status, Findings& to);
+void report_machine_problems(const wire::Json& status, Findings& to);
 
 }  // namespace meridian::doctor

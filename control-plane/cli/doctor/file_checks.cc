@@ -3,15 +3,15 @@
 namespace meridian::doctor {
 namespace {
 
-void check_file(const Subject& subject, Findings& to) {
+void check_file(const CheckContext& subject, Findings& to) {
   for (const std::string& warning : subject.warnings) {
-    to.warn(warning.substr(warning.find(' ') + 1),
-            "The file loads, but this setting may not do what you intend.",
-            "Correct the file, and reload the edge.");
+    to.add_warning(warning.substr(warning.find(' ') + 1),
+                   "The file loads, but this setting may not do what you intend.",
+                   "Correct the file, and reload the edge.");
   }
-  if (subject.mistakes.empty()) return;
-  to.wrong(
-      "the configuration cannot be used:\n" + subject.mistakes,
+  if (subject.load_errors.empty()) return;
+  to.add_error(
+      "the configuration cannot be used:\n" + subject.load_errors,
       "A running program keeps its previous configuration. The program cannot start with this file.",
       "Correct the file. If only another user may read what it names, run `meridian doctor` as that user or "
       "as "
@@ -21,13 +21,13 @@ void check_file(const Subject& subject, Findings& to) {
 constexpr FileCheck kFileChecks[] = {
     {"configuration", check_file},
     {"open-files", check_open_files},
-    {"mappings", check_mappings},
+    {"mappings", check_max_map_count},
     {"locked-memory", check_locked_memory},
     {"memory", check_memory},
     {"ssd", check_ssd},
     {"folders", check_folders},
     {"geo", check_geo},
-    {"certificate-times", check_certificate_times},
+    {"certificate-times", check_certificate_expiry},
     {"certificate-keys", check_certificate_keys},
     {"certificate-names", check_certificate_names},
     {"origins", check_origins},
@@ -36,7 +36,7 @@ constexpr FileCheck kFileChecks[] = {
     {"peers", check_peers},
     {"etcd", check_etcd},
     {"clock", check_clock},
-    {"restart", check_restart},
+    {"restart", check_pending_restart},
     {"edge-status", check_edge_status},
 };
 
@@ -44,11 +44,11 @@ constexpr FileCheck kFileChecks[] = {
 
 std::span<const FileCheck> file_checks() { return kFileChecks; }
 
-std::string_view edge_of(const Subject& subject) {
+std::string_view edge_description(const CheckContext& subject) {
   return subject.program ? "the running edge" : "an edge that is started from here";
 }
 
-std::string unit_of(const Subject& subject) {
+std::string systemd_unit_name(const CheckContext& subject) {
   if (subject.program) return subject.program->name;
   return subject.control ? "meridian-control" : subject.dns ? "meridian-dns" : "meridian-edge";
 }

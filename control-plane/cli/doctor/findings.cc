@@ -5,15 +5,15 @@
 namespace meridian::doctor {
 namespace {
 
-constexpr Level kLevels[] = {Level::kWrong, Level::kWarning, Level::kUnknown};
+constexpr Severity kLevels[] = {Severity::kError, Severity::kWarning, Severity::kUnknown};
 
-std::string_view name_of(Level level) {
+std::string_view name_of(Severity level) {
   switch (level) {
-    case Level::kWrong:
+    case Severity::kError:
       return "wrong";
-    case Level::kWarning:
+    case Severity::kWarning:
       return "warning";
-    case Level::kUnknown:
+    case Severity::kUnknown:
       break;
   }
   return "unknown";
@@ -45,35 +45,35 @@ void append(const Finding& finding, std::string& to) {
   constexpr std::string_view kNext = "  Next: ";
   to.append(name_of(finding.level)).append(": ").append(finding.where).append(": ");
   append_lines(finding.what, kIndent, to);
-  if (finding.level == Level::kUnknown) return;
-  append_lines(finding.means, kIndent, to.append(kIndent, ' '));
-  append_lines(finding.next, kNext.size(), to.append(kNext));
+  if (finding.level == Severity::kUnknown) return;
+  append_lines(finding.consequence, kIndent, to.append(kIndent, ' '));
+  append_lines(finding.remedy, kNext.size(), to.append(kNext));
 }
 
 }  // namespace
 
-std::string some_of(const std::vector<std::string>& names) {
-  constexpr std::size_t kMost = 8;
+std::string abbreviated_list(const std::vector<std::string>& names) {
+  constexpr std::size_t kMax = 8;
   std::string text;
-  for (std::size_t i = 0; i < names.size() && i < kMost; ++i)
-    text.append(i == 0 ? "" : ", ").append(names[i]);
-  return names.size() > kMost ? text + " and " + std::to_string(names.size() - kMost) + " more" : text;
+  for (std::size_t i = 0; i < names.size() && i < kMax; ++i) text.append(i == 0 ? "" : ", ").append(names[i]);
+  return names.size() > kMax ? text + " and " + std::to_string(names.size() - kMax) + " more" : text;
 }
 
 std::string to_text(const Findings& findings, bool is_verbose) {
   std::string text;
-  for (const Level level : kLevels) {
+  for (const Severity level : kLevels) {
     for (const Finding& finding : findings.all()) {
-      if (finding.level == level && (level != Level::kUnknown || is_verbose)) append(finding, text);
+      if (finding.level == level && (level != Severity::kUnknown || is_verbose)) append(finding, text);
     }
   }
   return text;
 }
 
-std::string summary(const Findings& findings, const std::vector<std::string>& examined, bool is_verbose) {
-  const std::size_t wrong = findings.count(Level::kWrong);
-  const std::size_t warnings = findings.count(Level::kWarning);
-  const std::size_t unknown = findings.count(Level::kUnknown);
+std::string summary_line(const Findings& findings, const std::vector<std::string>& examined,
+                         bool is_verbose) {
+  const std::size_t wrong = findings.count(Severity::kError);
+  const std::size_t warnings = findings.count(Severity::kWarning);
+  const std::size_t unknown = findings.count(Severity::kUnknown);
   std::string text = wrong + warnings == 0 ? "nothing is wrong with " + joined(examined) : std::string();
   if (wrong > 0) text += counted(wrong, "thing is wrong", "things are wrong");
   if (warnings > 0) text += (wrong > 0 ? ", " : "") + counted(warnings, "warning", "warnings");
@@ -88,14 +88,14 @@ std::string to_json(const Findings& findings, const std::vector<std::string>& ex
   writer.begin_object().key("examined").begin_array();
   for (const std::string& each : examined) writer.string(each);
   writer.end_array();
-  writer.key("wrong").number(findings.count(Level::kWrong));
-  writer.key("warnings").number(findings.count(Level::kWarning));
+  writer.key("wrong").number(findings.count(Severity::kError));
+  writer.key("warnings").number(findings.count(Severity::kWarning));
   writer.key("findings").begin_array();
   for (const Finding& finding : findings.all()) {
     writer.begin_object().key("level").string(name_of(finding.level)).key("check").string(finding.check);
     writer.key("where").string(finding.where).key("what").string(finding.what);
-    if (finding.level != Level::kUnknown)
-      writer.key("means").string(finding.means).key("next").string(finding.next);
+    if (finding.level != Severity::kUnknown)
+      writer.key("means").string(finding.consequence).key("next").string(finding.remedy);
     writer.end_object();
   }
   writer.end_array().end_object();

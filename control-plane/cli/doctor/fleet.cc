@@ -10,20 +10,20 @@
 namespace meridian::doctor {
 namespace {
 
-Result<std::vector<FleetNode>> ask_nodes(const std::vector<std::string>& urls,
-                                         const TlsClientOptions& trust) {
+Result<std::vector<ControlNodeStatus>> probe_nodes(const std::vector<std::string>& urls,
+                                                   const TlsClientOptions& trust) {
   auto tls = TlsClientContext::create(trust);
   if (!tls) return Failure(tls.error());
-  std::vector<Question> questions;
+  std::vector<ServerProbe> questions;
   for (const std::string& url : urls) {
-    auto server = http::parse_server(url, url.starts_with("https://") ? *tls : nullptr);
+    auto server = http::parse_server_url(url, url.starts_with("https://") ? *tls : nullptr);
     if (!server) return Failure(server.error());
     questions.push_back({*server, "/readyz"});
     questions.push_back({*std::move(server), "/metrics"});
   }
-  auto answers = ask_servers(questions, {});
+  auto answers = probe_servers(questions, {});
   if (!answers) return Failure(answers.error());
-  std::vector<FleetNode> nodes;
+  std::vector<ControlNodeStatus> nodes;
   for (std::size_t i = 0; i < urls.size(); ++i)
     nodes.push_back({urls[i], std::move((*answers)[2 * i]), std::move((*answers)[2 * i + 1])});
   return nodes;
@@ -36,8 +36,8 @@ std::map<std::string, std::string> admin_urls(const wire::Json& targets) {
     const wire::Json* const labels = each.find("labels");
     const wire::Json* const addresses = each.find("targets");
     if (labels == nullptr || addresses == nullptr || addresses->items().empty()) continue;
-    urls[text_at(*labels, "edge")] =
-        text_at(*labels, "__scheme__") + "://" + addresses->items().front().text();
+    urls[json_text_at(*labels, "edge")] =
+        json_text_at(*labels, "__scheme__") + "://" + addresses->items().front().text();
   }
   return urls;
 }
@@ -47,76 +47,76 @@ std::string authorities_in(const wire::Json& answer) {
   std::string pem;
   const wire::Json* const all = answer.find("authorities");
   for (std::size_t i = 0; all != nullptr && i < all->items().size(); ++i)
-    pem += text_at(all->items()[i], "certificate");
+    pem += json_text_at(all->items()[i], "certificate");
   return pem;
 }
 
-void take_answer(Answer answer, FleetEdge& to) {
-  to.ahead = answer.ahead;
-  to.why_no_status = answer.trouble;
-  if (!answer.trouble.empty()) return;
+void store_edge_status(ProbeResponse answer, FleetEdgeStatus& to) {
+  to.clock_offset = answer.clock_offset;
+  to.status_error = answer.error;
+  if (!answer.error.empty()) return;
   auto status = wire::Json::parse(answer.body);
   if (status && status->find("config") != nullptr)
     to.status = *std::move(status);
   else
-    to.why_no_status = "the edge's admin listener returns no status";
+    to.status_error = "the edge's admin listener returns no status";
 }
 
 // `authorities`: whom to trust. What anybody else says in the place of an edge is no finding.
-Result<void> ask_edges(const std::map<std::string, std::string>& urls, const std::string& authorities,
-                       std::vector<FleetEdge>& edges) {
+Result<void> probe_edges(const std::map<std::string, std::string>& urls, const std::string& authorities,
+                         std::vector<FleetEdgeStatus>& edges) {
   TlsClientOptions options;
   options.ca_pem = authorities;
   auto tls = TlsClientContext::create(options);
   if (!tls) return Failure(tls.error());
-  std::vector<Question> questions;
-  std::vector<FleetEdge*> asked;
-  for (FleetEdge& edge : edges) {
-    edge.why_no_status = "no admin listener of this edge is reachable from other machines";
+  std::vector<ServerProbe> questions;
+  std::vector<FleetEdgeStatus*> asked;
+  for (FleetEdgeStatus& edge : edges) {
+    edge.status_error = "no admin listener of this edge is reachable from other machines";
     const auto url = urls.find(edge.name);
     if (url == urls.end()) continue;
-    auto server = http::parse_server(url->second, url->second.starts_with("https://") ? *tls : nullptr);
+    auto server = http::parse_server_url(url->second, url->second.starts_with("https://") ? *tls : nullptr);
     if (!server) continue;
-    server->server_name = wire::certificate_name(edge.name);
+    server->server_name = wire::edge_certificate_name(edge.name);
     questions.push_back({*std::move(server), "/readyz"});
     asked.push_back(&edge);
   }
-  auto answers = ask_servers(questions, {});
+  auto answers = probe_servers(questions, {});
   if (!answers) return Failure(answers.error());
-  for (std::size_t i = 0; i < asked.size(); ++i) take_answer(std::move((*answers)[i]), *asked[i]);
+  for (std::size_t i = 0; i < asked.size(); ++i) store_edge_status(std::move((*answers)[i]), *asked[i]);
   return {};
 }
 
 }  // namespace
 
-Result<Fleet> look_at_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                            const FleetCalls& calls) {
-  Fleet fleet;
-  auto nodes = ask_nodes(urls, trust);
+Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls, const TlsClientOptions& trust,
+                                         const FleetApiCallbacks& calls) {
+  FleetStatus fleet;
+  auto nodes = probe_nodes(urls, trust);
   if (!nodes) return Failure(nodes.error());
   fleet.nodes = *std::move(nodes);
   // Nobody else could answer.
   if (std::none_of(fleet.nodes.begin(), fleet.nodes.end(),
-                   [](const FleetNode& node) { return node.ready.trouble.empty(); }))
+                   [](const ControlNodeStatus& node) { return node.ready.error.empty(); }))
     return fleet;
   auto overview = calls.get("/v1/overview");
   auto edges = calls.list("/v1/edges", "edges");
   if (!overview || !edges) {
-    fleet.refusal = overview ? edges.error().context : overview.error().context;
+    fleet.api_error = overview ? edges.error().context : overview.error().context;
     return fleet;
   }
   fleet.overview = *std::move(overview);
   for (wire::Json& record : *edges) {
-    FleetEdge& edge = fleet.edges.emplace_back();
-    edge.name = text_at(record, "name");
+    FleetEdgeStatus& edge = fleet.edges.emplace_back();
+    edge.name = json_text_at(record, "name");
     edge.record = std::move(record);
   }
   // A node that has just started does not know them all yet.
   const auto targets = calls.get("/v1/targets");
-  fleet.has_heard_all = targets.has_value();
+  fleet.has_all_reports = targets.has_value();
   const auto authorities = calls.get("/v1/authority");
-  if (auto asked = ask_edges(targets ? admin_urls(*targets) : std::map<std::string, std::string>(),
-                             authorities ? authorities_in(*authorities) : std::string(), fleet.edges);
+  if (auto asked = probe_edges(targets ? admin_urls(*targets) : std::map<std::string, std::string>(),
+                               authorities ? authorities_in(*authorities) : std::string(), fleet.edges);
       !asked)
     return Failure(asked.error());
   return fleet;

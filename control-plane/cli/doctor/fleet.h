@@ -15,43 +15,45 @@
 namespace meridian::doctor {
 
 // The API of a control plane, as the user's login opens it. Both block until they are answered.
-struct FleetCalls {
+struct FleetApiCallbacks {
   std::function<Result<wire::Json>(const std::string& target)> get;
   // All pages of a list, which is the member `name` of the answers.
   std::function<Result<std::vector<wire::Json>>(const std::string& target, std::string_view name)> list;
 };
 
-struct FleetNode {
+struct ControlNodeStatus {
   std::string url = {};
-  Answer ready = {};    // /readyz
-  Answer metrics = {};  // /metrics
+  ProbeResponse ready = {};    // /readyz
+  ProbeResponse metrics = {};  // /metrics
 };
 
-struct FleetEdge {
+struct FleetEdgeStatus {
   std::string name = {};
   wire::Json record = {};  // as the API has it
-  std::optional<Answer::Ahead> ahead = {};
+  std::optional<ProbeResponse::ClockOffset> clock_offset = {};
   std::optional<wire::Json> status = {};  // the edge's answer at /readyz
-  std::string why_no_status = {};
+  std::string status_error = {};
 };
 
 // The status that the control plane and the edges report.
-struct Fleet {
-  std::vector<FleetNode> nodes = {};
-  std::string refusal = {};  // why the API does not answer; nothing below is known then
-  std::vector<FleetEdge> edges = {};
-  bool has_heard_all = false;  // or the node that was asked has just started, and takes edges for unreachable
+struct FleetStatus {
+  std::vector<ControlNodeStatus> nodes = {};
+  std::string api_error = {};  // why the API does not answer; nothing below is known then
+  std::vector<FleetEdgeStatus> edges = {};
+  bool has_all_reports =
+      false;  // or the node that was asked has just started, and takes edges for unreachable
   wire::Json overview = {};
 };
 
 // `urls`: the nodes; `trust`: how their certificates are checked.
-[[nodiscard]] Result<Fleet> look_at_fleet(const std::vector<std::string>& urls, const TlsClientOptions& trust,
-                                          const FleetCalls& calls);
+[[nodiscard]] Result<FleetStatus> collect_fleet_status(const std::vector<std::string>& urls,
+                                                       const TlsClientOptions& trust,
+                                                       const FleetApiCallbacks& calls);
 
 // As FileCheck, for a fleet.
 struct FleetCheck {
   std::string_view name;
-  void (*run)(const Fleet&, Findings&);
+  void (*run)(const FleetStatus&, Findings&);
 };
 std::span<const FleetCheck> fleet_checks();
 

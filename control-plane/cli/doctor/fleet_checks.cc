@@ -40,117 +40,119 @@ std::string label_in(const std::string& labels, const std::string& name) {
   return labels.substr(begin, labels.find('"', begin) - begin);
 }
 
-void check_nodes(const Fleet& fleet, Findings& to) {
+void check_nodes(const FleetStatus& fleet, Findings& to) {
   const bool has_good = std::any_of(fleet.nodes.begin(), fleet.nodes.end(),
-                                    [](const FleetNode& node) { return node.ready.is_good(); });
-  for (const FleetNode& node : fleet.nodes) {
-    if (node.ready.is_good()) continue;
-    const std::string why = node.ready.trouble.empty() ? node.ready.body.substr(0, node.ready.body.find('\n'))
-                                                       : node.ready.trouble;
+                                    [](const ControlNodeStatus& node) { return node.ready.is_ok(); });
+  for (const ControlNodeStatus& node : fleet.nodes) {
+    if (node.ready.is_ok()) continue;
+    const std::string why =
+        node.ready.error.empty() ? node.ready.body.substr(0, node.ready.body.find('\n')) : node.ready.error;
     const std::string what = "the control node " + node.url + " takes no commands: " + why;
     const std::string next = "Read the node's messages: `journalctl -u meridian-control`.";
     if (has_good)
-      to.warn(what, "The other nodes take its place.", next);
+      to.add_warning(what, "The other nodes take its place.", next);
     else
-      to.wrong(what, "Purges and other changes fail. Edges keep serving.", next);
+      to.add_error(what, "Purges and other changes fail. Edges keep serving.", next);
   }
 }
 
-void check_login(const Fleet& fleet, Findings& to) {
-  if (fleet.refusal.empty()) return;
-  to.wrong("the control plane does not answer this login: " + fleet.refusal, "The edges cannot be checked.",
-           "Log in again with `meridian login`.");
+void check_login(const FleetStatus& fleet, Findings& to) {
+  if (fleet.api_error.empty()) return;
+  to.add_error("the control plane does not answer this login: " + fleet.api_error,
+               "The edges cannot be checked.", "Log in again with `meridian login`.");
 }
 
 // Edges in states that nobody has ordered.
-void check_edges(const Fleet& fleet, Findings& to) {
-  if (!fleet.edges.empty() && !fleet.has_heard_all)
-    return to.unknown("the node has just started, and not every edge has reported to it yet");
+void check_edges(const FleetStatus& fleet, Findings& to) {
+  if (!fleet.edges.empty() && !fleet.has_all_reports)
+    return to.add_inconclusive("the node has just started, and not every edge has reported to it yet");
   std::map<std::string, std::vector<std::string>> by_state;
-  for (const FleetEdge& edge : fleet.edges) by_state[text_at(edge.record, "state")].push_back(edge.name);
-  const auto names = [&](const std::string& state) { return some_of(by_state[state]); };
+  for (const FleetEdgeStatus& edge : fleet.edges)
+    by_state[json_text_at(edge.record, "state")].push_back(edge.name);
+  const auto names = [&](const std::string& state) { return abbreviated_list(by_state[state]); };
   if (by_state.contains("unreachable"))
-    to.wrong(
+    to.add_error(
         "no node gets reports from " + names("unreachable"),
         "If such an edge is running, it keeps serving, and gets purges only through other edges, if at all.",
         "Check whether meridian-edge runs there, and run `meridian doctor` on that machine.");
   if (by_state.contains("late"))
-    to.wrong("the newest purges or configuration have not reached " + names("late"),
-             "Clients of these edges may get content that was purged.",
-             "Run `meridian doctor` on that machine.");
+    to.add_error("the newest purges or configuration have not reached " + names("late"),
+                 "Clients of these edges may get content that was purged.",
+                 "Run `meridian doctor` on that machine.");
 }
 
-void check_configuration(const Fleet& fleet, Findings& to) {
+void check_configuration(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, std::vector<std::string>> by_reason;
-  for (const FleetEdge& edge : fleet.edges) {
+  for (const FleetEdgeStatus& edge : fleet.edges) {
     const wire::Json* const report = edge.record.find("report");
     const wire::Json* const config = report == nullptr ? nullptr : report->find("config");
     const wire::Json* const refused = config == nullptr ? nullptr : config->find("refused");
     if (refused != nullptr)
-      by_reason["version " + text_at(*refused, "version") + ": " + text_at(*refused, "why")].push_back(
-          edge.name);
+      by_reason["version " + json_text_at(*refused, "version") + ": " + json_text_at(*refused, "why")]
+          .push_back(edge.name);
   }
   for (const auto& [reason, edges] : by_reason)
-    to.wrong(some_of(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
-             "The previous version stays in force there.",
-             "Correct the document or the edge's machine, then run `meridian config apply`.");
+    to.add_error(abbreviated_list(edges) + (edges.size() == 1 ? " refuses " : " refuse ") + reason,
+                 "The previous version stays in force there.",
+                 "Correct the document or the edge's machine, then run `meridian config apply`.");
   const wire::Json* const config = fleet.overview.find("config");
   const wire::Json* const halted = config == nullptr ? nullptr : config->find("halted");
-  if (halted != nullptr && halted->flag() && by_reason.empty())
-    to.warn("the roll-out of version " + text_at(*config, "rolling_out") +
-                " is halted: " + text_at(*config, "why"),
-            "Some edges have the new version, and some the old one.",
-            "Run `meridian config resume`, or `meridian config rollback`.");
+  if (halted != nullptr && halted->as_bool() && by_reason.empty())
+    to.add_warning("the roll-out of version " + json_text_at(*config, "rolling_out") +
+                       " is halted: " + json_text_at(*config, "why"),
+                   "Some edges have the new version, and some the old one.",
+                   "Run `meridian config resume`, or `meridian config rollback`.");
 }
 
-void check_regions(const Fleet& fleet, Findings& to) {
+void check_regions(const FleetStatus& fleet, Findings& to) {
   const wire::Json* const regions = fleet.overview.find("regions");
   for (std::size_t i = 0; regions != nullptr && i < regions->items().size(); ++i) {
     const wire::Json& region = regions->items()[i];
-    const std::string health = text_at(region, "health"), name = text_at(region, "region");
+    const std::string health = json_text_at(region, "health"), name = json_text_at(region, "region");
     if (health != "dead" && health != "ill") continue;
-    to.wrong(std::string("the region ").append(name).append(" is ").append(health),
-             health == "dead"
-                 ? "Other regions get no answer from this region. The region's clients are sent elsewhere."
-                 : "Other regions find this region slow, or get errors from it.",
-             "Run `meridian why " + name + "`.");
+    to.add_error(
+        std::string("the region ").append(name).append(" is ").append(health),
+        health == "dead"
+            ? "Other regions get no answer from this region. The region's clients are sent elsewhere."
+            : "Other regions find this region slow, or get errors from it.",
+        "Run `meridian why " + name + "`.");
   }
 }
 
-void check_versions(const Fleet& fleet, Findings& to) {
+void check_versions(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, std::vector<std::string>> by_version;
-  for (const FleetNode& node : fleet.nodes) {
+  for (const ControlNodeStatus& node : fleet.nodes) {
     for (const Sample& info : samples_of(node.metrics.body, "meridian_build_info"))
       by_version[label_in(info.labels, "version")].push_back(node.url);
   }
-  for (const FleetEdge& edge : fleet.edges) {
+  for (const FleetEdgeStatus& edge : fleet.edges) {
     const wire::Json* const report = edge.record.find("report");
-    const std::string version = report == nullptr ? std::string() : text_at(*report, "version");
+    const std::string version = report == nullptr ? std::string() : json_text_at(*report, "version");
     if (!version.empty()) by_version[version].push_back(edge.name);
   }
   if (by_version.size() < 2) return;
   std::string what = "several releases run at once:";
-  for (const auto& [version, names] : by_version) what += "\n" + version + ": " + some_of(names);
-  to.warn(what, "This is normal during an upgrade. Features of the newest release may be refused.",
-          "Upgrade the others.");
+  for (const auto& [version, names] : by_version) what += "\n" + version + ": " + abbreviated_list(names);
+  to.add_warning(what, "This is normal during an upgrade. Features of the newest release may be refused.",
+                 "Upgrade the others.");
 }
 
-void check_clocks(const Fleet& fleet, Findings& to) {
-  std::vector<ReadClock> clocks;
-  for (const FleetNode& node : fleet.nodes) {
-    if (node.ready.ahead) clocks.push_back({node.url, *node.ready.ahead});
+void check_clocks(const FleetStatus& fleet, Findings& to) {
+  std::vector<ClockReading> clocks;
+  for (const ControlNodeStatus& node : fleet.nodes) {
+    if (node.ready.clock_offset) clocks.push_back({node.url, *node.ready.clock_offset});
   }
-  for (const FleetEdge& edge : fleet.edges) {
-    if (edge.ahead) clocks.push_back({edge.name, *edge.ahead});
+  for (const FleetEdgeStatus& edge : fleet.edges) {
+    if (edge.clock_offset) clocks.push_back({edge.name, *edge.clock_offset});
   }
-  tell_clocks(clocks, to);
+  report_clock_skew(clocks, to);
 }
 
 // Those that the nodes know of. The thresholds are those of the alert MeridianClusterCertificateEnds, and for
 // the authority the longest life of what it signs by default.
-void check_certificates(const Fleet& fleet, Findings& to) {
+void check_certificates(const FleetStatus& fleet, Findings& to) {
   std::map<std::string, double> left_s;
-  for (const FleetNode& node : fleet.nodes) {
+  for (const ControlNodeStatus& node : fleet.nodes) {
     for (const Sample& left : samples_of(node.metrics.body, "meridian_control_certificate_left_seconds")) {
       const std::string what = label_in(left.labels, "what");
       // Each node has its own, but for the cluster's.
@@ -167,27 +169,27 @@ void check_certificates(const Fleet& fleet, Findings& to) {
         (left <= 0 ? " has expired" : " expires in " + std::to_string(static_cast<int>(left / 3600)) + " h");
     const std::string next = "See docs/runbooks/fleet.md#meridianclustercertificateends.";
     if (left <= 0)
-      to.wrong(what, "Connections that need it fail.", next);
+      to.add_error(what, "Connections that need it fail.", next);
     else
-      to.warn(what, "Once the certificate has expired, connections that need it fail.", next);
+      to.add_warning(what, "Once the certificate has expired, connections that need it fail.", next);
   }
 }
 
 // Each edge by its own words.
-void check_edge_words(const Fleet& fleet, Findings& to) {
-  for (const FleetEdge& edge : fleet.edges) {
-    to.begin("edge-status", edge.name);
-    const std::string state = text_at(edge.record, "state");
+void check_edge_statuses(const FleetStatus& fleet, Findings& to) {
+  for (const FleetEdgeStatus& edge : fleet.edges) {
+    to.begin_check("edge-status", edge.name);
+    const std::string state = json_text_at(edge.record, "state");
     // It is not expected to answer.
     if (state == "not-joined" || state == "unreachable") continue;
     if (!edge.status) {
-      to.unknown("the edge cannot be asked from here: " + edge.why_no_status +
-                 "; run `meridian doctor` on its machine");
+      to.add_inconclusive("the edge cannot be asked from here: " + edge.status_error +
+                          "; run `meridian doctor` on its machine");
       continue;
     }
-    tell_waiting(*edge.status, to);
-    tell_troubles(*edge.status, to);
-    tell_troubles_of_machine(*edge.status, to);
+    report_pending_restart(*edge.status, to);
+    report_edge_problems(*edge.status, to);
+    report_machine_problems(*edge.status, to);
   }
 }
 
@@ -200,7 +202,7 @@ constexpr FleetCheck kFleetChecks[] = {
     {"versions", check_versions},
     {"clocks", check_clocks},
     {"certificates", check_certificates},
-    {"edge-status", check_edge_words},
+    {"edge-status", check_edge_statuses},
 };
 
 }  // namespace

@@ -5,42 +5,44 @@
 namespace meridian::doctor {
 namespace {
 
-void report_geo_files(const config::GeoInspection& files, const Subject& subject, Findings& to) {
+void report_geo_files(const config::GeoInspection& files, const CheckContext& subject, Findings& to) {
   const std::string fetch = "Correct the file, or fetch it again: `meridian geo fetch`.";
   for (const std::string& error : files.errors) {
     if (subject.dns)
-      to.wrong(error, "A name server that starts now is not ready, and cannot locate these clients.", fetch);
+      to.add_error(error, "A name server that starts now is not ready, and cannot locate these clients.",
+                   fetch);
     else if (!subject.status)  // check_edge_status() reports the files of a running edge
-      to.warn(error, "An edge that starts now cannot locate these clients.", fetch);
+      to.add_warning(error, "An edge that starts now cannot locate these clients.", fetch);
   }
   for (const std::string& warning : files.old) {
-    to.warn(warning, "Some clients get a distant region, or the rules of another country.",
-            "Update the file every month, for example with `meridian geo fetch` from a timer.");
+    to.add_warning(warning, "Some clients get a distant region, or the rules of another country.",
+                   "Update the file every month, for example with `meridian geo fetch` from a timer.");
   }
   for (const std::string& warning : files.skipped)
-    to.warn(warning, "These lines of the geofeed have no effect.", "Correct the lines.");
+    to.add_warning(warning, "These lines of the geofeed have no effect.", "Correct the lines.");
 }
 
 void check_name_server_geo(const config::DnsConfig& dns, const config::GeoInspection& files, Findings& to) {
   // A name server that follows a control plane saves the document in its data folder.
-  const Result<config::ZoneDocument> document =
-      config::load_zone_document(dns.control ? dns.control->data_folder + "/fleet.yaml" : dns.fleet_file);
-  if (!document) return to.unknown("cannot read the fleet's regions: " + document.error().context);
+  const Result<config::FleetZoneConfig> document =
+      config::load_fleet_zone_config(dns.control ? dns.control->data_folder + "/fleet.yaml" : dns.fleet_file);
+  if (!document) return to.add_inconclusive("cannot read the fleet's regions: " + document.error().context);
   for (const std::string& warning : config::steering_geo_warnings(document->fleet, dns.geo, files.coverage)) {
-    to.warn(warning, "Many clients are sent to a distant region.",
-            "Install the data, name them in `geo.databases`, and restart the name server.");
+    to.add_warning(warning, "Many clients are sent to a distant region.",
+                   "Install the data, name them in `geo.databases`, and restart the name server.");
   }
 }
 
 void check_edge_geo(const config::EdgeConfig& edge, const config::GeoInspection& files, Findings& to) {
   for (const std::string& warning : config::missing_field_warnings(edge.sites, edge.places, files.coverage)) {
-    to.warn(warning, "The rule treats all clients alike.", "Add a file with this field to `geo.databases`.");
+    to.add_warning(warning, "The rule treats all clients alike.",
+                   "Add a file with this field to `geo.databases`.");
   }
 }
 
 }  // namespace
 
-void check_geo(const Subject& subject, Findings& to) {
+void check_geo(const CheckContext& subject, Findings& to) {
   const config::GeoConfig* const geo = subject.edge  ? &subject.edge->geo
                                        : subject.dns ? &subject.dns->geo
                                                      : nullptr;

@@ -71,7 +71,7 @@ std::string config_in(const std::vector<std::string>& arguments) {
 }
 
 // In a container the same path leads to another file.
-void find_config(Program& program) {
+void find_config(RunningProgram& program) {
   std::string path = config_in(arguments_of(program.process));
   if (path.empty()) return;
   const std::string folder = folder_of(program.process);
@@ -107,9 +107,9 @@ bool is_same_file(const std::string& a, const std::string& b) {
          one.st_ino == other.st_ino;
 }
 
-Limits limits_of(std::string_view process) {
+ProcessLimits read_process_limits(std::string_view process) {
   constexpr std::string_view kFiles = "Max open files", kLocked = "Max locked memory";
-  Limits limits;
+  ProcessLimits limits;
   std::ifstream file(folder_of(process) + "limits");
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with(kFiles)) limits.open_files = hard_limit(line, kFiles);
@@ -119,8 +119,8 @@ Limits limits_of(std::string_view process) {
   return limits;
 }
 
-std::vector<Program> running_programs() {
-  std::vector<Program> found;
+std::vector<RunningProgram> running_programs() {
+  std::vector<RunningProgram> found;
   std::error_code failed;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", failed)) {
     const std::string process = entry.path().filename().string();
@@ -130,30 +130,31 @@ std::vector<Program> running_programs() {
       return !name.empty() && each.substr(0, kNameBytes) == name;
     });
     if (known == std::end(kPrograms)) continue;
-    Program& program = found.emplace_back();
+    RunningProgram& program = found.emplace_back();
     program.process = process;
     program.name = *known;
     find_config(program);
     program.mappings = mappings_of(process);
     program.is_replaced = is_replaced(process);
   }
-  std::sort(found.begin(), found.end(),
-            [](const Program& a, const Program& b) { return number_in(a.process) < number_in(b.process); });
+  std::sort(found.begin(), found.end(), [](const RunningProgram& a, const RunningProgram& b) {
+    return number_in(a.process) < number_in(b.process);
+  });
   return found;
 }
 
-bool locks_rings(std::string_view release) {
+bool io_uring_needs_memlock(std::string_view release) {
   constexpr std::string_view kMajor = "5.";
   if (!release.starts_with(kMajor)) return false;
   const std::uint64_t minor_number = number_in(release.substr(kMajor.size())).value_or(0);
   return minor_number >= 6 && minor_number < 12;
 }
 
-Kernel read_kernel() {
-  Kernel kernel;
-  kernel.most_mappings = number_in(first_line("/proc/sys/vm/max_map_count")).value_or(UINT64_MAX);
+KernelInfo read_kernel_info() {
+  KernelInfo kernel;
+  kernel.max_map_count = number_in(first_line("/proc/sys/vm/max_map_count")).value_or(UINT64_MAX);
   kernel.release = first_line("/proc/sys/kernel/osrelease");
-  kernel.locks_rings = locks_rings(kernel.release);
+  kernel.io_uring_locks_memory = io_uring_needs_memlock(kernel.release);
   return kernel;
 }
 

@@ -29,50 +29,52 @@ std::uint64_t buffers_of(const config::CacheConfig& cache) {
 
 }  // namespace
 
-void check_open_files(const Subject& subject, Findings& to) {
+void check_open_files(const CheckContext& subject, Findings& to) {
   if (!subject.edge || subject.limits.open_files == UINT64_MAX) return;
   const std::uint64_t files = subject.limits.open_files;
   const auto clients =
       static_cast<std::uint64_t>(static_cast<double>(files) * (1 - subject.edge->reserve_share));
   const std::uint64_t wanted = subject.edge->limits.connections;
   if (files >= kFewFiles && wanted <= clients) return;
-  std::string what = std::string(edge_of(subject)) + " may open " + std::to_string(files) +
+  std::string what = std::string(edge_description(subject)) + " may open " + std::to_string(files) +
                      " files, which is enough for " + std::to_string(clients) + " client connections";
   if (wanted > clients) what += "; `limits.connections` is " + std::to_string(wanted);
-  to.warn(std::move(what), "Further clients are refused.",
-          "Raise `LimitNOFILE` of the service (`systemctl edit meridian-edge`), or the hard limit of `ulimit "
-          "-n`, "
-          "and restart the edge.");
+  to.add_warning(
+      std::move(what), "Further clients are refused.",
+      "Raise `LimitNOFILE` of the service (`systemctl edit meridian-edge`), or the hard limit of `ulimit "
+      "-n`, "
+      "and restart the edge.");
 }
 
-void check_mappings(const Subject& subject, Findings& to) {
-  if (!subject.edge || subject.kernel.most_mappings == UINT64_MAX) return;
-  const std::uint64_t most = subject.kernel.most_mappings;
+void check_max_map_count(const CheckContext& subject, Findings& to) {
+  if (!subject.edge || subject.kernel.max_map_count == UINT64_MAX) return;
+  const std::uint64_t most = subject.kernel.max_map_count;
   const std::uint64_t bodies = subject.edge->cache.ram_bytes + buffers_of(subject.edge->cache);
   const std::uint64_t used = subject.program ? subject.program->mappings.value_or(0) : 0;
   const std::uint64_t needed = std::max(used, bodies / kMappedBytes + kOtherMappings);
   if (needed <= most) return;
-  to.wrong("a process may have " + std::to_string(most) + " memory mappings (vm.max_map_count), and " +
-               std::string(edge_of(subject)) + " needs about " + std::to_string(needed),
-           "At that limit the edge cannot allocate memory, and exits.",
-           "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");
+  to.add_error("a process may have " + std::to_string(most) + " memory mappings (vm.max_map_count), and " +
+                   std::string(edge_description(subject)) + " needs about " + std::to_string(needed),
+               "At that limit the edge cannot allocate memory, and exits.",
+               "Run `sysctl -w vm.max_map_count=65530`, and write the same to a file in /etc/sysctl.d.");
 }
 
-void check_locked_memory(const Subject& subject, Findings& to) {
-  if (!subject.edge || !subject.kernel.locks_rings) return;
+void check_locked_memory(const CheckContext& subject, Findings& to) {
+  if (!subject.edge || !subject.kernel.io_uring_locks_memory) return;
   const std::uint64_t workers =
       subject.edge->workers > 0 ? subject.edge->workers : std::max(1U, std::thread::hardware_concurrency());
   const std::uint64_t needed = workers * kRingBytes * (subject.edge->cache.ssd ? 2 : 1);
   if (subject.limits.locked_bytes >= needed) return;
-  to.warn(std::string(edge_of(subject)) + " may lock " + size_text(subject.limits.locked_bytes) +
-              " of memory, and Linux " + subject.kernel.release + " counts what io_uring needs, " +
-              size_text(needed) + ", as locked",
-          "Without io_uring each response costs a system call of its own, and the disk is read by threads.",
-          "Set `LimitMEMLOCK=infinity` for the service (`systemctl edit meridian-edge`), or use Linux 5.12 "
-          "or later.");
+  to.add_warning(
+      std::string(edge_description(subject)) + " may lock " + size_text(subject.limits.locked_bytes) +
+          " of memory, and Linux " + subject.kernel.release + " counts what io_uring needs, " +
+          size_text(needed) + ", as locked",
+      "Without io_uring each response costs a system call of its own, and the disk is read by threads.",
+      "Set `LimitMEMLOCK=infinity` for the service (`systemctl edit meridian-edge`), or use Linux 5.12 "
+      "or later.");
 }
 
-void check_memory(const Subject& subject, Findings& to) {
+void check_memory(const CheckContext& subject, Findings& to) {
   const std::uint64_t most = subject.limits.memory_bytes;
   if (!subject.edge || most == UINT64_MAX) return;
   const std::uint64_t ram = subject.edge->cache.ram_bytes;
@@ -81,13 +83,13 @@ void check_memory(const Subject& subject, Findings& to) {
   const std::string next =
       "Lower `cache.ram`, or raise the limit: `MemoryMax` of the service, or that of the container.";
   if (ram > most) {
-    to.wrong("`cache.ram` is " + size_text(ram) + ", and " + std::string(edge_of(subject)) + " may have " +
-                 size_text(most) + " of memory",
-             "The edge makes its cache smaller than configured.", next);
+    to.add_error("`cache.ram` is " + size_text(ram) + ", and " + std::string(edge_description(subject)) +
+                     " may have " + size_text(most) + " of memory",
+                 "The edge makes its cache smaller than configured.", next);
   } else {
-    to.wrong("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
-                 std::string(edge_of(subject)) + " may have " + size_text(most) + " of memory",
-             "When the cache is full, the kernel kills the edge.", next);
+    to.add_error("the cache may take " + size_text(ram + buffers) + " with its buffers, and " +
+                     std::string(edge_description(subject)) + " may have " + size_text(most) + " of memory",
+                 "When the cache is full, the kernel kills the edge.", next);
   }
 }
 

@@ -24,17 +24,17 @@ std::shared_ptr<TlsClientContext> context(const TlsClientOptions& options) {
 }
 
 // The server of a url, whatever path it has. `tls` is for https; without it there is nothing to ask then.
-std::optional<http::ClientServer> server_of(std::string_view url,
-                                            const std::shared_ptr<TlsClientContext>& tls) {
+std::optional<http::ServerEndpoint> server_of(std::string_view url,
+                                              const std::shared_ptr<TlsClientContext>& tls) {
   url = url.substr(0, url.find('/', url.find("://") + 3));
   const bool is_tls = url.starts_with("https://");
   if (is_tls && tls == nullptr) return std::nullopt;
-  auto server = http::parse_server(url, is_tls ? tls : nullptr);
+  auto server = http::parse_server_url(url, is_tls ? tls : nullptr);
   return server ? std::optional(*std::move(server)) : std::nullopt;
 }
 
 // A name such as _http._tcp.example.test, without a port, stands for several servers; see Resolver.
-void use_service_name(std::string_view url, http::ClientServer& server) {
+void use_service_name(std::string_view url, http::ServerEndpoint& server) {
   std::string_view host, port;
   std::string_view authority = url.substr(url.find("://") + 3);
   authority = authority.substr(0, authority.find('/'));
@@ -46,14 +46,14 @@ void use_service_name(std::string_view url, http::ClientServer& server) {
 // Origins, each once: thousands of sites may share one.
 class Origins {
  public:
-  explicit Origins(std::vector<NamedServer>& to) : to_(to) {}
+  explicit Origins(std::vector<ConfiguredServer>& to) : to_(to) {}
 
   void add(config::SiteConfig site) {
     add_own(site);
     const std::vector<config::RuleConfig> rules = std::move(site.rules);
     site.rules.clear();
     for (const config::RuleConfig& rule : rules) {
-      if (rule.settings->has("origins")) add_own(config::with_rules(site, {&rule}));
+      if (rule.settings->has("origins")) add_own(config::site_with_rules(site, {&rule}));
     }
   }
 
@@ -79,13 +79,13 @@ class Origins {
 
   void add_server(const std::string& url, const config::UpstreamTlsConfig& tls,
                   const std::shared_ptr<TlsClientContext>& context) {
-    NamedServer& added = to_.emplace_back();
+    ConfiguredServer& added = to_.emplace_back();
     added.name = url;
     auto server = server_of(url, context);
     if (!server) return;
     use_service_name(url, *server);
     if (!tls.server_name.empty()) server->server_name = tls.server_name;
-    added.question.server = *std::move(server);
+    added.probe.server = *std::move(server);
   }
 
   std::shared_ptr<TlsClientContext> context_for(const config::UpstreamTlsConfig& tls,
@@ -100,7 +100,7 @@ class Origins {
     return known->second = context(options);
   }
 
-  std::vector<NamedServer>& to_;
+  std::vector<ConfiguredServer>& to_;
   std::map<std::string, std::size_t> known_;
   std::map<std::string, std::shared_ptr<TlsClientContext>> contexts_;
 };
@@ -110,15 +110,15 @@ TlsClientOptions control_tls(const config::EdgeConfig& config) {
   TlsClientOptions options;
   options.ca_file = config.control->ca_file;
   if (!config::joins_cluster(config)) return options;
-  options.ca_pem = authorities_of(config);
+  options.ca_pem = read_cluster_ca_pem(config);
   // Before it has joined, its token says whom to trust. The question holds no secret, and the answer opens
   // nothing.
   options.verify = !options.ca_pem.empty() || !options.ca_file.empty();
   return options;
 }
 
-void add_urls(Use use, const std::vector<std::string>& urls, const std::string& target,
-              const TlsClientOptions& options, std::vector<NamedServer>& to) {
+void add_urls(ServerRole use, const std::vector<std::string>& urls, const std::string& target,
+              const TlsClientOptions& options, std::vector<ConfiguredServer>& to) {
   const std::shared_ptr<TlsClientContext> tls = context(options);
   for (const std::string& url : urls) {
     if (auto server = server_of(url, tls)) to.push_back({use, url, {}, {*std::move(server), target}});
@@ -127,58 +127,59 @@ void add_urls(Use use, const std::vector<std::string>& urls, const std::string& 
 
 // Other edges ask for a certificate, so that a connection has to be enough.
 void add_peers(const std::vector<config::PeerConfig>& edges, const std::string& self,
-               std::vector<NamedServer>& to) {
+               std::vector<ConfiguredServer>& to) {
   for (const config::PeerConfig& edge : edges) {
     if (edge.name == self) continue;
-    http::ClientServer server{edge.address.ip(), edge.address.port(), nullptr};
-    to.push_back({Use::kPeer, edge.name + " (" + edge.address.to_string() + ")", {}, {std::move(server)}});
+    http::ServerEndpoint server{edge.address.ip(), edge.address.port(), nullptr};
+    to.push_back(
+        {ServerRole::kPeer, edge.name + " (" + edge.address.to_string() + ")", {}, {std::move(server)}});
   }
 }
 
 }  // namespace
 
-std::string authorities_of(const config::EdgeConfig& config) {
+std::string read_cluster_ca_pem(const config::EdgeConfig& config) {
   return config.control ? text_of_file(config.control->data_folder + "/authority.pem") : std::string();
 }
 
-std::vector<NamedServer> servers_of(const config::EdgeConfig& config) {
-  std::vector<NamedServer> servers;
+std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config) {
+  std::vector<ConfiguredServer> servers;
   // Sites of the control plane take the place of those in the file.
   Origins origins(servers);
-  for (std::size_t i = 0; i < config.sites.size() && !config::follows_control(config); ++i)
+  for (std::size_t i = 0; i < config.sites.size() && !config::has_control_plane(config); ++i)
     origins.add(config.sites[i]);
   if (config.control)
-    add_urls(Use::kControl, config.control->servers, "/readyz", control_tls(config), servers);
+    add_urls(ServerRole::kControl, config.control->servers, "/readyz", control_tls(config), servers);
   for (std::size_t i = 0; config.cache.memcached && i < config.cache.memcached->servers.size(); ++i) {
     const config::WeightedServer& each = config.cache.memcached->servers[i];
-    servers.push_back({Use::kMemcached, config::show(each), {}, {{each.host, each.port, nullptr}}});
+    servers.push_back({ServerRole::kMemcached, config::show(each), {}, {{each.host, each.port, nullptr}}});
   }
   const std::string self = config.peers ? config.peers->self : config.name;
   if (config.peers) add_peers(config.peers->members, self, servers);
   for (const config::RegionConfig& region : config.regions) {
     if (region.name != config.region) add_peers(region.edges, self, servers);
   }
-  std::erase_if(servers, [](const NamedServer& each) { return each.question.server.host.empty(); });
+  std::erase_if(servers, [](const ConfiguredServer& each) { return each.probe.server.host.empty(); });
   return servers;
 }
 
-std::vector<NamedServer> servers_of(const config::ControlConfig& config) {
-  std::vector<NamedServer> servers;
+std::vector<ConfiguredServer> configured_servers(const config::ControlConfig& config) {
+  std::vector<ConfiguredServer> servers;
   if (!config.etcd) return servers;
   TlsClientOptions options;
   options.ca_file = config.etcd->ca_file;
   options.certificate_file = config.etcd->certificate_file;
   options.key_file = config.etcd->key_file;
-  add_urls(Use::kEtcd, config.etcd->endpoints, "/health", options, servers);
+  add_urls(ServerRole::kEtcd, config.etcd->endpoints, "/health", options, servers);
   return servers;
 }
 
-std::vector<NamedServer> servers_of(const config::DnsConfig& config) {
-  std::vector<NamedServer> servers;
+std::vector<ConfiguredServer> configured_servers(const config::DnsConfig& config) {
+  std::vector<ConfiguredServer> servers;
   if (!config.control) return servers;
   TlsClientOptions options;
   options.ca_file = config.control->ca_file;
-  add_urls(Use::kControl, config.control->servers, "/readyz", options, servers);
+  add_urls(ServerRole::kControl, config.control->servers, "/readyz", options, servers);
   return servers;
 }
 

@@ -4,30 +4,30 @@
 // What the running program has not taken up yet.
 namespace meridian::doctor {
 
-void check_restart(const Subject& subject, Findings& to) {
+void check_pending_restart(const CheckContext& subject, Findings& to) {
   if (!subject.program) return;
-  const std::string unit = unit_of(subject);
-  if (!subject.program->is_replaced) to.unknown("only root can see which program runs as " + unit);
+  const std::string unit = systemd_unit_name(subject);
+  if (!subject.program->is_replaced) to.add_inconclusive("only root can see which program runs as " + unit);
   if (subject.program->is_replaced.value_or(false))
-    to.warn("the file of the program has been replaced, and the old program still runs (process " +
-                subject.program->process + ")",
-            "The fixes of the newer release are not in effect yet.",
-            "Run `systemctl restart " + unit + "` at a quiet time" +
-                (subject.edge ? ", or send the edge SIGUSR2: then no request is lost." : "."));
+    to.add_warning("the file of the program has been replaced, and the old program still runs (process " +
+                       subject.program->process + ")",
+                   "The fixes of the newer release are not in effect yet.",
+                   "Run `systemctl restart " + unit + "` at a quiet time" +
+                       (subject.edge ? ", or send the edge SIGUSR2: then no request is lost." : "."));
   if (!subject.edge) return;
   if (!subject.status)
-    return to.unknown("cannot ask the edge which changes need a restart: " + subject.why_no_status);
+    return to.add_inconclusive("cannot ask the edge which changes need a restart: " + subject.status_error);
   // "1a2b+7": the version of the file, and that of the fleet's document.
-  const std::string version = text_at(*subject.status, "config");
+  const std::string version = json_text_at(*subject.status, "config");
   if (version.substr(0, version.find('+')) != subject.edge->version)
-    to.warn("the file was changed after the running edge had read it",
-            "The edge still uses the previous configuration.",
-            "Run `systemctl reload meridian-edge`. The edge says what else it needs.");
-  tell_waiting(*subject.status, to);
+    to.add_warning("the file was changed after the running edge had read it",
+                   "The edge still uses the previous configuration.",
+                   "Run `systemctl reload meridian-edge`. The edge says what else it needs.");
+  report_pending_restart(*subject.status, to);
 }
 
-void check_edge_status(const Subject& subject, Findings& to) {
-  if (subject.status) tell_troubles(*subject.status, to);
+void check_edge_status(const CheckContext& subject, Findings& to) {
+  if (subject.status) report_edge_problems(*subject.status, to);
 }
 
 }  // namespace meridian::doctor

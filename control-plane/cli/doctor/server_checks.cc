@@ -8,7 +8,7 @@
 namespace meridian::doctor {
 namespace {
 
-struct Words {
+struct ServerMessages {
   std::string_view kind;
   std::string_view all_gone;   // what follows when no server of the kind answers
   std::string_view some_gone;  // when others do
@@ -16,88 +16,92 @@ struct Words {
 };
 
 // Why the server cannot be used; "": it can. One that is only asked for a connection has no status.
-std::string trouble_of(const NamedServer& server) {
-  if (!server.answer.trouble.empty()) return server.answer.trouble;
-  if (server.question.target.empty() || server.answer.status == 200) return {};
-  std::string said = server.answer.body.substr(0, std::min<std::size_t>(server.answer.body.find('\n'), 200));
-  return "the server answers " + std::to_string(server.answer.status) + (said.empty() ? "" : ": " + said);
+std::string server_error(const ConfiguredServer& server) {
+  if (!server.response.error.empty()) return server.response.error;
+  if (server.probe.target.empty() || server.response.status == 200) return {};
+  std::string said =
+      server.response.body.substr(0, std::min<std::size_t>(server.response.body.find('\n'), 200));
+  return "the server answers " + std::to_string(server.response.status) + (said.empty() ? "" : ": " + said);
 }
 
 // Of a kind of servers, tells those that cannot be used. Those of different sites do not stand in for each
 // other.
-void tell(const Subject& subject, Use use, const Words& words, Findings& to) {
+void report_unusable(const CheckContext& subject, ServerRole use, const ServerMessages& words, Findings& to) {
   std::set<std::string> served = {};  // sites that have a server left; "" for other kinds
-  for (const NamedServer& server : subject.servers) {
-    if (server.use != use || !trouble_of(server).empty()) continue;
+  for (const ConfiguredServer& server : subject.servers) {
+    if (server.role != use || !server_error(server).empty()) continue;
     served.insert(server.sites.begin(), server.sites.end());
     if (server.sites.empty()) served.insert("");
   }
-  for (const NamedServer& server : subject.servers) {
-    const std::string trouble = server.use == use ? trouble_of(server) : std::string();
+  for (const ConfiguredServer& server : subject.servers) {
+    const std::string trouble = server.role == use ? server_error(server) : std::string();
     if (trouble.empty()) continue;
     const bool has_others = server.sites.empty()
                                 ? served.contains("")
                                 : std::all_of(server.sites.begin(), server.sites.end(),
                                               [&](const std::string& site) { return served.contains(site); });
     const std::string what = std::string(words.kind) + " " + server.name +
-                             (server.sites.empty() ? "" : " of " + some_of(server.sites)) +
+                             (server.sites.empty() ? "" : " of " + abbreviated_list(server.sites)) +
                              " cannot be used: " + trouble;
     if (has_others)
-      to.warn(what, std::string(words.some_gone), std::string(words.next));
+      to.add_warning(what, std::string(words.some_gone), std::string(words.next));
     else
-      to.wrong(what, std::string(words.all_gone), std::string(words.next));
+      to.add_error(what, std::string(words.all_gone), std::string(words.next));
   }
 }
 
 }  // namespace
 
-void check_origins(const Subject& subject, Findings& to) {
-  tell(subject, Use::kOrigin,
-       {"the origin", "The edge serves stored responses. All other requests get 502 or 504.",
-        "The other origins take its requests.", "Start the server, make it reachable, or correct `origins`."},
-       to);
+void check_origins(const CheckContext& subject, Findings& to) {
+  report_unusable(
+      subject, ServerRole::kOrigin,
+      {"the origin", "The edge serves stored responses. All other requests get 502 or 504.",
+       "The other origins take its requests.", "Start the server, make it reachable, or correct `origins`."},
+      to);
 }
 
-void check_control_nodes(const Subject& subject, Findings& to) {
-  tell(subject, Use::kControl,
-       {"the control node",
-        "This program gets no purges and no new configuration. Requests are still answered.",
-        "The other nodes take its place.",
-        "Start meridian-control there, make it reachable, or correct `control.servers`."},
-       to);
+void check_control_nodes(const CheckContext& subject, Findings& to) {
+  report_unusable(subject, ServerRole::kControl,
+                  {"the control node",
+                   "This program gets no purges and no new configuration. Requests are still answered.",
+                   "The other nodes take its place.",
+                   "Start meridian-control there, make it reachable, or correct `control.servers`."},
+                  to);
 }
 
-void check_memcached(const Subject& subject, Findings& to) {
-  tell(subject, Use::kMemcached,
-       {"the memcached server", "The edge serves without this tier: more requests go to the origin.",
-        "The responses that belong on this server come from elsewhere, mostly from the origin.",
-        "Start memcached there, make it reachable, or correct `cache.memcached.servers`."},
-       to);
+void check_memcached(const CheckContext& subject, Findings& to) {
+  report_unusable(
+      subject, ServerRole::kMemcached,
+      {"the memcached server", "The edge serves without this tier: more requests go to the origin.",
+       "The responses that belong on this server come from elsewhere, mostly from the origin.",
+       "Start memcached there, make it reachable, or correct `cache.memcached.servers`."},
+      to);
 }
 
-void check_peers(const Subject& subject, Findings& to) {
-  tell(subject, Use::kPeer,
-       {"the edge", "This edge shares its cache with no other edge: more requests go to the origin.",
-        "The responses that belong to that edge come from the origin.",
-        "Start the edge, make it reachable, or correct `peers.members` and `regions`."},
-       to);
+void check_peers(const CheckContext& subject, Findings& to) {
+  report_unusable(
+      subject, ServerRole::kPeer,
+      {"the edge", "This edge shares its cache with no other edge: more requests go to the origin.",
+       "The responses that belong to that edge come from the origin.",
+       "Start the edge, make it reachable, or correct `peers.members` and `regions`."},
+      to);
 }
 
-void check_etcd(const Subject& subject, Findings& to) {
-  tell(subject, Use::kEtcd,
-       {"the etcd server", "Purges and other changes of the fleet fail. Edges keep serving.",
-        "While most servers of etcd answer, everything works.",
-        "Start etcd there, make it reachable, or correct `etcd.endpoints`."},
-       to);
+void check_etcd(const CheckContext& subject, Findings& to) {
+  report_unusable(subject, ServerRole::kEtcd,
+                  {"the etcd server", "Purges and other changes of the fleet fail. Edges keep serving.",
+                   "While most servers of etcd answer, everything works.",
+                   "Start etcd there, make it reachable, or correct `etcd.endpoints`."},
+                  to);
 }
 
-void check_clock(const Subject& subject, Findings& to) {
-  std::vector<ReadClock> clocks = {{"this machine", {0, 0}}};
-  for (const NamedServer& server : subject.servers) {
-    if (server.use == Use::kControl && server.answer.ahead)
-      clocks.push_back({server.name, *server.answer.ahead});
+void check_clock(const CheckContext& subject, Findings& to) {
+  std::vector<ClockReading> clocks = {{"this machine", {0, 0}}};
+  for (const ConfiguredServer& server : subject.servers) {
+    if (server.role == ServerRole::kControl && server.response.clock_offset)
+      clocks.push_back({server.name, *server.response.clock_offset});
   }
-  tell_clocks(clocks, to);
+  report_clock_skew(clocks, to);
 }
 
 }  // namespace meridian::doctor

@@ -15,43 +15,44 @@
 namespace meridian::doctor {
 
 // The purpose of a server that a configuration names.
-enum class Use : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd };
+enum class ServerRole : std::uint8_t { kOrigin, kControl, kMemcached, kPeer, kEtcd };
 
-struct NamedServer {
-  Use use = Use::kOrigin;
+struct ConfiguredServer {
+  ServerRole role = ServerRole::kOrigin;
   std::string name = {};                // "http://127.0.0.1:3000"
   std::vector<std::string> sites = {};  // of an origin: who needs it
-  Question question = {};
-  Answer answer = {};
+  ServerProbe probe = {};
+  ProbeResponse response = {};
 };
 
 // A configuration file of one of the programs, and what is known around it.
-struct Subject {
+struct CheckContext {
   std::string file = {};
-  std::string mistakes =
+  std::string load_errors =
       {};  // why the file cannot be read. One of the programs' configurations below is present
   std::optional<config::EdgeConfig> edge = {};
   std::optional<config::ControlConfig> control = {};
   std::optional<config::DnsConfig> dns = {};
-  std::optional<Program> program = {};  // that runs with the file
-  Limits limits = {};                   // of that program, or of one that is started from here
-  Kernel kernel = {};
-  std::vector<NamedServer> servers = {};
+  std::optional<RunningProgram> program = {};  // that runs with the file
+  ProcessLimits limits = {};                   // of that program, or of one that is started from here
+  KernelInfo kernel = {};
+  std::vector<ConfiguredServer> servers = {};
   std::optional<wire::Json> status = {};  // the running edge's answer at /readyz
-  std::string why_no_status = {};
+  std::string status_error = {};
   std::vector<std::string> warnings = {};  // from loading an edge's file
 };
 
 // Reads the file, and asks the servers that it names. `programs`: those that run on this machine.
-[[nodiscard]] Result<Subject> look_at_file(const std::string& file, const std::vector<Program>& programs);
+[[nodiscard]] Result<CheckContext> load_check_context(const std::string& file,
+                                                      const std::vector<RunningProgram>& programs);
 
 // The authorities of the cluster that an edge has joined, as PEM; "": it has not joined, or this user may not
 // read them.
-std::string authorities_of(const config::EdgeConfig& config);
+std::string read_cluster_ca_pem(const config::EdgeConfig& config);
 
 // The servers of a configuration, each once, without answers.
-std::vector<NamedServer> servers_of(const config::EdgeConfig& config);
-std::vector<NamedServer> servers_of(const config::ControlConfig& config);
-std::vector<NamedServer> servers_of(const config::DnsConfig& config);
+std::vector<ConfiguredServer> configured_servers(const config::EdgeConfig& config);
+std::vector<ConfiguredServer> configured_servers(const config::ControlConfig& config);
+std::vector<ConfiguredServer> configured_servers(const config::DnsConfig& config);
 
 }  // namespace meridian::doctor

@@ -30,7 +30,7 @@ Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line) {
   const Result<wire::Json> json = wire::Json::parse(line);
   if (!json || !json->is(wire::Json::Kind::kObject))
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "not a JSON object");
-  wire::JsonFields fields(*json, "");
+  wire::JsonObjectReader fields(*json, "");
   fields.allow_unknown();
   const bool was_unreadable = !fields.has("method") && fields.has("detail");
   if (was_unreadable || fields.has("peer")) return skipped;
@@ -48,9 +48,9 @@ Result<std::optional<LoggedRequest>> parse_log_line(std::string_view line) {
   const std::string cache = fields.text_or("cache", "", kMaxLoggedTextBytes);
   request.is_cacheable = cache != "pass" && cache != "hit-for-miss";
   if (fields.ok() && !is_visible_text(request.host))
-    fields.wrong("host", "must be without spaces and control characters");
+    fields.report_invalid("host", "must be without spaces and control characters");
   if (fields.ok() && (!request.path.starts_with('/') || !is_visible_text(request.path)))
-    fields.wrong("path", "must begin with / and be without spaces and control characters");
+    fields.report_invalid("path", "must begin with / and be without spaces and control characters");
   if (const Result<void> read = fields.finish(); !read) return Failure(read.error());
   constexpr int kSwitchingProtocols = 101;
   if (cache == "tunnel" || request.status == kSwitchingProtocols) return skipped;

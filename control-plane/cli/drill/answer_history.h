@@ -15,12 +15,12 @@ namespace meridian::drill {
 // When an answer changes, the caches of a population of resolvers expire evenly over the next TTL. A real
 // resolver samples one of these phases by chance. Here each client has a fixed Client::cache_phase, and keeps
 // a replaced answer for that share of its TTL, so no result depends on when the fault began. Pure.
-class AnswerHistory {
+class DnsAnswerHistory {
  public:
   using Addresses = std::vector<SocketAddress>;
 
   // Answers that were replaced before `warm_us` are not cached: the fleet may still have been starting.
-  explicit AnswerHistory(std::int64_t warm_us) : warm_us_(warm_us) {}
+  explicit DnsAnswerHistory(std::int64_t warm_us) : warm_us_(warm_us) {}
 
   // Times must not decrease. No addresses: the lookup failed, which resolvers do not cache.
   void add(std::int64_t at_us, Addresses addresses, std::int64_t ttl_ms);
@@ -28,7 +28,7 @@ class AnswerHistory {
 
   // Returns the addresses that the client has at `now_us`, valid until the next add(). `cursor` belongs to
   // the client and starts at 0. The history must not be empty.
-  const Addresses& cached(const Client& client, std::int64_t now_us, std::size_t& cursor) const;
+  const Addresses& cached_addresses(const Client& client, std::int64_t now_us, std::size_t& cursor) const;
 
  private:
   struct Entry {
@@ -43,7 +43,7 @@ class AnswerHistory {
 };
 
 // The addresses that one connection tries.
-struct Route {
+struct ConnectTargets {
   std::vector<SocketAddress> addresses;
   std::uint16_t region = kNoRegion;  // of the answer: the watched one if the answer has an address of it
   bool is_single_region = true;
@@ -51,7 +51,7 @@ struct Route {
 // Returns the address whose turn it is, followed by those of other regions (`serve_from.next`). There is no
 // fallback within a region, so that a dead edge fails its share of the connections. `port` is for addresses
 // without a port in `world`.
-Route route_of(const AnswerHistory::Addresses& answer, std::uint64_t turn, const World& world,
-               std::size_t watched, std::uint16_t port);
+ConnectTargets select_connect_targets(const DnsAnswerHistory::Addresses& answer, std::uint64_t turn,
+                                      const DrillTopology& world, std::size_t watched, std::uint16_t port);
 
 }  // namespace meridian::drill

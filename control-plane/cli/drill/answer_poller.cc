@@ -4,8 +4,9 @@
 
 namespace meridian::drill {
 
-AnswerPoller::AnswerPoller(EventLoop& loop, const Channels& channels, std::string name, DnsType type,
-                           std::int64_t began_ns, std::int64_t warm_us, std::vector<SocketAddress> anycast)
+DnsAnswerPoller::DnsAnswerPoller(EventLoop& loop, const Channels& channels, std::string name, DnsType type,
+                                 std::int64_t began_ns, std::int64_t warm_us,
+                                 std::vector<SocketAddress> anycast)
     : loop_(loop),
       channels_(channels),
       name_(std::move(name)),
@@ -17,22 +18,22 @@ AnswerPoller::AnswerPoller(EventLoop& loop, const Channels& channels, std::strin
   poll();
 }
 
-void AnswerPoller::poll() {
-  ask(*channels_[polls_++ % channels_.size()], type_);
-  timer_.arm(kEveryMs);
+void DnsAnswerPoller::poll() {
+  send_query(*channels_[polls_++ % channels_.size()], type_);
+  timer_.arm(kPollIntervalMs);
 }
 
-void AnswerPoller::ask(DnsChannel& channel, DnsType type) {
-  channel.ask(name_, type, [this, &channel, type](DnsAnswer answer) {
+void DnsAnswerPoller::send_query(DnsChannel& channel, DnsType type) {
+  channel.query(name_, type, [this, &channel, type](DnsAnswer answer) {
     if (type == type_ && answer.kind == DnsAnswer::Kind::kFound) has_family_ = true;
     // A site that has never had this family is measured by the other one.
     if (type == type_ && answer.kind == DnsAnswer::Kind::kNone && !has_family_)
-      return ask(channel, type == DnsType::kA ? DnsType::kAaaa : DnsType::kA);
-    record(std::move(answer));
+      return send_query(channel, type == DnsType::kA ? DnsType::kAaaa : DnsType::kA);
+    record_answer(std::move(answer));
   });
 }
 
-void AnswerPoller::record(DnsAnswer answer) {
+void DnsAnswerPoller::record_answer(DnsAnswer answer) {
   const std::int64_t now_us = (loop_.clock().mono_ns() - began_ns_) / 1000;
   if (answer.kind == DnsAnswer::Kind::kFailed) {
     const bool is_recent = answered_us_ && now_us - *answered_us_ < kSecondUs;

@@ -20,12 +20,12 @@ struct Group {
 
 // Divides all clients by the block that counts for them, among those that set this limit.
 template <class Value>
-std::vector<Group> groups_of(const DrillBudget& budget, const Accounts& accounts,
+std::vector<Group> groups_of(const DrillBudget& budget, const DrillAnalyzer& accounts,
                              std::optional<Value> DrillLimits::*limit) {
   const std::size_t clients = accounts.record().clients.size();
   const DrillLimits* const of_kinds[] = {&budget.of_new, &budget.of_kept, &budget.of_old};
   std::vector<Group> groups = {{"", &budget, std::vector<bool>(clients)}};
-  for (const Kind kind : kKinds) {
+  for (const ClientKind kind : kClientKinds) {
     groups.push_back({std::string(name_of(kind)) + ".", of_kinds[static_cast<std::size_t>(kind)],
                       std::vector<bool>(clients)});
   }
@@ -44,49 +44,50 @@ std::vector<Group> groups_of(const DrillBudget& budget, const Accounts& accounts
   return groups;
 }
 
-Figures figures_of(const Accounts& accounts, const Group& group) {
-  return accounts.figures([&](std::size_t client) { return group.has[client]; });
+ImpactStats figures_of(const DrillAnalyzer& accounts, const Group& group) {
+  return accounts.impact_stats([&](std::size_t client) { return group.has[client]; });
 }
 
-std::string percent(double share) { return rounded(share * 100) + " %"; }
+std::string percent(double share) { return format_rounded(share * 100) + " %"; }
 
-Finding judge_blackout(const Accounts& accounts, const Group& group) {
+BudgetCheck check_blackout(const DrillAnalyzer& accounts, const Group& group) {
   const std::int64_t allowed_us = *group.limits->blackout_ms * 1000;
   const std::int64_t interval_us = accounts.record().interval_us;
   const std::int64_t found_us = figures_of(accounts, group).blackout_us;
-  std::string found = measured_text(found_us, interval_us);
+  std::string found = format_measured_time(found_us, interval_us);
   // Rounding must not hide that the limit is exceeded.
-  if (found_us > allowed_us && found == duration_text(allowed_us)) found.insert(0, "more than ");
-  Finding finding{group.prefix + "blackout",
-                  found + " without a good answer, allowed: " + duration_text(allowed_us)};
-  finding.is_broken = found_us > allowed_us;
+  if (found_us > allowed_us && found == format_duration_us(allowed_us)) found.insert(0, "more than ");
+  BudgetCheck finding{group.prefix + "blackout",
+                      found + " without a good answer, allowed: " + format_duration_us(allowed_us)};
+  finding.is_exceeded = found_us > allowed_us;
   return finding;
 }
 
-Finding judge_errors(const Accounts& accounts, const Group& group, std::int64_t least_us) {
-  const Figures figures = figures_of(accounts, group);
+BudgetCheck check_error_rate(const DrillAnalyzer& accounts, const Group& group, std::int64_t min_us) {
+  const ImpactStats figures = figures_of(accounts, group);
   const double allowed = *group.limits->errors;
-  const auto least = figures.clients * static_cast<std::uint64_t>(least_us / accounts.record().interval_us);
+  const auto least = figures.clients * static_cast<std::uint64_t>(min_us / accounts.record().interval_us);
   const std::uint64_t requests = std::max<std::uint64_t>({figures.requests, least, 1});
   const double share = static_cast<double>(figures.failed()) / static_cast<double>(requests);
-  std::string found = figures.failed_text();
+  std::string found = figures.failure_rate_text();
   if (share > allowed && found == percent(allowed)) found.insert(0, "more than ");
-  Finding finding{group.prefix + "errors", found + " of " + plural(figures.basis(), "request") +
-                                               " failed, allowed: " + percent(allowed)};
-  finding.is_broken = share > allowed;
+  BudgetCheck finding{group.prefix + "errors", found + " of " +
+                                                   pluralize(figures.rate_denominator(), "request") +
+                                                   " failed, allowed: " + percent(allowed)};
+  finding.is_exceeded = share > allowed;
   // See share_text().
   finding.is_unproven = figures.failed() == 0 && 3 > allowed * static_cast<double>(figures.sent);
   return finding;
 }
 
 // In the place where the latency has grown most.
-Finding judge_p99(const Accounts& accounts, const Group& group) {
+BudgetCheck check_p99(const DrillAnalyzer& accounts, const Group& group) {
   const std::vector<Client>& clients = accounts.record().clients;
   std::size_t places = 0;
   for (const Client& client : clients) places = std::max(places, client.place + 1);
   std::optional<double> worst;
   for (std::size_t place = 0; place < places; ++place) {
-    const Figures figures = accounts.figures(
+    const ImpactStats figures = accounts.impact_stats(
         [&](std::size_t client) { return group.has[client] && clients[client].place == place; });
     const std::optional<std::int64_t> before_us = figures.latency[0].p99_us;
     for (const std::size_t phase : {1U, 2U}) {
@@ -98,41 +99,43 @@ Finding judge_p99(const Accounts& accounts, const Group& group) {
     }
   }
   const double allowed = *group.limits->p99;
-  Finding finding{group.prefix + "p99", ""};
-  finding.is_broken = worst && *worst > allowed;
+  BudgetCheck finding{group.prefix + "p99", ""};
+  finding.is_exceeded = worst && *worst > allowed;
   finding.is_unproven = !worst;
-  finding.found = worst ? "the 99th percentile was " + factor_text(worst) +
-                              " as high as before, allowed: " + factor_text(allowed)
-                        : "too few answers for a 99th percentile, allowed: " + factor_text(allowed);
+  finding.found = worst ? "the 99th percentile was " + format_factor(worst) +
+                              " as high as before, allowed: " + format_factor(allowed)
+                        : "too few answers for a 99th percentile, allowed: " + format_factor(allowed);
   return finding;
 }
 
-Finding judge_moves(const Accounts& accounts, const Group& group) {
-  const Figures figures = figures_of(accounts, group);
+BudgetCheck check_needless_moves(const DrillAnalyzer& accounts, const Group& group) {
+  const ImpactStats figures = figures_of(accounts, group);
   const std::uint64_t allowed = *group.limits->moved_without_need;
   return {group.prefix + "moved_without_need",
-          plural(figures.moved_without_need, "client") + " moved needlessly, allowed: " + counted(allowed),
+          pluralize(figures.moved_without_need, "client") +
+              " moved needlessly, allowed: " + format_count(allowed),
           figures.moved_without_need > allowed};
 }
 
 }  // namespace
 
-std::vector<Finding> judge(const DrillBudget& budget, const Accounts& accounts, std::int64_t least_us) {
-  std::vector<Finding> findings;
+std::vector<BudgetCheck> check_budget(const DrillBudget& budget, const DrillAnalyzer& accounts,
+                                      std::int64_t min_us) {
+  std::vector<BudgetCheck> findings;
   for (const Group& group : groups_of(budget, accounts, &DrillLimits::blackout_ms))
-    findings.push_back(judge_blackout(accounts, group));
+    findings.push_back(check_blackout(accounts, group));
   for (const Group& group : groups_of(budget, accounts, &DrillLimits::errors))
-    findings.push_back(judge_errors(accounts, group, least_us));
+    findings.push_back(check_error_rate(accounts, group, min_us));
   for (const Group& group : groups_of(budget, accounts, &DrillLimits::p99))
-    findings.push_back(judge_p99(accounts, group));
+    findings.push_back(check_p99(accounts, group));
   for (const Group& group : groups_of(budget, accounts, &DrillLimits::moved_without_need))
-    findings.push_back(judge_moves(accounts, group));
+    findings.push_back(check_needless_moves(accounts, group));
   if (budget.origin_requests) {
-    const std::optional<double> found = accounts.warmth().origin_factor;
-    const std::string allowed = ", allowed: " + factor_text(budget.origin_requests);
+    const std::optional<double> found = accounts.cache_effectiveness().origin_factor;
+    const std::string allowed = ", allowed: " + format_factor(budget.origin_requests);
     findings.push_back(
         {"origin_requests",
-         found ? "the origins got " + factor_text(found) + " as many requests as before" + allowed
+         found ? "the origins got " + format_factor(found) + " as many requests as before" + allowed
                : "the requests to the origins could not be counted" + allowed,
          found && *found > *budget.origin_requests, !found});
   }

@@ -4,8 +4,8 @@
 
 namespace meridian::drill {
 
-CacheAnswer read_cache_status(std::string_view field) {
-  CacheAnswer answer;
+ParsedCacheStatus read_cache_status(std::string_view field) {
+  ParsedCacheStatus answer;
   http::for_each_member(field, [&](std::string_view member) {
     answer.edge = http::trim(member.substr(0, member.find(';')));
     for (std::size_t at = member.find(';'); at != std::string_view::npos;) {

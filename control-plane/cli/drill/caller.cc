@@ -10,33 +10,35 @@
 namespace meridian::drill {
 namespace {
 
-End end_of_status(int status, const Target& target) {
+RequestOutcome end_of_status(int status, const RequestTarget& target) {
   const std::vector<int>& expected = target.expected_statuses;
-  if (std::find(expected.begin(), expected.end(), status) != expected.end()) return End::kGood;
-  return status >= 500 ? End::kServerError : status >= 400 ? End::kClientError : End::kGood;
+  if (std::find(expected.begin(), expected.end(), status) != expected.end()) return RequestOutcome::kGood;
+  return status >= 500   ? RequestOutcome::kServerError
+         : status >= 400 ? RequestOutcome::kClientError
+                         : RequestOutcome::kGood;
 }
 
-End end_of_error(ErrorCode code) {
+RequestOutcome end_of_error(ErrorCode code) {
   switch (code) {
     case ErrorCode::kUnresolved:
-      return End::kNoAddress;
+      return RequestOutcome::kNoAddress;
     case ErrorCode::kTimeout:
-      return End::kSilent;
+      return RequestOutcome::kTimedOut;
     case ErrorCode::kUnavailable:
     case ErrorCode::kTls:
-      return End::kNoConnection;
+      return RequestOutcome::kNoConnection;
     default:
-      return End::kBroken;
+      return RequestOutcome::kBroken;
   }
 }
 
 }  // namespace
 
 // A connection, the clients that share it, and the requests that wait for it.
-class Caller::Connection final : private Resolver {
+class ClientGroup::Connection final : private Resolver {
  public:
   // `members`: indices in Caller::members_. `turn` selects the first address to connect to.
-  Connection(Caller& caller, Lane& lane, std::size_t site, std::vector<std::size_t> members,
+  Connection(ClientGroup& caller, ConnectionGroup& lane, std::size_t site, std::vector<std::size_t> members,
              std::uint64_t turn)
       : caller_(caller),
         lane_(lane),
@@ -45,7 +47,7 @@ class Caller::Connection final : private Resolver {
         turn_(turn),
         client_(caller.loop_, *this, caller.load_.servers[site]) {}
 
-  void call(const Target& target, std::int64_t planned_us) {
+  void call(const RequestTarget& target, std::int64_t planned_us) {
     waiting_.push_back({&target, planned_us});
     if (running_ == nullptr) begin_next();
   }
@@ -54,7 +56,7 @@ class Caller::Connection final : private Resolver {
   // Takes over the clients of `other` if both connections are idle, work and lead to the same addresses.
   // Returns false otherwise.
   bool absorb(const Connection& other) {
-    const bool are_ready = is_idle() && other.is_idle() && sample_.is_good() && other.sample_.is_good();
+    const bool are_ready = is_idle() && other.is_idle() && sample_.succeeded() && other.sample_.succeeded();
     if (!are_ready || route_.addresses != other.route_.addresses) return false;
     members_.insert(members_.end(), other.members_.begin(), other.members_.end());
     return true;
@@ -62,7 +64,7 @@ class Caller::Connection final : private Resolver {
 
  private:
   struct Waiting {
-    const Target* target;
+    const RequestTarget* target;
     std::int64_t planned_us;
   };
 
@@ -70,11 +72,11 @@ class Caller::Connection final : private Resolver {
   std::unique_ptr<Operation> resolve(const std::string& host, std::uint16_t port,
                                      Resolver::Done done) override {
     const std::int64_t now_us = caller_.now_us();
-    const auto answer_of = [&](std::size_t index) -> const AnswerHistory::Addresses& {
+    const auto answer_of = [&](std::size_t index) -> const DnsAnswerHistory::Addresses& {
       Member& member = caller_.members_[index];
-      return caller_.histories_[site_]->cached(member.client, now_us, member.cursors[site_]);
+      return caller_.histories_[site_]->cached_addresses(member.client, now_us, member.cursors[site_]);
     };
-    const AnswerHistory::Addresses& answer = answer_of(members_.front());
+    const DnsAnswerHistory::Addresses& answer = answer_of(members_.front());
     const auto others = std::stable_partition(members_.begin(), members_.end(),
                                               [&](std::size_t index) { return answer_of(index) == answer; });
     if (others != members_.end()) {
@@ -84,7 +86,7 @@ class Caller::Connection final : private Resolver {
       split.waiting_ = waiting_;
       split.begin_next();
     }
-    route_ = route_of(answer, turn_++, *caller_.load_.world, caller_.load_.region, port);
+    route_ = select_connect_targets(answer, turn_++, *caller_.load_.world, caller_.load_.region, port);
     if (route_.addresses.empty()) {
       done(fail(ErrorCode::kUnresolved, ErrorSource::kOperator, host + " has no address"));
     } else {
@@ -95,37 +97,37 @@ class Caller::Connection final : private Resolver {
 
   void begin_next() {
     while (!waiting_.empty() && running_ == nullptr) {
-      sample_ = Sample();
+      sample_ = RequestSample();
       sample_.planned_us = waiting_.front().planned_us;
-      may_repeat_ = caller_.kind() == Kind::kKept;
+      may_repeat_ = caller_.kind() == ClientKind::kKeepAlive;
       begin();
     }
-    if (is_idle() && caller_.kind() != Kind::kKept) caller_.clean_.schedule();
+    if (is_idle() && caller_.kind() != ClientKind::kKeepAlive) caller_.clean_.schedule();
   }
 
   void begin() {
     const std::int64_t waited_ms = (caller_.now_us() - sample_.planned_us) / 1000;
     const std::int64_t left_ms = caller_.load_.timeout_ms - waited_ms;
-    if (left_ms <= 0) return finish(End::kSilent);
-    const Target& target = *waiting_.front().target;
+    if (left_ms <= 0) return finish(RequestOutcome::kTimedOut);
+    const RequestTarget& target = *waiting_.front().target;
     http::ClientRequest request;
     request.method = target.method;
     request.target = target.path;
     request.fields = target.fields;
-    request.timeout_ms = request.silence_ms = left_ms;
+    request.timeout_ms = request.idle_timeout_ms = left_ms;
     status_ = 0;
     http::Client::StreamHandlers handlers;
     handlers.on_head = [this](const http::ResponseHead& head) { take(head); };
     handlers.on_bytes = [](std::string_view) {};
     handlers.on_end = [this](const Result<void>& result) { end(result); };
-    running_ = client_.stream(std::move(request), std::move(handlers));
+    running_ = client_.send_streaming(std::move(request), std::move(handlers));
   }
 
   void take(const http::ResponseHead& head) {
     status_ = head.status;
     std::string scratch;
-    const CacheAnswer answer = read_cache_status(head.fields.combined("Cache-Status", scratch));
-    const World& world = *caller_.load_.world;
+    const ParsedCacheStatus answer = read_cache_status(head.fields.combined_value("Cache-Status", scratch));
+    const DrillTopology& world = *caller_.load_.world;
     if (const auto region = world.region_of_edge(answer.edge)) {
       sample_.served_by = static_cast<std::uint16_t>(*region);
     } else if (route_.is_single_region) {
@@ -146,12 +148,12 @@ class Caller::Connection final : private Resolver {
     begin_next();
   }
 
-  void finish(End end) {
+  void finish(RequestOutcome end) {
     const std::int64_t took_us = caller_.now_us() - sample_.planned_us;
     sample_.latency_us = static_cast<std::uint32_t>(std::clamp<std::int64_t>(took_us, 0, UINT32_MAX));
-    sample_.end = end;
-    if (end != End::kGood) sample_.served_by = kNoRegion;
-    if (caller_.kind() == Kind::kNew) sample_.sent_to = route_.region;
+    sample_.outcome = end;
+    if (end != RequestOutcome::kGood) sample_.served_by = kNoRegion;
+    if (caller_.kind() == ClientKind::kNewConnection) sample_.sent_to = route_.region;
     waiting_.pop_front();
     for (const std::size_t index : members_) {
       sample_.client = caller_.members_[index].number;
@@ -160,41 +162,42 @@ class Caller::Connection final : private Resolver {
     }
   }
 
-  Caller& caller_;
-  Lane& lane_;
+  ClientGroup& caller_;
+  ConnectionGroup& lane_;
   const std::size_t site_;
   std::vector<std::size_t> members_;
   std::uint64_t turn_;
-  Route route_;  // of the latest connection
+  ConnectTargets route_;  // of the latest connection
   http::Client client_;
   std::unique_ptr<Operation> running_;
   std::deque<Waiting> waiting_;  // the first one runs
-  Sample sample_;                // of the first one
+  RequestSample sample_;         // of the first one
   int status_ = 0;
   bool may_repeat_ = false;
 };
 
-Caller::Caller(EventLoop& loop, const Load& load, std::vector<const AnswerHistory*> histories, Done done)
+ClientGroup::ClientGroup(EventLoop& loop, const TrafficSettings& load,
+                         std::vector<const DnsAnswerHistory*> histories, Done done)
     : loop_(loop),
       load_(load),
       histories_(std::move(histories)),
       done_(std::move(done)),
-      clean_(loop, [this] { remove_idle_lanes(); }) {}
+      clean_(loop, [this] { remove_idle_connections(); }) {}
 
-Caller::~Caller() = default;
+ClientGroup::~ClientGroup() = default;
 
-std::int64_t Caller::now_us() const { return (loop_.clock().mono_ns() - load_.began_ns) / 1000; }
+std::int64_t ClientGroup::now_us() const { return (loop_.clock().mono_ns() - load_.began_ns) / 1000; }
 
-void Caller::add(std::uint32_t number, const Client& client) {
+void ClientGroup::add_client(std::uint32_t number, const Client& client) {
   members_.push_back({number, client, std::vector<std::size_t>(histories_.size())});
 }
 
-void Caller::call(std::uint64_t number, std::int64_t planned_us) {
-  const std::vector<Target>& targets = load_.targets[members_.front().client.place];
-  const Target& target = targets[number % targets.size()];
+void ClientGroup::send_request(std::uint64_t number, std::int64_t planned_us) {
+  const std::vector<RequestTarget>& targets = load_.targets[members_.front().client.place];
+  const RequestTarget& target = targets[number % targets.size()];
   const auto slots = static_cast<std::uint64_t>((kSecondUs + load_.interval_us - 1) / load_.interval_us);
-  const std::uint64_t slot = kind() == Kind::kKept ? number % slots : number;
-  Lane& lane = lanes_[{target.site, slot}];
+  const std::uint64_t slot = kind() == ClientKind::kKeepAlive ? number % slots : number;
+  ConnectionGroup& lane = groups_[{target.site, slot}];
   if (lane.empty()) {
     std::vector<std::size_t> all(members_.size());
     std::iota(all.begin(), all.end(), std::size_t{0});
@@ -207,14 +210,14 @@ void Caller::call(std::uint64_t number, std::int64_t planned_us) {
   }
 }
 
-void Caller::remove_idle_lanes() {
-  std::erase_if(lanes_, [](const auto& lane) {
+void ClientGroup::remove_idle_connections() {
+  std::erase_if(groups_, [](const auto& lane) {
     return std::all_of(lane.second.begin(), lane.second.end(), std::mem_fn(&Connection::is_idle));
   });
 }
 
-bool Caller::is_idle() const {
-  return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& lane) {
+bool ClientGroup::is_idle() const {
+  return std::all_of(groups_.begin(), groups_.end(), [](const auto& lane) {
     return std::all_of(lane.second.begin(), lane.second.end(), std::mem_fn(&Connection::is_idle));
   });
 }

@@ -17,12 +17,12 @@
 namespace meridian::drill {
 
 // The settings that all clients of a drill share. Outlives them.
-struct Load {
-  const World* world = nullptr;
-  std::size_t region = 0;                   // that the fault is in
-  std::vector<http::ClientServer> servers;  // the sites, as DNS knows them
+struct TrafficSettings {
+  const DrillTopology* world = nullptr;
+  std::size_t region = 0;                     // that the fault is in
+  std::vector<http::ServerEndpoint> servers;  // the sites, as DNS knows them
   // The targets that the clients of each place request in turn.
-  std::vector<std::vector<Target>> targets;
+  std::vector<std::vector<RequestTarget>> targets;
   std::vector<SocketAddress> anycast;  // that clients use besides the addresses from DNS
   std::int64_t began_ns = 0;           // by the monotonic clock
   std::int64_t warm_us = 0;            // see Record
@@ -33,19 +33,20 @@ struct Load {
 // Sends the requests of clients that differ only in their DNS caches. Clients with the same DNS answer share
 // one request, so more cache phases cost no more traffic. Each request begins when it was planned, however
 // long earlier ones take. On its loop's thread.
-class Caller {
+class ClientGroup {
  public:
-  using Done = std::function<void(const Sample&)>;
+  using Done = std::function<void(const RequestSample&)>;
   // `histories`: one for each of Load::servers. They outlive the caller.
-  Caller(EventLoop& loop, const Load& load, std::vector<const AnswerHistory*> histories, Done done);
-  ~Caller();
-  Caller(const Caller&) = delete;
-  Caller& operator=(const Caller&) = delete;
+  ClientGroup(EventLoop& loop, const TrafficSettings& load, std::vector<const DnsAnswerHistory*> histories,
+              Done done);
+  ~ClientGroup();
+  ClientGroup(const ClientGroup&) = delete;
+  ClientGroup& operator=(const ClientGroup&) = delete;
 
   // Call before call(). All clients have the same place and kind. `number` is for Sample::client.
-  void add(std::uint32_t number, const Client& client);
+  void add_client(std::uint32_t number, const Client& client);
   // Begins request `number`, counted from 0. No history may be empty.
-  void call(std::uint64_t number, std::int64_t planned_us);
+  void send_request(std::uint64_t number, std::int64_t planned_us);
   bool is_idle() const;
 
  private:
@@ -56,21 +57,21 @@ class Caller {
     std::vector<std::size_t> cursors;  // in each history
   };
   // The connections for one sequence of requests. Each member uses exactly one of them.
-  using Lane = std::list<Connection>;
+  using ConnectionGroup = std::list<Connection>;
 
   std::int64_t now_us() const;
-  Kind kind() const { return members_.front().client.kind; }
-  void remove_idle_lanes();
+  ClientKind kind() const { return members_.front().client.kind; }
+  void remove_idle_connections();
 
   EventLoop& loop_;
-  const Load& load_;
-  const std::vector<const AnswerHistory*> histories_;
+  const TrafficSettings& load_;
+  const std::vector<const DnsAnswerHistory*> histories_;
   const Done done_;
   std::vector<Member> members_;
   // By site and slot. Clients that keep connections have so many slots that each has a second for an answer.
   // Other clients have one for each running request.
-  std::map<std::pair<std::size_t, std::uint64_t>, Lane> lanes_;
-  Soon clean_;
+  std::map<std::pair<std::size_t, std::uint64_t>, ConnectionGroup> groups_;
+  DeferredCall clean_;
 };
 
 }  // namespace meridian::drill

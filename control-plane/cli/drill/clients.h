@@ -14,6 +14,6 @@ inline constexpr std::array kCachePhases = {0.0, 0.25, 0.5, 0.75, 1.0};
 // Returns the clients of a drill, ordered by place, kind and resolver. Each place has clients with new
 // connections for each of its resolvers, and the other kinds for one resolver. Each of these exists for each
 // address family and, if the world's name servers are known, for each cache phase. Pure.
-std::vector<Client> clients_of(const World& world);
+std::vector<Client> make_drill_clients(const DrillTopology& world);
 
 }  // namespace meridian::drill

@@ -9,103 +9,114 @@
 namespace meridian::drill {
 namespace {
 
-std::string per_second(double load) { return counted(static_cast<std::uint64_t>(std::ceil(load))); }
+std::string per_second(double load) { return format_count(static_cast<std::uint64_t>(std::ceil(load))); }
 
 // Applies the rules of diagnose() to one drill.
 class CauseFinder {
  public:
-  CauseFinder(const Setup& setup, const Evidence& seen) : setup_(setup), seen_(seen), name_(seen.region) {}
+  CauseFinder(const LabDeployment& setup, const FaultEvidence& seen)
+      : setup_(setup), evidence_(seen), name_(seen.region) {}
 
-  std::vector<Cause> causes() const {
-    std::vector<Cause> found;
-    for (const std::optional<Cause>& flaw : {shield(), origins(), serving_regions(), name_servers()}) {
+  std::vector<FailureCause> causes() const {
+    std::vector<FailureCause> found;
+    for (const std::optional<FailureCause>& flaw : {shield(), origins(), serving_regions(), name_servers()}) {
       if (flaw) found.push_back(*flaw);
     }
-    if (found.empty() && seen_.hurt_us > 0) {
-      if (seen_.false_recoveries > 0)
+    if (found.empty() && evidence_.hurt_us > 0) {
+      if (evidence_.false_recoveries > 0)
         found.push_back(unstable_verdict());
       else
-        found.push_back(seen_.has_recovered ? delay() : no_failover());
+        found.push_back(evidence_.has_recovered ? delay() : no_failover());
     }
-    if (std::optional<Cause> shortage = capacity_flaw(setup_, name_); shortage && loses_region()) {
+    if (std::optional<FailureCause> shortage = find_capacity_flaw(setup_, name_);
+        shortage && loses_region()) {
       shortage->is_flaw = false;  // `drill all` has a row of its own for capacity
       found.push_back(*shortage);
     }
-    if (seen_.has_recovered && seen_.stale_hurt_us > seen_.hurt_us + kSecondUs) found.push_back(stale());
+    if (evidence_.has_recovered && evidence_.stale_hurt_us > evidence_.hurt_us + kSecondUs)
+      found.push_back(stale());
     return found;
   }
 
  private:
-  bool loses_region() const { return takes_whole_region(seen_.fault) || seen_.fault == Fault::kDrain; }
+  bool loses_region() const {
+    return is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kDrain;
+  }
   // Whether this region, and no other one, has a property.
-  bool is_only(bool Setup::Region::*property) const {
+  bool is_only(bool LabDeployment::Region::*property) const {
     return !setup_.regions.empty() &&
-           std::all_of(setup_.regions.begin(), setup_.regions.end(),
-                       [&](const Setup::Region& each) { return each.*property == (each.name == name_); });
+           std::all_of(setup_.regions.begin(), setup_.regions.end(), [&](const LabDeployment::Region& each) {
+             return each.*property == (each.name == name_);
+           });
   }
   bool has_all_origins() const {
     return !setup_.origins.empty() &&
            std::all_of(setup_.origins.begin(), setup_.origins.end(),
-                       [&](const Setup::Origin& each) { return each.region == name_; });
+                       [&](const LabDeployment::Origin& each) { return each.region == name_; });
   }
 
-  std::optional<Cause> shield() const {
-    if (setup_.shield != name_ || !(loses_region() || seen_.fault == Fault::kOriginCut)) return std::nullopt;
+  std::optional<FailureCause> shield() const {
+    if (setup_.shield != name_ || !(loses_region() || evidence_.fault == Fault::kOriginCut))
+      return std::nullopt;
     const std::string label = "shield without fallback";
     const std::string start = name_ + " is the shield of " + setup_.site + ", and has no fallback: ";
-    if (is_only(&Setup::Region::may_serve)) {
-      return Cause{label, start + "no other region may serve the site.", "serve_from",
-                   "Allow a second region in `serve_from`, which then takes over as the shield.", true};
+    if (is_only(&LabDeployment::Region::may_serve)) {
+      return FailureCause{label, start + "no other region may serve the site.", "serve_from",
+                          "Allow a second region in `serve_from`, which then takes over as the shield.",
+                          true};
     }
-    if (!takes_whole_region(seen_.fault) || !has_all_origins()) return std::nullopt;
-    return Cause{label, start + "the region that takes over finds no origin outside of " + name_ + ".",
-                 "origins", "Add an origin outside of the `shield` region to `origins`.", true};
+    if (!is_whole_region_outage(evidence_.fault) || !has_all_origins()) return std::nullopt;
+    return FailureCause{label, start + "the region that takes over finds no origin outside of " + name_ + ".",
+                        "origins", "Add an origin outside of the `shield` region to `origins`.", true};
   }
 
-  std::optional<Cause> origins() const {
-    if (!has_all_origins() || !(takes_whole_region(seen_.fault) || seen_.fault == Fault::kOrigin503))
+  std::optional<FailureCause> origins() const {
+    if (!has_all_origins() ||
+        !(is_whole_region_outage(evidence_.fault) || evidence_.fault == Fault::kOrigin503))
       return std::nullopt;
-    return Cause{"single origin region",
-                 "Every origin of " + setup_.site + " is in " + name_ +
-                     ". Without it, each request that no cache can answer fails in all regions.",
-                 "origins",
-                 "Add an origin in another region to `origins`, with `backup: true` for a standby.", true};
+    return FailureCause{
+        "single origin region",
+        "Every origin of " + setup_.site + " is in " + name_ +
+            ". Without it, each request that no cache can answer fails in all regions.",
+        "origins", "Add an origin in another region to `origins`, with `backup: true` for a standby.", true};
   }
 
-  std::optional<Cause> serving_regions() const {
-    const bool needs_other_region = loses_region() || !seen_.has_recovered;
-    if (!needs_other_region || !concerns_own_clients(seen_.fault) || !is_only(&Setup::Region::may_serve))
+  std::optional<FailureCause> serving_regions() const {
+    const bool needs_other_region = loses_region() || !evidence_.has_recovered;
+    if (!needs_other_region || !affects_local_clients(evidence_.fault) ||
+        !is_only(&LabDeployment::Region::may_serve))
       return std::nullopt;
     const bool is_alone = setup_.regions.size() == 1;
-    return Cause{
+    return FailureCause{
         "no other region",
         name_ + " is the only region that may serve " + setup_.site + ", so its clients cannot move.",
         is_alone ? "regions" : "serve_from",
         is_alone ? "Add a region to `regions`." : "Allow a second region in `serve_from`.", true};
   }
 
-  std::optional<Cause> name_servers() const {
-    if (!takes_whole_region(seen_.fault) || setup_.has_outside_name_server ||
-        !is_only(&Setup::Region::has_name_server))
+  std::optional<FailureCause> name_servers() const {
+    if (!is_whole_region_outage(evidence_.fault) || setup_.has_outside_name_server ||
+        !is_only(&LabDeployment::Region::has_name_server))
       return std::nullopt;
-    return Cause{"single DNS region",
-                 "Every name server is in " + name_ + ". Without it, no client can resolve the site.",
-                 "steering.name_servers", "Run a name server in another region: `steering.name_servers`.",
-                 true};
+    return FailureCause{"single DNS region",
+                        "Every name server is in " + name_ + ". Without it, no client can resolve the site.",
+                        "steering.name_servers",
+                        "Run a name server in another region: `steering.name_servers`.", true};
   }
 
-  Cause unstable_verdict() const {
+  FailureCause unstable_verdict() const {
     return {"unstable verdict",
             "The fleet found the fault, but declared " + name_ + " up again " +
-                plural(seen_.false_recoveries, "time") +
+                pluralize(evidence_.false_recoveries, "time") +
                 " while the fault lasted, because some probes succeeded in a row.",
             "health.rise", "A higher `health.rise` keeps a region out that fails only part of the time."};
   }
 
   // Explains errors that ended while the fault lasted.
-  Cause delay() const {
-    const std::string end = "The last request failed after " + duration_text(seen_.hurt_us) + ".";
-    if (seen_.fails_elsewhere || seen_.fault == Fault::kOrigin503 || seen_.fault == Fault::kOriginCut) {
+  FailureCause delay() const {
+    const std::string end = "The last request failed after " + format_duration_us(evidence_.hurt_us) + ".";
+    if (evidence_.fails_elsewhere || evidence_.fault == Fault::kOrigin503 ||
+        evidence_.fault == Fault::kOriginCut) {
       return {"fetches rerouted",
               "Cache misses failed until the edges had found another path to an origin. " + end,
               setup_.has_origin_checks ? "upstream.connect_timeout" : "health_check",
@@ -114,13 +125,13 @@ class CauseFinder {
                   " lets edges give up on an origin sooner."};
     }
     std::string why;
-    if (seen_.verdict_us) why = "Detection took " + duration_text(*seen_.verdict_us) + ". ";
-    why += "Resolvers keep an answer for up to " + duration_text(setup_.ttl_ms * 1000) + ". " + end;
+    if (evidence_.verdict_us) why = "Detection took " + format_duration_us(*evidence_.verdict_us) + ". ";
+    why += "Resolvers keep an answer for up to " + format_duration_us(setup_.ttl_ms * 1000) + ". " + end;
     if (is_ill()) {
       return {"gradual move", name_ + " was ill, and lost a quarter of its clients in each TTL. " + why,
               "steering.ttl", "A lower `steering.ttl` moves clients sooner."};
     }
-    if (seen_.verdict_us.value_or(0) > setup_.ttl_ms * 1000) {
+    if (evidence_.verdict_us.value_or(0) > setup_.ttl_ms * 1000) {
       return {"detection time", why, "health.timeout",
               "A lower `health.timeout` or `health.fall` detects the fault sooner."};
     }
@@ -130,29 +141,29 @@ class CauseFinder {
   }
 
   // Explains errors that lasted as long as the fault, by the first step of the failover that is missing.
-  Cause no_failover() const {
-    if (!setup_.has_health && concerns_own_clients(seen_.fault) && !seen_.fails_elsewhere) {
+  FailureCause no_failover() const {
+    if (!setup_.has_health && affects_local_clients(evidence_.fault) && !evidence_.fails_elsewhere) {
       return {"no health checks", "The configuration has no `health` block, so nobody probed " + name_ + ".",
               "health", "Add `health: {}` to the configuration."};
     }
-    if (seen_.fault_us < seen_.limit_us) {
+    if (evidence_.fault_us < evidence_.limit_us) {
       return {"fault too short",
-              "The fault ended after " + duration_text(seen_.fault_us) +
+              "The fault ended after " + format_duration_us(evidence_.fault_us) +
                   ", but with this TTL and these health settings a failover can take " +
-                  duration_text(seen_.limit_us) + ".",
+                  format_duration_us(evidence_.limit_us) + ".",
               "steering.ttl", "Drill with a longer --for, or lower `steering.ttl`."};
     }
-    if (seen_.last_end == End::kNoAddress) {
+    if (evidence_.last_end == RequestOutcome::kNoAddress) {
       return {"no DNS answers", "Resolvers got no address for the site from the remaining name servers.",
               "steering.name_servers", "Run name servers in more regions: `steering.name_servers`."};
     }
-    const Setup::Region* const region = setup_.region_named(name_);
-    if (seen_.fault == Fault::kEdgeHang && seen_.verdict_us && region != nullptr &&
+    const LabDeployment::Region* const region = setup_.region_named(name_);
+    if (evidence_.fault == Fault::kEdgeHang && evidence_.verdict_us && region != nullptr &&
         !region->anycast.empty()) {
       return {"anycast route stays", "The fleet found the hung edge, but routers kept sending clients to it.",
               "announce", "Check `announce` of the edges, and run BIRD with the output of `meridian bird`."};
     }
-    if (setup_.shield == name_ && seen_.fault == Fault::kErrors) {
+    if (setup_.shield == name_ && evidence_.fault == Fault::kErrors) {
       return {
           "shield passes errors on",
           name_ +
@@ -160,12 +171,13 @@ class CauseFinder {
               "only then can observers find a better region.",
           "shield", "Try a longer `--for`, or remove `shield`, so that each region asks the origin itself."};
     }
-    const bool is_origin_fault =
-        seen_.fault == Fault::kOrigin503 || (seen_.fault == Fault::kOriginCut && setup_.shield == name_);
-    if (seen_.fails_elsewhere || is_origin_fault) return failing_fetches();
-    if (!seen_.verdict_us) return no_verdict();
-    const std::string verdict = "The fleet found the fault after " + duration_text(*seen_.verdict_us);
-    if (is_ill() && !capacity_flaw(setup_, name_)) {
+    const bool is_origin_fault = evidence_.fault == Fault::kOrigin503 ||
+                                 (evidence_.fault == Fault::kOriginCut && setup_.shield == name_);
+    if (evidence_.fails_elsewhere || is_origin_fault) return failing_fetches();
+    if (!evidence_.verdict_us) return no_verdict();
+    const std::string verdict =
+        "The fleet found the fault after " + format_duration_us(*evidence_.verdict_us);
+    if (is_ill() && !find_capacity_flaw(setup_, name_)) {
       return {"gradual move",
               verdict + ", but an ill region loses at most a quarter of its clients in each TTL.",
               "steering.ttl", "A lower `steering.ttl` moves clients sooner."};
@@ -175,21 +187,21 @@ class CauseFinder {
               verdict + ", but an ill region loses clients only as far as others have spare capacity.",
               "capacity", "Raise the `capacity` of the other regions."};
     }
-    if (seen_.answer_us) {
+    if (evidence_.answer_us) {
       return {"DNS answers disagree",
-              verdict + " and DNS answers changed after " + duration_text(*seen_.answer_us) +
+              verdict + " and DNS answers changed after " + format_duration_us(*evidence_.answer_us) +
                   ", but some still led to " + name_ + ".",
               "steering.name_servers", "Check that every name server reaches a control node and its peers."};
     }
     return {"DNS did not change",
-            verdict + (seen_.map_us ? " and wrote a new map" : ", but wrote no new map") +
+            verdict + (evidence_.map_us ? " and wrote a new map" : ", but wrote no new map") +
                 ". The name servers kept answering with " + name_ + ".",
             "serve_from", "Check that `serve_from` and `weight` let another region take these clients."};
   }
 
-  Cause failing_fetches() const {
-    const std::string failures = " kept failing (" + std::string(name_of(seen_.last_end)) + ")";
-    if (setup_.shield == name_ && seen_.fault != Fault::kOrigin503) {
+  FailureCause failing_fetches() const {
+    const std::string failures = " kept failing (" + std::string(name_of(evidence_.last_end)) + ")";
+    if (setup_.shield == name_ && evidence_.fault != Fault::kOrigin503) {
       return {"shield without fallback",
               "Requests in other regions" + failures + ": no region took over from the shield " + name_ + ".",
               "shield", "Let another region in `serve_from` reach an origin, or remove `shield`."};
@@ -202,16 +214,17 @@ class CauseFinder {
                 : "Add a `health_check` to the site, or set `upstream.server_errors_count`."};
   }
 
-  Cause no_verdict() const {
+  FailureCause no_verdict() const {
     const std::string start = "The fleet reached no verdict on " + name_ + ": ";
-    if (!seen_.verdict) {
-      const bool is_lost = takes_whole_region(seen_.fault) && is_only(&Setup::Region::has_control);
+    if (!evidence_.verdict) {
+      const bool is_lost =
+          is_whole_region_outage(evidence_.fault) && is_only(&LabDeployment::Region::has_control);
       return {"control plane lost",
               start + (is_lost ? "the only control node was there" : "the control plane did not answer") +
                   ", and the name servers did not remove the region by themselves.",
               "observe", "Run control nodes in three regions, and let the name servers `observe`."};
     }
-    const std::vector<wire::Vote>& votes = seen_.verdict->votes;
+    const std::vector<wire::Vote>& votes = evidence_.verdict->votes;
     const auto is_down = [](const wire::Vote& vote) { return vote.state != wire::RegionState::kUp; };
     const auto down = std::find_if(votes.begin(), votes.end(), is_down);
     if (down == votes.end()) {
@@ -221,64 +234,65 @@ class CauseFinder {
               "`health.fall`."};
     }
     const auto count = static_cast<std::uint64_t>(std::count_if(votes.begin(), votes.end(), is_down));
-    return {observer_flaw(setup_) ? "no third observer" : "no majority",
-            start + counted(count) + " of " + plural(votes.size(), "vote") + " found it down (" + down->why +
-                "), which was not enough.",
+    return {find_observer_flaw(setup_) ? "no third observer" : "no majority",
+            start + format_count(count) + " of " + pluralize(votes.size(), "vote") + " found it down (" +
+                down->why + "), which was not enough.",
             "observe", "Add an observer in another location: a region, or a node with `observe`."};
   }
 
-  Cause stale() const {
+  FailureCause stale() const {
     return {"TTL ignored",
             "Clients that keep a DNS answer beyond its TTL, or keep a failing connection, had errors for " +
-                duration_text(seen_.stale_hurt_us) + ".",
+                format_duration_us(evidence_.stale_hurt_us) + ".",
             "stand_in",
             "DNS cannot move these clients. A `stand_in` or anycast moves the address instead, and "
             "`serve_from.next` gives browsers a second one."};
   }
 
-  bool is_ill() const { return seen_.verdict && seen_.verdict->state == wire::RegionState::kIll; }
+  bool is_ill() const { return evidence_.verdict && evidence_.verdict->state == wire::RegionState::kIll; }
 
-  const Setup& setup_;
-  const Evidence& seen_;
+  const LabDeployment& setup_;
+  const FaultEvidence& evidence_;
   const std::string& name_;
 };
 
 }  // namespace
 
-Diagnosis diagnose(const Setup& setup, Evidence evidence) {
-  std::vector<Cause> causes = CauseFinder(setup, evidence).causes();
+Diagnosis diagnose(const LabDeployment& setup, FaultEvidence evidence) {
+  std::vector<FailureCause> causes = CauseFinder(setup, evidence).causes();
   return {std::move(evidence), std::move(causes)};
 }
 
-std::optional<Cause> capacity_flaw(const Setup& setup, const std::string& region) {
-  const Setup::Region* const lost = setup.region_named(region);
+std::optional<FailureCause> find_capacity_flaw(const LabDeployment& setup, const std::string& region) {
+  const LabDeployment::Region* const lost = setup.region_named(region);
   if (lost == nullptr || lost->excess <= 0) return std::nullopt;
-  return Cause{"too little spare capacity",
-               "By the steering plan " + region + " serves " + per_second(lost->load) + " of " +
-                   per_second(setup.load()) + " requests/s. Without it, the other regions get " +
-                   per_second(lost->excess) + " requests/s more than their capacity.",
-               "capacity",
-               "Raise the `capacity` of the other regions by " + per_second(lost->excess) +
-                   " in total, or add a region. Check that `steering.load` is your real peak.",
-               true};
+  return FailureCause{"too little spare capacity",
+                      "By the steering plan " + region + " serves " + per_second(lost->load) + " of " +
+                          per_second(setup.total_load()) + " requests/s. Without it, the other regions get " +
+                          per_second(lost->excess) + " requests/s more than their capacity.",
+                      "capacity",
+                      "Raise the `capacity` of the other regions by " + per_second(lost->excess) +
+                          " in total, or add a region. Check that `steering.load` is your real peak.",
+                      true};
 }
 
-std::optional<Cause> observer_flaw(const Setup& setup) {
+std::optional<FailureCause> find_observer_flaw(const LabDeployment& setup) {
   if (setup.regions.size() != 2 || setup.has_outside_name_server) return std::nullopt;
-  return Cause{"no third observer",
-               "Only " + setup.regions[0].name + " and " + setup.regions[1].name +
-                   " observe each other. Without a third observer, neither can tell a broken link from a "
-                   "dead region, and a single vote decides.",
-               "regions",
-               "Add a third region to `regions`; with `weight: 0` it only observes. A name server "
-               "in a third location (`steering.name_servers`) also does.",
-               true};
+  return FailureCause{
+      "no third observer",
+      "Only " + setup.regions[0].name + " and " + setup.regions[1].name +
+          " observe each other. Without a third observer, neither can tell a broken link from a "
+          "dead region, and a single vote decides.",
+      "regions",
+      "Add a third region to `regions`; with `weight: 0` it only observes. A name server "
+      "in a third location (`steering.name_servers`) also does.",
+      true};
 }
 
 std::vector<std::string> cause_lines(const Diagnosis& diagnosis) {
   std::vector<std::string> lines;
   lines.reserve(diagnosis.causes.size());
-  for (const Cause& cause : diagnosis.causes) lines.push_back(cause.why + " " + cause.fix);
+  for (const FailureCause& cause : diagnosis.causes) lines.push_back(cause.why + " " + cause.fix);
   return lines;
 }
 

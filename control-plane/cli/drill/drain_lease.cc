@@ -11,7 +11,7 @@ constexpr std::int64_t kLeaderMs = 2000;
 
 }  // namespace
 
-DrainLease::DrainLease(EventLoop& loop, std::string region, FleetLine& fleet,
+DrainLease::DrainLease(EventLoop& loop, std::string region, ControlPlaneClient& fleet,
                        std::function<void(const std::string&)> on_refusal)
     : loop_(loop),
       region_(std::move(region)),
@@ -22,21 +22,21 @@ DrainLease::DrainLease(EventLoop& loop, std::string region, FleetLine& fleet,
 
 void DrainLease::begin(std::int64_t for_ms, Done done) {
   until_ms_ = loop_.now_ms() + for_ms;
-  hold(std::move(done));
+  request_lease(std::move(done));
 }
 
-void DrainLease::hold(Done done) {
+void DrainLease::request_lease(Done done) {
   const std::int64_t for_ms = std::min(until_ms_ - loop_.now_ms(), kTermMs);
-  const auto work = [region = region_, for_ms, held = held_](const Ask& ask) {
-    Result<std::uint64_t> seq = hold_drain(ask, region, for_ms);
+  const auto work = [region = region_, for_ms, held = held_](const ApiRequestFn& ask) {
+    Result<std::uint64_t> seq = start_or_extend_drain(ask, region, for_ms);
     // What was refused has changed nothing.
     if (seq || seq.error().code != ErrorCode::kInvalid) *held = seq.value_or(kAnySeq);
     return seq;
   };
-  fleet_.run(work, [this, for_ms, done = std::move(done)](const Result<std::uint64_t>& seq) {
+  fleet_.run_async(work, [this, for_ms, done = std::move(done)](const Result<std::uint64_t>& seq) {
     if (seq || seq.error().code != ErrorCode::kInvalid) {
       seq_ = seq.value_or(kAnySeq);
-      over_ms_ = loop_.now_ms() + for_ms + kLeaderMs;
+      expiry_ms_ = loop_.now_ms() + for_ms + kLeaderMs;
     }
     done(seq ? Result<void>() : Result<void>(Failure(seq.error())));
   });
@@ -45,7 +45,7 @@ void DrainLease::hold(Done done) {
 
 void DrainLease::renew() {
   if (loop_.now_ms() >= until_ms_) return;
-  hold([this](const Result<void>& held) {
+  request_lease([this](const Result<void>& held) {
     if (ended_ != nullptr || held) return;
     if (held.error().code == ErrorCode::kInvalid) return on_refusal_(held.error().context);
     renew_.arm(kRetryMs);
@@ -59,12 +59,12 @@ void DrainLease::end(Done done) {
 }
 
 void DrainLease::try_to_end() {
-  const auto work = [region = region_, held = held_](const Ask& ask) {
+  const auto work = [region = region_, held = held_](const ApiRequestFn& ask) {
     return *held == 0 ? Result<void>() : end_drain(ask, region, *held);
   };
-  fleet_.run(work, [this](const Result<void>& ended) {
+  fleet_.run_async(work, [this](const Result<void>& ended) {
     if (ended) return ended_({});
-    if (loop_.now_ms() < over_ms_) return retry_.arm(kRetryMs);
+    if (loop_.now_ms() < expiry_ms_) return retry_.arm(kRetryMs);
     ended_(fail(ended.error().code, ErrorSource::kOperator,
                 "the control plane did not answer; its leader ends the drain as soon as there is one: " +
                     ended.error().context));

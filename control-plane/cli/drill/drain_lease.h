@@ -21,7 +21,7 @@ class DrainLease {
 
   using Done = std::function<void(Result<void>)>;
   // `on_refusal`: the control plane refuses to extend the drain, because the other regions have no room.
-  DrainLease(EventLoop& loop, std::string region, FleetLine& fleet,
+  DrainLease(EventLoop& loop, std::string region, ControlPlaneClient& fleet,
              std::function<void(const std::string& why)> on_refusal);
 
   void begin(std::int64_t for_ms, Done done);
@@ -32,20 +32,20 @@ class DrainLease {
   std::uint64_t seq() const { return seq_; }
 
  private:
-  void hold(Done done);
+  void request_lease(Done done);
   void renew();
   void try_to_end();
 
   EventLoop& loop_;
   const std::string region_;
-  FleetLine& fleet_;
+  ControlPlaneClient& fleet_;
   const std::function<void(const std::string&)> on_refusal_;
   // The same, on the line's thread: there the call that ends the drain sees the result of a start that was
   // still running.
   const std::shared_ptr<std::uint64_t> held_ = std::make_shared<std::uint64_t>(0);
   std::uint64_t seq_ = 0;
-  std::int64_t until_ms_ = 0;  // when the drain is to end, by the loop's clock
-  std::int64_t over_ms_ = 0;   // when the drain ends at the latest unless it is extended; 0: there is none
+  std::int64_t until_ms_ = 0;   // when the drain is to end, by the loop's clock
+  std::int64_t expiry_ms_ = 0;  // when the drain ends at the latest unless it is extended; 0: there is none
   Done ended_;
   Timer renew_, retry_;
 };

@@ -19,59 +19,59 @@ namespace meridian::drill {
 // One drill from its first request to its last: load without a fault, with it, and after it. SIGINT and
 // SIGTERM end the fault and then the drill, whose record is good up to there; a second one ends it at once.
 // Lives on one loop, whose thread has blocked these signals before it started any other.
-class Drill {
+class FailoverDrill {
  public:
-  struct Parts {
+  struct Options {
     std::vector<Client> clients;
-    Load load;
+    TrafficSettings load;
     Fault fault = Fault::kKill;
     std::int64_t before_ms, for_ms, after_ms;
-    FaultSwitch* fault_switch;
-    FleetLine* fleet;  // nullptr: none is known
+    FaultInjector* fault_switch;
+    ControlPlaneClient* fleet;  // nullptr: none is known
     bool is_lab = true;
     bool needs_clients = true;  // no fault is injected into a region that serves none of the clients
     // Ends the drill as soon as the impact on users exceeds this budget; nothing: the drill continues.
     std::optional<config::DrillBudget> guarded_budget = std::nullopt;
   };
-  Drill(EventLoop& loop, Parts parts);
-  ~Drill();
-  Drill(const Drill&) = delete;
-  Drill& operator=(const Drill&) = delete;
+  FailoverDrill(EventLoop& loop, Options parts);
+  ~FailoverDrill();
+  FailoverDrill(const FailoverDrill&) = delete;
+  FailoverDrill& operator=(const FailoverDrill&) = delete;
 
   // Blocks until the drill is over. An error: there was no drill, because the fleet was not well before it,
   // or the fault could not be made.
   [[nodiscard]] Result<void> run();
   // Ends the fault early, or keeps it from beginning. Later calls change nothing.
   void stop(const std::string& why);
-  void take(const std::vector<RegionSight>& sight);
-  void note_step(const std::string& text) { add_event("fault", text); }
-  const Record& record() const { return record_; }
-  std::vector<Event> take_events() { return std::move(events_); }
+  void record_region_loads(const std::vector<RegionView>& views);
+  void record_fault_step(const std::string& text) { add_event("fault", text); }
+  const DrillRecord& record() const { return record_; }
+  std::vector<TimelineEvent> take_events() { return std::move(events_); }
   std::vector<std::string> take_notes() { return std::move(notes_); }
   // The limit of the budget that has ended the drill.
-  const std::optional<Finding>& broken_limit() const { return broken_limit_; }
+  const std::optional<BudgetCheck>& exceeded_limit() const { return exceeded_limit_; }
 
  private:
   Result<void> start_threads();
   std::int64_t now_us() const;
-  std::string illness() const;
-  bool serves_somebody() const;
+  std::string baseline_problem() const;
+  bool region_serves_clients() const;
   void begin_fault();
   void end_fault();
-  void finish();
-  void conclude();
+  void stop_traffic();
+  void stop_loop_if_done();
   void on_signal();
-  void on_second();
-  void check_budget();
+  void on_progress_tick();
+  void enforce_budget();
   void add_event(std::string_view what, std::string text, std::int64_t resolution_us = 0);
 
   EventLoop& loop_;
-  const Parts parts_;
+  const Options options_;
   const std::string region_;
-  Record record_;
-  std::vector<Event> events_;
+  DrillRecord record_;
+  std::vector<TimelineEvent> events_;
   std::vector<std::string> notes_;
-  std::optional<Finding> broken_limit_;
+  std::optional<BudgetCheck> exceeded_limit_;
   Result<void> result_;
   std::int64_t next_check_us_ = 0;  // of the budget
   bool has_probe_ = false;          // an event for the first failed one
@@ -80,11 +80,11 @@ class Drill {
   bool is_healing_ = false;
   bool was_interrupted_ = false;
   std::size_t running_places_ = 0;
-  Progress progress_;
+  ProgressPrinter progress_;
   Timer fault_timer_, heal_timer_, end_timer_, second_timer_;
   SignalWatch signals_;
-  std::vector<std::unique_ptr<NetworkThread>> watches_;  // of regions
-  std::vector<std::unique_ptr<NetworkThread>> places_;
+  std::vector<std::unique_ptr<NetnsThread>> watches_;  // of regions
+  std::vector<std::unique_ptr<NetnsThread>> places_;
 };
 
 }  // namespace meridian::drill

@@ -8,18 +8,18 @@ namespace {
 // Failures that are further apart than this are unrelated.
 constexpr std::int64_t kFailureGapUs = 3 * kSecondUs;
 
-using FailedSamples = std::vector<const Sample*>;
+using FailedSamples = std::vector<const RequestSample*>;
 
 // A client with a working connection never asks DNS again, whatever the status of the responses.
-bool follows_dns(const Client& client, const Sample& sample) {
+bool follows_dns(const Client& client, const RequestSample& sample) {
   if (!client.honours_ttl()) return false;
-  return client.kind == Kind::kNew || sample.end != End::kServerError;
+  return client.kind == ClientKind::kNewConnection || sample.outcome != RequestOutcome::kServerError;
 }
 
 // Sorts by time, and drops late single failures, which a busy machine causes without any fault.
 void drop_strays(FailedSamples& failed, std::int64_t fault_us) {
   std::sort(failed.begin(), failed.end(),
-            [](const Sample* a, const Sample* b) { return a->planned_us < b->planned_us; });
+            [](const RequestSample* a, const RequestSample* b) { return a->planned_us < b->planned_us; });
   while (!failed.empty()) {
     const std::int64_t before_us = failed.size() > 1 ? failed[failed.size() - 2]->planned_us : fault_us;
     if (failed.back()->planned_us - before_us <= kFailureGapUs) return;
@@ -27,36 +27,37 @@ void drop_strays(FailedSamples& failed, std::int64_t fault_us) {
   }
 }
 
-std::int64_t time_to_last_us(const FailedSamples& failed, const Record& record) {
+std::int64_t time_to_last_us(const FailedSamples& failed, const DrillRecord& record) {
   if (failed.empty()) return 0;
   return std::max<std::int64_t>(failed.back()->planned_us - record.fault_us, 0) + record.interval_us;
 }
 
-void describe_last_failures(const FailedSamples& failed, const Record& record, Evidence& to) {
-  std::array<std::size_t, kEnds.size()> ends{};
+void describe_last_failures(const FailedSamples& failed, const DrillRecord& record, FaultEvidence& to) {
+  std::array<std::size_t, kRequestOutcomes.size()> ends{};
   std::size_t here = 0, elsewhere = 0;
-  for (const Sample* sample : failed) {
+  for (const RequestSample* sample : failed) {
     if (sample->planned_us < failed.back()->planned_us - kFailureGapUs) continue;
-    ++ends[static_cast<std::size_t>(sample->end)];
+    ++ends[static_cast<std::size_t>(sample->outcome)];
     if (sample->sent_to != kNoRegion) ++(sample->sent_to == record.region ? here : elsewhere);
   }
-  to.last_end = static_cast<End>(std::max_element(ends.begin(), ends.end()) - ends.begin());
+  to.last_end = static_cast<RequestOutcome>(std::max_element(ends.begin(), ends.end()) - ends.begin());
   to.fails_elsewhere = elsewhere > here;
 }
 
 }  // namespace
 
-Evidence evidence_of(const World& world, const Record& record, const std::vector<Event>& events) {
-  Evidence seen;
+FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
+                               const std::vector<TimelineEvent>& events) {
+  FaultEvidence seen;
   seen.fault = record.fault;
   seen.region = world.regions[record.region].name;
   seen.fault_us = std::min(record.heal_us, record.end_us) - record.fault_us;
   seen.had_clients = false;
   FailedSamples failed, stale;
-  for (const Sample& sample : record.samples) {
+  for (const RequestSample& sample : record.samples) {
     const Phase phase = record.phase_of(sample);
     if (phase == Phase::kBefore && sample.served_by == record.region) seen.had_clients = true;
-    if (phase != Phase::kDuring || sample.is_good()) continue;
+    if (phase != Phase::kDuring || sample.succeeded()) continue;
     (follows_dns(record.clients[sample.client], sample) ? failed : stale).push_back(&sample);
   }
   drop_strays(failed, record.fault_us);
@@ -67,7 +68,7 @@ Evidence evidence_of(const World& world, const Record& record, const std::vector
       failed.empty() || seen.fault_us - seen.hurt_us > std::min(kFailureGapUs, seen.fault_us / 4);
   if (!failed.empty()) describe_last_failures(failed, record, seen);
   const auto first = [&](std::string_view what, const std::string& start) -> std::optional<std::int64_t> {
-    for (const Event& event : events) {
+    for (const TimelineEvent& event : events) {
       const std::int64_t at_us = event.at_us - record.fault_us;
       if (event.what == what && event.text.starts_with(start) && at_us >= 0 && at_us < seen.fault_us)
         return at_us;
@@ -75,7 +76,7 @@ Evidence evidence_of(const World& world, const Record& record, const std::vector
     return std::nullopt;
   };
   seen.verdict_us = first("verdict", seen.region + " is ");
-  for (const Event& event : events) {
+  for (const TimelineEvent& event : events) {
     const std::int64_t at_us = event.at_us - record.fault_us;
     const bool is_later = seen.verdict_us && at_us > *seen.verdict_us && at_us < seen.fault_us;
     if (is_later && event.what == "verdict" && event.text == seen.region + " is up") ++seen.false_recoveries;

@@ -9,6 +9,7 @@ namespace meridian::drill {
 
 // Extracts the evidence from the requests and the timeline of a drill whose fault has begun. The caller adds
 // `limit_us`, `hurt_share` and `verdict`. Pure.
-Evidence evidence_of(const World& world, const Record& record, const std::vector<Event>& events);
+FaultEvidence collect_evidence(const DrillTopology& world, const DrillRecord& record,
+                               const std::vector<TimelineEvent>& events);
 
 }  // namespace meridian::drill

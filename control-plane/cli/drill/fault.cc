@@ -24,19 +24,19 @@ std::string_view describe(Fault fault) {
   return kTexts[static_cast<std::size_t>(fault)];
 }
 
-std::optional<Fault> fault_named(std::string_view name) {
+std::optional<Fault> parse_fault(std::string_view name) {
   for (const Fault fault : kFaults) {
     if (name_of(fault) == name) return fault;
   }
   return std::nullopt;
 }
 
-bool takes_whole_region(Fault fault) {
+bool is_whole_region_outage(Fault fault) {
   return fault == Fault::kKill || fault == Fault::kPartition || fault == Fault::kFlap ||
          fault == Fault::kDnsRestart;
 }
 
-bool concerns_own_clients(Fault fault) {
+bool affects_local_clients(Fault fault) {
   return fault != Fault::kObserverIpv6Loss && fault != Fault::kOrigin503 && fault != Fault::kControlKill;
 }
 

@@ -45,11 +45,11 @@ inline std::string_view name_of(Fault fault) {
   return kNames[static_cast<std::size_t>(fault)];
 }
 std::string_view describe(Fault fault);  // "was killed", to follow the region's name
-std::optional<Fault> fault_named(std::string_view name);
+std::optional<Fault> parse_fault(std::string_view name);
 
 // Whether everything in the region becomes unreachable: edges, origins, name servers and control nodes.
-bool takes_whole_region(Fault fault);
+bool is_whole_region_outage(Fault fault);
 // Whether the fault is in the region's edges or their network, so that a drill needs clients of that region.
-bool concerns_own_clients(Fault fault);
+bool affects_local_clients(Fault fault);
 
 }  // namespace meridian::drill

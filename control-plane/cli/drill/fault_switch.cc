@@ -4,18 +4,18 @@
 
 namespace meridian::drill {
 
-FaultSwitch::FaultSwitch(EventLoop& loop, Fault fault, std::string region, LabLine* lab, FleetLine* fleet,
-                         Handlers handlers)
+FaultInjector::FaultInjector(EventLoop& loop, Fault fault, std::string region, LabConnection* lab,
+                             ControlPlaneClient* fleet, Handlers handlers)
     : fault_(fault),
       region_(std::move(region)),
       lab_(lab),
       handlers_(std::move(handlers)),
-      flap_(loop, [this] { flap(); }),
+      flap_(loop, [this] { toggle_partition(); }),
       restart_(loop, [this] { restart_name_servers(); }) {
   if (fault == Fault::kDrain) drain_.emplace(loop, region_, *fleet, handlers_.on_refusal);
 }
 
-void FaultSwitch::begin(std::int64_t for_ms, Done done) {
+void FaultInjector::begin(std::int64_t for_ms, Done done) {
   if (drain_) return drain_->begin(for_ms, std::move(done));
   Fault first = fault_;
   if (fault_ == Fault::kFlap) {
@@ -26,28 +26,28 @@ void FaultSwitch::begin(std::int64_t for_ms, Done done) {
     restart_.arm(for_ms / 2);
   }
   is_cut_ = true;
-  lab_->say("fault " + std::string(name_of(first)) + " " + region_, std::move(done));
+  lab_->send_command("fault " + std::string(name_of(first)) + " " + region_, std::move(done));
 }
 
-void FaultSwitch::restart_name_servers() {
+void FaultInjector::restart_name_servers() {
   handlers_.on_step("the name servers restart");
-  lab_->say("fault dns-restart " + region_, [this](const Result<void>& done) {
+  lab_->send_command("fault dns-restart " + region_, [this](const Result<void>& done) {
     if (!done) handlers_.on_refusal(done.error().context);
   });
 }
 
-void FaultSwitch::flap() {
+void FaultInjector::toggle_partition() {
   is_cut_ = !is_cut_;
-  lab_->say((is_cut_ ? "fault partition " : "heal ") + region_, [](const Result<void>&) {});
+  lab_->send_command((is_cut_ ? "fault partition " : "heal ") + region_, [](const Result<void>&) {});
   handlers_.on_step(region_ + (is_cut_ ? " is cut off again" : " can be reached"));
   flap_.arm(kFlapMs);
 }
 
-void FaultSwitch::end(Done done) {
+void FaultInjector::end(Done done) {
   flap_.cancel();
   restart_.cancel();
   if (drain_) return drain_->end(std::move(done));
-  if (std::exchange(is_cut_, false)) return lab_->say("heal " + region_, std::move(done));
+  if (std::exchange(is_cut_, false)) return lab_->send_command("heal " + region_, std::move(done));
   done({});
 }
 

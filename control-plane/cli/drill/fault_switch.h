@@ -12,7 +12,7 @@ namespace meridian::drill {
 
 // Puts a fault into a region, and ends it. No fault outlives the drill: the lab ends those of a connection
 // that closes, and a drain ends by itself. On the loop of the drill; the lines outlive it.
-class FaultSwitch {
+class FaultInjector {
  public:
   // How long a flapping region is cut off, and then reachable.
   static constexpr std::int64_t kFlapMs = 5000;
@@ -23,8 +23,8 @@ class FaultSwitch {
     std::function<void(const std::string& text)> on_step;    // a later step of the fault, for the timeline
   };
   // `lab`: not for a drain. `fleet`: only for a drain.
-  FaultSwitch(EventLoop& loop, Fault fault, std::string region, LabLine* lab, FleetLine* fleet,
-              Handlers handlers);
+  FaultInjector(EventLoop& loop, Fault fault, std::string region, LabConnection* lab,
+                ControlPlaneClient* fleet, Handlers handlers);
 
   // `for_ms`: how long the fault is to last. The caller ends it.
   void begin(std::int64_t for_ms, Done done);
@@ -33,12 +33,12 @@ class FaultSwitch {
   const std::optional<DrainLease>& drain() const { return drain_; }
 
  private:
-  void flap();
+  void toggle_partition();
   void restart_name_servers();
 
   const Fault fault_;
   const std::string region_;
-  LabLine* const lab_;
+  LabConnection* const lab_;
   const Handlers handlers_;
   std::optional<DrainLease> drain_;
   bool is_cut_ = false;

@@ -18,13 +18,13 @@ std::int64_t percentile(const std::vector<std::int64_t>& sorted, double share) {
 }
 
 // `answers`: how many of the latencies are no copies.
-Latency latency_of(std::vector<std::int64_t> latencies_us, std::size_t answers) {
-  Latency latency;
+LatencyPercentiles latency_of(std::vector<std::int64_t> latencies_us, std::size_t answers) {
+  LatencyPercentiles latency;
   latency.answers = answers;
-  if (latency.answers < Latency::kLeastForP50) return latency;
+  if (latency.answers < LatencyPercentiles::kMinForP50) return latency;
   std::sort(latencies_us.begin(), latencies_us.end());
   latency.p50_us = percentile(latencies_us, 0.5);
-  if (latency.answers >= Latency::kLeastForP99) latency.p99_us = percentile(latencies_us, 0.99);
+  if (latency.answers >= LatencyPercentiles::kMinForP99) latency.p99_us = percentile(latencies_us, 0.99);
   return latency;
 }
 
@@ -32,7 +32,7 @@ struct Span {
   std::int64_t from_us;
   std::int64_t to_us;
 };
-Span span_of(const Record& record, Phase phase) {
+Span span_of(const DrillRecord& record, Phase phase) {
   const std::int64_t fault_us = std::min(record.fault_us, record.end_us);
   const std::int64_t heal_us = std::min(record.heal_us, record.end_us);
   switch (phase) {
@@ -57,7 +57,7 @@ struct OriginLoad {
   double requests = 0;
   double seconds = 0;
 };
-OriginLoad origin_load(const Record& record, const Span& span) {
+OriginLoad origin_load(const DrillRecord& record, const Span& span) {
   OriginLoad load;
   std::vector<const OriginCount*> last;
   std::vector<double> seconds;
@@ -82,13 +82,13 @@ struct Outages {
   double failed_share = 0;  // of the requests during the outages
 };
 // `samples`: of one client, in the order of time.
-Outages outages_of(const Record& record, const std::vector<Sample>& samples) {
+Outages outages_of(const DrillRecord& record, const std::vector<RequestSample>& samples) {
   const std::int64_t max_gap_us = std::max(2 * kSecondUs, 8 * record.interval_us);
   std::int64_t total_us = 0;
   std::int64_t failed_us = 0;
-  const Sample* last = nullptr;
-  for (const Sample& sample : samples) {
-    if (sample.is_good() || record.phase_of(sample) == Phase::kBefore) continue;
+  const RequestSample* last = nullptr;
+  for (const RequestSample& sample : samples) {
+    if (sample.succeeded() || record.phase_of(sample) == Phase::kBefore) continue;
     // A request that was running when the fault began counts from there.
     const std::int64_t early_us = std::max<std::int64_t>(record.fault_us - sample.planned_us, 0);
     const std::int64_t own_us = std::max<std::int64_t>(record.interval_us - early_us, 1);
@@ -107,77 +107,77 @@ Outages outages_of(const Record& record, const std::vector<Sample>& samples) {
 
 }  // namespace
 
-std::string Figures::failed_text() const { return share_text(failed(), basis()); }
+std::string ImpactStats::failure_rate_text() const { return format_share(failed(), rate_denominator()); }
 
-Accounts::Accounts(const Record& record)
+DrillAnalyzer::DrillAnalyzer(const DrillRecord& record)
     : record_(record), by_client_(record.clients.size()), homes_(record.clients.size()) {
-  for (const Sample& sample : record.samples) {
+  for (const RequestSample& sample : record.samples) {
     if (sample.planned_us >= record.warm_us) by_client_[sample.client].push_back(sample);
   }
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    std::vector<Sample>& samples = by_client_[client];
+    std::vector<RequestSample>& samples = by_client_[client];
     std::sort(samples.begin(), samples.end(),
-              [](const Sample& a, const Sample& b) { return a.planned_us < b.planned_us; });
-    for (const Sample& sample : samples) {
+              [](const RequestSample& a, const RequestSample& b) { return a.planned_us < b.planned_us; });
+    for (const RequestSample& sample : samples) {
       const bool is_before = record.phase_of(sample) == Phase::kBefore;
-      if (is_before && sample.served_by != kNoRegion && !was_home(client, sample.served_by))
+      if (is_before && sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by))
         homes_[client].push_back(sample.served_by);
     }
   }
 }
 
-bool Accounts::was_home(std::size_t client, std::uint16_t region) const {
+bool DrillAnalyzer::served_before_fault(std::size_t client, std::uint16_t region) const {
   const std::vector<std::uint16_t>& homes = homes_[client];
   return std::find(homes.begin(), homes.end(), region) != homes.end();
 }
 
-bool Accounts::is_affected(std::size_t client) const {
-  return was_home(client, static_cast<std::uint16_t>(record_.region));
+bool DrillAnalyzer::is_affected(std::size_t client) const {
+  return served_before_fault(client, static_cast<std::uint16_t>(record_.region));
 }
 
-std::optional<Move> Accounts::move_of(std::size_t client) const {
-  const std::vector<Sample>& samples = by_client_[client];
-  const auto moved = std::find_if(samples.begin(), samples.end(), [&](const Sample& sample) {
-    return sample.served_by != kNoRegion && !was_home(client, sample.served_by);
+std::optional<ClientMove> DrillAnalyzer::first_move(std::size_t client) const {
+  const std::vector<RequestSample>& samples = by_client_[client];
+  const auto moved = std::find_if(samples.begin(), samples.end(), [&](const RequestSample& sample) {
+    return sample.served_by != kNoRegion && !served_before_fault(client, sample.served_by);
   });
   if (homes_[client].empty() || moved == samples.end()) return std::nullopt;
   const bool was_needed = is_affected(client);
   const std::uint16_t from = was_needed ? static_cast<std::uint16_t>(record_.region) : homes_[client].front();
-  return Move{client, from, moved->served_by, moved->ended_us(), was_needed};
+  return ClientMove{client, from, moved->served_by, moved->ended_us(), was_needed};
 }
 
-std::vector<Move> Accounts::moves() const {
-  std::vector<Move> moves;
+std::vector<ClientMove> DrillAnalyzer::client_moves() const {
+  std::vector<ClientMove> moves;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    if (const std::optional<Move> move = move_of(client)) moves.push_back(*move);
+    if (const std::optional<ClientMove> move = first_move(client)) moves.push_back(*move);
   }
   return moves;
 }
 
-std::int64_t Accounts::blackout_us(std::size_t client) const {
+std::int64_t DrillAnalyzer::longest_blackout_us(std::size_t client) const {
   std::int64_t longest_us = 0;
   std::optional<std::int64_t> since_us;
-  for (const Sample& sample : by_client_[client]) {
+  for (const RequestSample& sample : by_client_[client]) {
     if (record_.phase_of(sample) == Phase::kBefore) continue;
-    if (!sample.is_good() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
+    if (!sample.succeeded() && !since_us) since_us = std::max(sample.planned_us, record_.fault_us);
     // One that goes on at the end has lasted until the next request.
-    const std::int64_t until_us = sample.planned_us + (sample.is_good() ? 0 : record_.interval_us);
+    const std::int64_t until_us = sample.planned_us + (sample.succeeded() ? 0 : record_.interval_us);
     if (since_us) longest_us = std::max(longest_us, until_us - *since_us);
-    if (sample.is_good()) since_us.reset();
+    if (sample.succeeded()) since_us.reset();
   }
   return longest_us;
 }
 
-Harm Accounts::harm(const std::function<bool(std::size_t client)>& is_meant) const {
+UserImpact DrillAnalyzer::user_impact(const std::function<bool(std::size_t client)>& include) const {
   std::map<std::size_t, double> clients_in;  // by place
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    if (is_meant(client)) ++clients_in[record_.clients[client].place];
+    if (include(client)) ++clients_in[record_.clients[client].place];
   }
   std::vector<std::pair<std::int64_t, double>> hurt;  // length and weight
   double all_weight = 0;
   double hurt_weight = 0;
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    if (!is_meant(client)) continue;
+    if (!include(client)) continue;
     const Client& who = record_.clients[client];
     const double weight = static_cast<double>(who.share) / clients_in[who.place];
     all_weight += weight;
@@ -188,7 +188,7 @@ Harm Accounts::harm(const std::function<bool(std::size_t client)>& is_meant) con
   }
   if (hurt.empty()) return {};
   std::sort(hurt.begin(), hurt.end());
-  Harm harm{hurt_weight / all_weight, 0, hurt.back().first};
+  UserImpact harm{hurt_weight / all_weight, 0, hurt.back().first};
   double below = 0;
   for (const auto& [length_us, weight] : hurt) {
     harm.median_us = length_us;
@@ -198,28 +198,28 @@ Harm Accounts::harm(const std::function<bool(std::size_t client)>& is_meant) con
   return harm;
 }
 
-Figures Accounts::figures(const std::function<bool(std::size_t client)>& is_meant) const {
-  Figures figures;
-  figures.harm = harm(is_meant);
+ImpactStats DrillAnalyzer::impact_stats(const std::function<bool(std::size_t client)>& include) const {
+  ImpactStats figures;
+  figures.harm = user_impact(include);
   std::array<std::vector<std::int64_t>, kPhases> latencies_us;
   std::array<std::size_t, kPhases> answers{};
   for (std::size_t client = 0; client < by_client_.size(); ++client) {
-    if (!is_meant(client)) continue;
+    if (!include(client)) continue;
     ++figures.clients;
-    for (const Sample& sample : by_client_[client]) {
+    for (const RequestSample& sample : by_client_[client]) {
       const Phase phase = record_.phase_of(sample);
-      if (sample.is_good()) latencies_us[static_cast<std::size_t>(phase)].push_back(sample.latency_us);
-      if (sample.is_good() && !sample.is_copy) ++answers[static_cast<std::size_t>(phase)];
+      if (sample.succeeded()) latencies_us[static_cast<std::size_t>(phase)].push_back(sample.latency_us);
+      if (sample.succeeded() && !sample.is_copy) ++answers[static_cast<std::size_t>(phase)];
       if (phase == Phase::kBefore) continue;
       ++figures.requests;
       if (!sample.is_copy) ++figures.sent;
-      ++figures.ends[static_cast<std::size_t>(sample.end)];
+      ++figures.outcome_counts[static_cast<std::size_t>(sample.outcome)];
     }
-    if (const std::int64_t longest_us = blackout_us(client); longest_us > figures.blackout_us) {
+    if (const std::int64_t longest_us = longest_blackout_us(client); longest_us > figures.blackout_us) {
       figures.blackout_us = longest_us;
       figures.longest = client;
     }
-    const std::optional<Move> move = move_of(client);
+    const std::optional<ClientMove> move = first_move(client);
     if (!move) continue;
     ++figures.moved;
     if (!move->was_needed) ++figures.moved_without_need;
@@ -230,17 +230,17 @@ Figures Accounts::figures(const std::function<bool(std::size_t client)>& is_mean
 }
 
 // In steps of a second. A step with few answers says nothing.
-std::optional<std::int64_t> Accounts::warm_after_us(double share_before) const {
+std::optional<std::int64_t> DrillAnalyzer::hit_ratio_recovery_us(double share_before) const {
   constexpr double kAsGoodAs = 0.05;
-  constexpr std::size_t kLeastAnswers = 10;
+  constexpr std::size_t kMinAnswers = 10;
   struct Step {
     std::size_t answers = 0;
     std::size_t hits = 0;
   };
   std::vector<Step> steps(
       static_cast<std::size_t>((record_.end_us - record_.fault_us + kSecondUs - 1) / kSecondUs));
-  for (const Sample& sample : record_.samples) {
-    if (!sample.is_good() || sample.is_copy || sample.planned_us < record_.fault_us) continue;
+  for (const RequestSample& sample : record_.samples) {
+    if (!sample.succeeded() || sample.is_copy || sample.planned_us < record_.fault_us) continue;
     const auto at = static_cast<std::size_t>((sample.planned_us - record_.fault_us) / kSecondUs);
     if (at >= steps.size()) continue;
     ++steps[at].answers;
@@ -249,22 +249,22 @@ std::optional<std::int64_t> Accounts::warm_after_us(double share_before) const {
   std::size_t cold = 0;  // steps up to the last one that was colder than before
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const double share = static_cast<double>(steps[i].hits) / static_cast<double>(steps[i].answers);
-    if (steps[i].answers >= kLeastAnswers && share < share_before - kAsGoodAs) cold = i + 1;
+    if (steps[i].answers >= kMinAnswers && share < share_before - kAsGoodAs) cold = i + 1;
   }
   if (cold == steps.size()) return std::nullopt;
   return static_cast<std::int64_t>(cold) * kSecondUs;
 }
 
-Warmth Accounts::warmth() const {
-  if (!record_.loads.empty()) return fleet_warmth(record_);
-  Warmth warmth;
+CacheEffectiveness DrillAnalyzer::cache_effectiveness() const {
+  if (!record_.loads.empty()) return fleet_cache_effectiveness(record_);
+  CacheEffectiveness warmth;
   std::array<std::size_t, kPhases> answers{};
   std::array<std::size_t, kPhases> hits{};
-  for (const Sample& sample : record_.samples) {
+  for (const RequestSample& sample : record_.samples) {
     if (sample.is_copy || sample.planned_us < record_.warm_us) continue;
     const auto phase = static_cast<std::size_t>(record_.phase_of(sample));
-    answers[phase] += sample.is_good() ? 1 : 0;
-    hits[phase] += sample.is_good() && sample.is_hit ? 1 : 0;
+    answers[phase] += sample.succeeded() ? 1 : 0;
+    hits[phase] += sample.succeeded() && sample.is_hit ? 1 : 0;
   }
   std::array<OriginLoad, kPhases> loads;
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
@@ -275,7 +275,7 @@ Warmth Accounts::warmth() const {
       warmth.origin_requests_per_s[phase] = loads[phase].requests / loads[phase].seconds;
   }
   if (record_.fault_us == INT64_MAX) return warmth;
-  if (warmth.hit_share[0]) warmth.warm_after_us = warm_after_us(*warmth.hit_share[0]);
+  if (warmth.hit_share[0]) warmth.warm_after_us = hit_ratio_recovery_us(*warmth.hit_share[0]);
   if (loads[0].seconds <= 0) return warmth;
   // Where there was no request before, one could have been the next.
   const double before_per_s = std::max(loads[0].requests, 1.0) / loads[0].seconds;

@@ -13,10 +13,10 @@
 namespace meridian::drill {
 
 // The latency of good answers.
-struct Latency {
+struct LatencyPercentiles {
   // With fewer answers than these there is no median, and no 99th percentile.
-  static constexpr std::size_t kLeastForP50 = 10;
-  static constexpr std::size_t kLeastForP99 = 100;
+  static constexpr std::size_t kMinForP50 = 10;
+  static constexpr std::size_t kMinForP99 = 100;
   std::size_t answers = 0;
   std::optional<std::int64_t> p50_us;
   std::optional<std::int64_t> p99_us;
@@ -25,7 +25,7 @@ struct Latency {
 // How many users had failed requests from the fault on, and for how long. The clients of a place divide its
 // share evenly. An outage of a client lasts from a failed request to the last one of a series, also if good
 // answers lie between them, as they do when one edge of several is dead.
-struct Harm {
+struct UserImpact {
   // Of all users, from 0 to 1. A client counts with the share of its requests that failed during its outages.
   double users = 0;
   // The total length of the outages of a user, among the users that had any.
@@ -33,31 +33,31 @@ struct Harm {
   std::int64_t worst_us = 0;
 };
 
-struct Figures {
+struct ImpactStats {
   std::size_t clients = 0;
-  Harm harm;
+  UserImpact harm;
   std::uint64_t sent = 0;      // `requests` without copies: the size of the statistical sample
   std::uint64_t requests = 0;  // from the fault on
-  std::array<std::uint64_t, kEnds.size()> ends{};  // of these requests
+  std::array<std::uint64_t, kRequestOutcomes.size()> outcome_counts{};  // of these requests
   // The longest time without a good answer that one of the clients had from the fault on: from the first
   // request that failed to the next one that did not. The resolution is the interval of the requests.
   std::int64_t blackout_us = 0;
   std::size_t longest = 0;  // the client that had it
-  std::array<Latency, kPhases> latency;
+  std::array<LatencyPercentiles, kPhases> latency;
   // Clients that moved to a region which did not serve them before the fault. Of these, those that the faulty
   // region had not served moved without need.
   std::size_t moved = 0;
   std::size_t moved_without_need = 0;
 
-  std::uint64_t failed() const { return requests - ends[0]; }
+  std::uint64_t failed() const { return requests - outcome_counts[0]; }
   // The number of requests that failed_text() refers to.
-  std::uint64_t basis() const { return failed() == 0 ? sent : requests; }
+  std::uint64_t rate_denominator() const { return failed() == 0 ? sent : requests; }
   // "1.2 %"; without a failure, the upper bound that the requests sent can prove.
-  std::string failed_text() const;
+  std::string failure_rate_text() const;
 };
 
 // A client that another region has served from the fault on.
-struct Move {
+struct ClientMove {
   std::size_t client = 0;
   std::uint16_t from = 0, to = 0;  // places in World::regions
   std::int64_t at_us = 0;          // the first answer of the other region
@@ -65,7 +65,7 @@ struct Move {
 };
 
 // How much load the caches kept away from the origins.
-struct Warmth {
+struct CacheEffectiveness {
   std::array<std::optional<double>, kPhases> hit_share;              // of good answers
   std::array<std::optional<double>, kPhases> origin_requests_per_s;  // of all origins together
   // The time from the fault until the hit ratio was back at its previous level for good. 0: the ratio never
@@ -76,30 +76,30 @@ struct Warmth {
 };
 
 // Sorts a record once, for many questions. The record outlives it.
-class Accounts {
+class DrillAnalyzer {
  public:
-  explicit Accounts(const Record& record);
+  explicit DrillAnalyzer(const DrillRecord& record);
 
-  const Record& record() const { return record_; }
+  const DrillRecord& record() const { return record_; }
   // In the order in which the requests were planned.
-  const std::vector<Sample>& of_client(std::size_t client) const { return by_client_[client]; }
+  const std::vector<RequestSample>& client_samples(std::size_t client) const { return by_client_[client]; }
   // Whether the region with the fault had served the client before.
   bool is_affected(std::size_t client) const;
   // The figures of the clients for which `is_meant` returns true.
-  Figures figures(const std::function<bool(std::size_t client)>& is_meant) const;
-  Harm harm(const std::function<bool(std::size_t client)>& is_meant) const;
-  Warmth warmth() const;
+  ImpactStats impact_stats(const std::function<bool(std::size_t client)>& include) const;
+  UserImpact user_impact(const std::function<bool(std::size_t client)>& include) const;
+  CacheEffectiveness cache_effectiveness() const;
   // By client. Only the first move of each.
-  std::vector<Move> moves() const;
+  std::vector<ClientMove> client_moves() const;
 
  private:
-  bool was_home(std::size_t client, std::uint16_t region) const;
-  std::optional<Move> move_of(std::size_t client) const;
-  std::int64_t blackout_us(std::size_t client) const;
-  std::optional<std::int64_t> warm_after_us(double share_before) const;
+  bool served_before_fault(std::size_t client, std::uint16_t region) const;
+  std::optional<ClientMove> first_move(std::size_t client) const;
+  std::int64_t longest_blackout_us(std::size_t client) const;
+  std::optional<std::int64_t> hit_ratio_recovery_us(double share_before) const;
 
-  const Record& record_;
-  std::vector<std::vector<Sample>> by_client_;
+  const DrillRecord& record_;
+  std::vector<std::vector<RequestSample>> by_client_;
   std::vector<std::vector<std::uint16_t>> homes_;  // of each client: the regions that served it before
 };
 

@@ -9,14 +9,14 @@ namespace meridian::drill {
 namespace {
 
 double decimal(const wire::Json* json, std::string_view name) {
-  const std::string text = member(json, name);
+  const std::string text = json_field_text(json, name);
   double value = 0;
   std::from_chars(text.data(), text.data() + text.size(), value);
   return value;
 }
 
 std::uint64_t drain_seq_of(const wire::Json& region) {
-  const std::string seq = member(region.find("drain"), "seq");
+  const std::string seq = json_field_text(region.find("drain"), "seq");
   std::uint64_t number = 0;
   std::from_chars(seq.data(), seq.data() + seq.size(), number);
   return number;
@@ -30,13 +30,13 @@ Failure no_list(std::string_view name) {
 }
 
 // What the edges of a region report, to its sums.
-void add_report(const wire::Json& edge, std::vector<RegionSight>& to) {
-  const std::string name = member(&edge, "region");
+void add_report(const wire::Json& edge, std::vector<RegionView>& to) {
+  const std::string name = json_field_text(&edge, "region");
   const auto region =
-      std::find_if(to.begin(), to.end(), [&](const RegionSight& each) { return each.name == name; });
+      std::find_if(to.begin(), to.end(), [&](const RegionView& each) { return each.name == name; });
   const wire::Json* const report = edge.find("report");
   // Of one that is silent nobody knows what it does.
-  if (region == to.end() || report == nullptr || member(&edge, "state") == "unreachable") return;
+  if (region == to.end() || report == nullptr || json_field_text(&edge, "state") == "unreachable") return;
   const double requests_per_s = decimal(report, "requests_per_s");
   region->requests_per_s += requests_per_s;
   region->errors_per_s += decimal(report, "errors_per_s");
@@ -45,64 +45,64 @@ void add_report(const wire::Json& edge, std::vector<RegionSight>& to) {
 
 }  // namespace
 
-std::string member(const wire::Json* json, std::string_view name) {
+std::string json_field_text(const wire::Json* json, std::string_view name) {
   const wire::Json* const value = json == nullptr ? nullptr : json->find(name);
   return value == nullptr ? "" : value->text();
 }
 
-std::span<const wire::Json> items_of(const wire::Json* json, std::string_view name) {
+std::span<const wire::Json> json_array_items(const wire::Json* json, std::string_view name) {
   const wire::Json* const value = json == nullptr ? nullptr : json->find(name);
   if (value == nullptr) return {};
   return value->items();
 }
 
-Result<wire::Verdict> verdict_on(const Ask& ask, const std::string& region) {
-  const Result<wire::Json> answer = ask("GET", path_of(region), "");
+Result<wire::Verdict> fetch_region_verdict(const ApiRequestFn& call_api, const std::string& region) {
+  const Result<wire::Json> answer = call_api("GET", path_of(region), "");
   if (!answer) return Failure(answer.error());
   // Nobody observes such a region.
-  if (member(&*answer, "state") == "unknown") return wire::Verdict();
+  if (json_field_text(&*answer, "state") == "unknown") return wire::Verdict();
   return wire::parse_verdict(*answer);
 }
 
-Result<std::vector<wire::Json>> edges_of(const Ask& ask) {
+Result<std::vector<wire::Json>> fetch_edges(const ApiRequestFn& call_api) {
   std::vector<wire::Json> edges;
   std::string target = "/v1/edges";
   while (true) {
-    const Result<wire::Json> page = ask("GET", target, "");
+    const Result<wire::Json> page = call_api("GET", target, "");
     if (!page) return Failure(page.error());
     const wire::Json* const found = page->find("edges");
     if (found == nullptr) return no_list("edges");
     edges.insert(edges.end(), found->items().begin(), found->items().end());
     const wire::Json* const more = page->find("more");
-    const std::string next = member(&*page, "next");
-    if (more == nullptr || !more->flag() || next.empty()) return edges;
+    const std::string next = json_field_text(&*page, "next");
+    if (more == nullptr || !more->as_bool() || next.empty()) return edges;
     target = "/v1/edges?after=" + wire::percent_encoded(next);
   }
 }
 
-Result<std::vector<RegionSight>> look(const Ask& ask) {
-  const Result<wire::Json> answer = ask("GET", "/v1/regions", "");
+Result<std::vector<RegionView>> fetch_region_views(const ApiRequestFn& call_api) {
+  const Result<wire::Json> answer = call_api("GET", "/v1/regions", "");
   if (!answer) return Failure(answer.error());
   const wire::Json* const regions = answer->find("regions");
   if (regions == nullptr) return no_list("regions");
-  std::vector<RegionSight> sight;
+  std::vector<RegionView> views;
   for (const wire::Json& region : regions->items()) {
-    RegionSight& each = sight.emplace_back();
-    each.name = member(&region, "region");
-    each.state = member(&region, "state");
+    RegionView& each = views.emplace_back();
+    each.name = json_field_text(&region, "region");
+    each.state = json_field_text(&region, "state");
     const wire::Json* const from = region.find("unreachable_from");
     if (from != nullptr && !from->items().empty()) each.unreachable_from = from->items().front().text();
     each.drain_seq = drain_seq_of(region);
-    each.drained_by = member(region.find("drain"), "by");
+    each.drained_by = json_field_text(region.find("drain"), "by");
   }
-  const Result<std::vector<wire::Json>> edges = edges_of(ask);
+  const Result<std::vector<wire::Json>> edges = fetch_edges(call_api);
   if (!edges) return Failure(edges.error());
-  for (const wire::Json& edge : *edges) add_report(edge, sight);
-  return sight;
+  for (const wire::Json& edge : *edges) add_report(edge, views);
+  return views;
 }
 
-std::string danger_in(const std::vector<RegionSight>& sight, std::string_view region) {
-  for (const RegionSight& each : sight) {
+std::string find_drain_hazard(const std::vector<RegionView>& views, std::string_view region) {
+  for (const RegionView& each : views) {
     if (each.state == "ill" || each.state == "dead") return each.name + " is " + each.state;
     if (!each.unreachable_from.empty()) return each.name + " cannot be reached from " + each.unreachable_from;
     if (each.drain_seq != 0 && each.name != region)
@@ -111,17 +111,18 @@ std::string danger_in(const std::vector<RegionSight>& sight, std::string_view re
   return {};
 }
 
-Result<std::uint64_t> hold_drain(const Ask& ask, const std::string& region, std::int64_t for_ms) {
+Result<std::uint64_t> start_or_extend_drain(const ApiRequestFn& call_api, const std::string& region,
+                                            std::int64_t for_ms) {
   const Result<wire::Json> answer =
-      ask("PUT", path_of(region) + "/drain", "{\"for_ms\":" + std::to_string(for_ms) + "}");
+      call_api("PUT", path_of(region) + "/drain", "{\"for_ms\":" + std::to_string(for_ms) + "}");
   if (!answer) return Failure(answer.error());
   const wire::Json* const seq = answer->find("seq");
   return seq == nullptr ? 0 : seq->number().value_or(0);
 }
 
-Result<void> end_drain(const Ask& ask, const std::string& region, std::uint64_t seq) {
+Result<void> end_drain(const ApiRequestFn& call_api, const std::string& region, std::uint64_t seq) {
   const auto is_there = [&]() -> Result<bool> {
-    const Result<wire::Json> now = ask("GET", path_of(region), "");
+    const Result<wire::Json> now = call_api("GET", path_of(region), "");
     if (!now) return Failure(now.error());
     const std::uint64_t drain_seq = drain_seq_of(*now);
     return drain_seq != 0 && drain_seq <= seq;
@@ -129,7 +130,7 @@ Result<void> end_drain(const Ask& ask, const std::string& region, std::uint64_t 
   const Result<bool> before = is_there();
   if (!before) return Failure(before.error());
   if (!*before) return {};
-  const Result<wire::Json> ended = ask("DELETE", path_of(region) + "/drain", "");
+  const Result<wire::Json> ended = call_api("DELETE", path_of(region) + "/drain", "");
   if (ended) return {};
   // Its end may have come in between.
   const Result<bool> after = is_there();

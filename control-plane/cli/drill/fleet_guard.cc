@@ -5,41 +5,41 @@
 
 namespace meridian::drill {
 
-FleetGuard::FleetGuard(EventLoop& loop, std::string region, FleetLine& fleet, const DrainLease& lease,
-                       Handlers handlers)
+DrainSafetyMonitor::DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet,
+                                       const DrainLease& lease, Handlers handlers)
     : loop_(loop),
       region_(std::move(region)),
       fleet_(fleet),
       lease_(lease),
       handlers_(std::move(handlers)),
       answered_ms_(loop.now_ms()),
-      timer_(loop, [this] { look_again(); }) {
-  look_again();
+      timer_(loop, [this] { poll_regions(); }) {
+  poll_regions();
 }
 
-void FleetGuard::look_again() {
-  fleet_.run([](const Ask& ask) { return look(ask); },
-             [this](const Result<std::vector<RegionSight>>& sight) { take(sight); });
+void DrainSafetyMonitor::poll_regions() {
+  fleet_.run_async([](const ApiRequestFn& ask) { return fetch_region_views(ask); },
+                   [this](const Result<std::vector<RegionView>>& views) { on_region_views(views); });
 }
 
-void FleetGuard::take(const Result<std::vector<RegionSight>>& sight) {
-  timer_.arm(kEveryMs);
-  if (!sight) {
-    if (loop_.now_ms() - answered_ms_ > kMostSilentMs)
-      handlers_.on_danger("the control plane does not answer: " + sight.error().context);
+void DrainSafetyMonitor::on_region_views(const Result<std::vector<RegionView>>& views) {
+  timer_.arm(kPollIntervalMs);
+  if (!views) {
+    if (loop_.now_ms() - answered_ms_ > kMaxSilentMs)
+      handlers_.on_danger("the control plane does not answer: " + views.error().context);
     return;
   }
   answered_ms_ = loop_.now_ms();
-  handlers_.on_sight(*sight);
-  std::string danger = danger_in(*sight, region_);
-  if (danger.empty()) danger = danger_to_drain(*sight);
+  handlers_.on_views(*views);
+  std::string danger = find_drain_hazard(*views, region_);
+  if (danger.empty()) danger = check_drain_ownership(*views);
   if (!danger.empty()) handlers_.on_danger(danger);
 }
 
-std::string FleetGuard::danger_to_drain(const std::vector<RegionSight>& sight) {
+std::string DrainSafetyMonitor::check_drain_ownership(const std::vector<RegionView>& views) {
   const auto region =
-      std::find_if(sight.begin(), sight.end(), [&](const RegionSight& each) { return each.name == region_; });
-  const std::uint64_t seq = region == sight.end() ? 0 : region->drain_seq;
+      std::find_if(views.begin(), views.end(), [&](const RegionView& each) { return each.name == region_; });
+  const std::uint64_t seq = region == views.end() ? 0 : region->drain_seq;
   // Answers come in the order of the questions, so a later entry is not of this drill.
   if (seq > lease_.seq())
     return "somebody else has started a drain of " + region_ + " (" + region->drained_by + ")";

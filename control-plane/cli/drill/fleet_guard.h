@@ -13,27 +13,27 @@ namespace meridian::drill {
 // Watches a real fleet while a region of it drains, and says why the drain should stop: another region is
 // lost or drains too, somebody else has taken over, or the control plane does not answer. On the loop of the
 // drill; the line and the lease outlive it.
-class FleetGuard {
+class DrainSafetyMonitor {
  public:
-  static constexpr std::int64_t kEveryMs = 2000;
+  static constexpr std::int64_t kPollIntervalMs = 2000;
   // The control plane counts as lost after this time without an answer.
-  static constexpr std::int64_t kMostSilentMs = 10'000;
+  static constexpr std::int64_t kMaxSilentMs = 10'000;
 
   struct Handlers {
-    std::function<void(const std::vector<RegionSight>&)> on_sight;
+    std::function<void(const std::vector<RegionView>&)> on_views;
     std::function<void(const std::string& why)> on_danger;  // perhaps again and again
   };
-  FleetGuard(EventLoop& loop, std::string region, FleetLine& fleet, const DrainLease& lease,
-             Handlers handlers);
+  DrainSafetyMonitor(EventLoop& loop, std::string region, ControlPlaneClient& fleet, const DrainLease& lease,
+                     Handlers handlers);
 
  private:
-  void look_again();
-  void take(const Result<std::vector<RegionSight>>& sight);
-  std::string danger_to_drain(const std::vector<RegionSight>& sight);
+  void poll_regions();
+  void on_region_views(const Result<std::vector<RegionView>>& views);
+  std::string check_drain_ownership(const std::vector<RegionView>& views);
 
   EventLoop& loop_;
   const std::string region_;
-  FleetLine& fleet_;
+  ControlPlaneClient& fleet_;
   const DrainLease& lease_;
   const Handlers handlers_;
   std::int64_t answered_ms_;

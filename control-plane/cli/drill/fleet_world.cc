@@ -11,13 +11,13 @@ namespace {
 
 // The addresses at which clients reach an edge. A name among them says nothing about who has answered.
 void add_edge(const wire::Json& edge, Region& to) {
-  Edge known{member(&edge, "name"), {}, ""};
+  Edge known{json_field_text(&edge, "name"), {}, ""};
   const wire::Json* const urls = edge.find("addresses");
   for (std::size_t i = 0; urls != nullptr && i < urls->items().size(); ++i) {
     const std::string& url = urls->items()[i].text();
     const std::size_t scheme = url.find("://");
-    const Result<http::ClientServer> server =
-        http::parse_server("http" + url.substr(std::min(scheme, url.size())), nullptr);
+    const Result<http::ServerEndpoint> server =
+        http::parse_server_url("http" + url.substr(std::min(scheme, url.size())), nullptr);
     if (!server) continue;
     if (const Result<SocketAddress> ip = SocketAddress::from_ip(server->host, 0)) {
       known.address = *ip;
@@ -29,15 +29,15 @@ void add_edge(const wire::Json& edge, Region& to) {
 
 }  // namespace
 
-Result<World> fleet_world(std::vector<Region> regions, const std::vector<wire::Json>& edges,
-                          const std::vector<std::string>& name_servers) {
-  World world;
+Result<DrillTopology> topology_from_fleet(std::vector<Region> regions, const std::vector<wire::Json>& edges,
+                                          const std::vector<std::string>& name_servers) {
+  DrillTopology world;
   world.regions = std::move(regions);
   for (const wire::Json& edge : edges) {
-    const std::optional<std::size_t> region = world.region_named(member(&edge, "region"));
+    const std::optional<std::size_t> region = world.find_region(json_field_text(&edge, "region"));
     if (region) add_edge(edge, world.regions[*region]);
   }
-  Place here{"this machine", "", {}};
+  ClientLocation here{"this machine", "", {}};
   for (const std::string& text : name_servers) {
     const Result<SocketAddress> address = parse_name_server(text);
     if (!address) return Failure(address.error());

@@ -12,7 +12,8 @@ namespace meridian::drill {
 //
 // `regions`: with the addresses that DNS gives for them, as edges without a name. `edges`: as the API lists
 // them. `name_servers`: whom clients ask, as "192.0.2.53" or "192.0.2.53:5353"; none: those of this machine.
-[[nodiscard]] Result<World> fleet_world(std::vector<Region> regions, const std::vector<wire::Json>& edges,
-                                        const std::vector<std::string>& name_servers);
+[[nodiscard]] Result<DrillTopology> topology_from_fleet(std::vector<Region> regions,
+                                                        const std::vector<wire::Json>& edges,
+                                                        const std::vector<std::string>& name_servers);
 
 }  // namespace meridian::drill

@@ -37,17 +37,17 @@ td{border-top:1px solid var(--line);padding:6px 14px 6px 0;vertical-align:top}
 color:var(--faint)}}
 )";
 
-std::string_view class_of(Look look) {
+std::string_view class_of(TextStyle look) {
   switch (look) {
-    case Look::kStrong:
+    case TextStyle::kStrong:
       return "strong";
-    case Look::kFaint:
+    case TextStyle::kFaint:
       return "faint";
-    case Look::kGood:
+    case TextStyle::kGood:
       return "good";
-    case Look::kBad:
+    case TextStyle::kBad:
       return "bad";
-    case Look::kPlain:
+    case TextStyle::kPlain:
       break;
   }
   return "";
@@ -61,19 +61,19 @@ std::string with_code(std::string text) {
 }
 
 std::string table_cell(const Table& table, std::size_t column, const Cell& cell) {
-  std::string html = "<td class=\"" + std::string(class_of(cell.look));
-  if (table.to_right[column]) {
+  std::string html = "<td class=\"" + std::string(class_of(cell.style));
+  if (table.right_aligned[column]) {
     html += " right";
-  } else if (column + 1 == table.to_right.size()) {
+  } else if (column + 1 == table.right_aligned.size()) {
     html += " text";  // takes the remaining width
   }
-  if (!table.columns.empty()) html += "\" data-head=\"" + escaped(table.columns[column]);
-  return html + "\">" + with_code(escaped(cell.text)) + "</td>";
+  if (!table.columns.empty()) html += "\" data-head=\"" + escape_html(table.columns[column]);
+  return html + "\">" + with_code(escape_html(cell.text)) + "</td>";
 }
 
 }  // namespace
 
-std::string escaped(std::string_view text) {
+std::string escape_html(std::string_view text) {
   std::string out;
   for (const char c : text) {
     switch (c) {
@@ -96,32 +96,32 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-std::string element(std::string_view name, std::string_view with_class, std::string_view text) {
+std::string render_element(std::string_view name, std::string_view with_class, std::string_view text) {
   std::string out = "<" + std::string(name);
   if (!with_class.empty()) out.append(" class=\"").append(with_class).append("\"");
-  return out.append(">").append(with_code(escaped(text))).append("</").append(name).append(">");
+  return out.append(">").append(with_code(escape_html(text))).append("</").append(name).append(">");
 }
 
-std::string page(std::string_view title, std::string_view style, std::string_view body_html) {
+std::string render_page(std::string_view title, std::string_view style, std::string_view body_html) {
   std::string html =
       "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
       "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\"><title>" +
-      escaped(title);
+      escape_html(title);
   html.append("</title><style>").append(kPageStyle).append(style).append("</style></head>\n<body><main>\n");
   return html.append(body_html).append("</main></body></html>\n");
 }
 
-std::string section(std::string_view heading, std::string_view content_html) {
-  return "<section>" + element("h2", "", heading) + "\n" + std::string(content_html) + "</section>\n";
+std::string render_section(std::string_view heading, std::string_view content_html) {
+  return "<section>" + render_element("h2", "", heading) + "\n" + std::string(content_html) + "</section>\n";
 }
 
-std::string section(const Table& table) {
+std::string render_section(const Table& table) {
   if (table.rows.empty()) return {};
   std::string html = "<table class=\"figures\">";
   if (!table.columns.empty()) {
     html += "<thead><tr>";
     for (std::size_t i = 0; i < table.columns.size(); ++i)
-      html += element("th", table.to_right[i] ? "right" : "", table.columns[i]);
+      html += render_element("th", table.right_aligned[i] ? "right" : "", table.columns[i]);
     html += "</tr></thead>\n";
   }
   for (const std::vector<Cell>& cells : table.rows) {
@@ -129,21 +129,21 @@ std::string section(const Table& table) {
     for (std::size_t i = 0; i < cells.size(); ++i) html += table_cell(table, i, cells[i]);
     html += "</tr>\n";
   }
-  return section(table.heading, html + "</table>");
+  return render_section(table.heading, html + "</table>");
 }
 
-std::string list(std::string_view heading, const std::vector<std::string>& lines) {
+std::string render_list(std::string_view heading, const std::vector<std::string>& lines) {
   if (lines.empty()) return {};
   std::string html = "<ul>";
-  for (const std::string& line : lines) html.append(element("li", "", line)).append("\n");
-  return section(heading, html + "</ul>");
+  for (const std::string& line : lines) html.append(render_element("li", "", line)).append("\n");
+  return render_section(heading, html + "</ul>");
 }
 
-std::string tiles(const std::vector<Tile>& tiles) {
+std::string render_tiles(const std::vector<Tile>& tiles) {
   std::string html = "<div class=\"tiles\">\n";
   for (const Tile& tile : tiles) {
-    html.append("<div class=\"tile\">").append(element("b", class_of(tile.look), tile.figure));
-    html.append(element("span", "", tile.caption)).append("</div>\n");
+    html.append("<div class=\"tile\">").append(render_element("b", class_of(tile.look), tile.figure));
+    html.append(render_element("span", "", tile.caption)).append("</div>\n");
   }
   return html + "</div>\n";
 }

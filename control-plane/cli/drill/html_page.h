@@ -10,23 +10,23 @@
 // escaped here, unless their name ends in `_html`. Pure.
 namespace meridian::drill::html {
 
-std::string escaped(std::string_view text);
+std::string escape_html(std::string_view text);
 // `with_class` may be empty. Words between backticks become code.
-std::string element(std::string_view name, std::string_view with_class, std::string_view text);
+std::string render_element(std::string_view name, std::string_view with_class, std::string_view text);
 
 // A complete page that loads nothing else, in light and dark. `style` adds CSS rules to the common ones.
-std::string page(std::string_view title, std::string_view style, std::string_view body_html);
-std::string section(std::string_view heading, std::string_view content_html);
+std::string render_page(std::string_view title, std::string_view style, std::string_view body_html);
+std::string render_section(std::string_view heading, std::string_view content_html);
 // Returns "" if there are no rows. On a phone each row becomes a block with labelled cells.
-std::string section(const Table& table);
+std::string render_section(const Table& table);
 // Returns "" if there are no lines.
-std::string list(std::string_view heading, const std::vector<std::string>& lines);
+std::string render_list(std::string_view heading, const std::vector<std::string>& lines);
 
 struct Tile {
   std::string figure;
   std::string caption;
-  Look look = Look::kPlain;
+  TextStyle look = TextStyle::kPlain;
 };
-std::string tiles(const std::vector<Tile>& tiles);
+std::string render_tiles(const std::vector<Tile>& tiles);
 
 }  // namespace meridian::drill::html

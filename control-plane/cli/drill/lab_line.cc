@@ -16,7 +16,7 @@ Failure lab_refused(const std::string& why) { return fail(ErrorCode::kInvalid, E
 
 }  // namespace
 
-Result<std::unique_ptr<LabLine>> LabLine::open(EventLoop& loop, const std::string& folder) {
+Result<std::unique_ptr<LabConnection>> LabConnection::open(EventLoop& loop, const std::string& folder) {
   const std::string path = folder + "/control";
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -31,15 +31,15 @@ Result<std::unique_ptr<LabLine>> LabLine::open(EventLoop& loop, const std::strin
     return lab_refused("no lab answers at " + path + ": " + why +
                        "; start one with: meridian-lab --world --state " + folder);
   }
-  return std::unique_ptr<LabLine>(new LabLine(loop, fd));
+  return std::unique_ptr<LabConnection>(new LabConnection(loop, fd));
 }
 
-LabLine::LabLine(EventLoop& loop, int fd)
-    : socket_(fd), watch_(loop, fd, *this), closed_(loop, [this] { end_all("the lab has ended"); }) {
-  watch_.want(true, false);
+LabConnection::LabConnection(EventLoop& loop, int fd)
+    : socket_(fd), watch_(loop, fd, *this), closed_(loop, [this] { fail_pending("the lab has ended"); }) {
+  watch_.set_interest(true, false);
 }
 
-void LabLine::say(const std::string& command, Done done) {
+void LabConnection::send_command(const std::string& command, Done done) {
   waiting_.push_back(std::move(done));
   const std::string line = command + "\n";
   // A command is far shorter than what the socket takes at once.
@@ -47,19 +47,19 @@ void LabLine::say(const std::string& command, Done done) {
     closed_.schedule();
 }
 
-void LabLine::on_fd(bool, bool) {
+void LabConnection::on_fd_ready(bool, bool) {
   char buffer[4096];
   const ssize_t got = ::recv(socket_.get(), buffer, sizeof buffer, 0);
   if (got > 0) {
     input_.append(buffer, static_cast<std::size_t>(got));
-    return take_lines();
+    return parse_replies();
   }
   if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-  watch_.want(false, false);
+  watch_.set_interest(false, false);
   closed_.schedule();
 }
 
-void LabLine::take_lines() {
+void LabConnection::parse_replies() {
   for (std::size_t end; (end = input_.find('\n')) != std::string::npos;) {
     const std::string line = input_.substr(0, end);
     input_.erase(0, end + 1);
@@ -71,7 +71,7 @@ void LabLine::take_lines() {
   }
 }
 
-void LabLine::end_all(const std::string& why) {
+void LabConnection::fail_pending(const std::string& why) {
   for (const Done& done : std::exchange(waiting_, {}))
     done(fail(ErrorCode::kIo, ErrorSource::kOperator, why));
 }

@@ -14,9 +14,9 @@ Failure unusable_log(std::string why) {
   return fail(ErrorCode::kInvalid, ErrorSource::kOperator, std::move(why));
 }
 
-Result<geo::Locator> locator_of(const World& world) {
+Result<geo::Locator> locator_of(const DrillTopology& world) {
   constexpr std::uint64_t kMaxDatabaseBytes = std::uint64_t{2} << 30;
-  std::vector<std::shared_ptr<const geo::Layer>> layers;
+  std::vector<std::shared_ptr<const geo::LocationTable>> layers;
   for (const std::string& file : world.geo_files) {
     const Result<geo::Database> database = geo::read_database(file, kMaxDatabaseBytes);
     if (!database) return Failure(database.error());
@@ -32,7 +32,7 @@ struct LogCounts {
   std::string first_error;          // "access.json:17: not a JSON object"
 };
 
-Result<LogCounts> count_log(const std::string& file, const World& world, TrafficMix& mix) {
+Result<LogCounts> count_log(const std::string& file, const DrillTopology& world, TrafficMix& mix) {
   std::ifstream input(file, std::ios::binary);
   if (!input) return unusable_log("cannot read " + file);
   const Result<geo::Locator> locator = locator_of(world);
@@ -72,25 +72,25 @@ Result<LogCounts> count_log(const std::string& file, const World& world, Traffic
 
 }  // namespace
 
-Result<Replay> load_replay(const std::string& log_file, const World& world) {
+Result<TrafficReplay> load_replay(const std::string& log_file, const DrillTopology& world) {
   TrafficMix mix(world);
   const Result<LogCounts> counts = count_log(log_file, world, mix);
   if (!counts) return Failure(counts.error());
   if (counts->bad > counts->good) {
-    return unusable_log(counts->first_error + " (" + counted(counts->bad) + " of " +
-                        plural(counts->bad + counts->good, "line") +
+    return unusable_log(counts->first_error + " (" + format_count(counts->bad) + " of " +
+                        pluralize(counts->bad + counts->good, "line") +
                         " unreadable); --log needs the access log of an edge with `format: json`");
   }
-  Result<Replay> replay = mix.replay();
+  Result<TrafficReplay> replay = mix.build_replay();
   if (!replay) return unusable_log(log_file + " has " + replay.error().context);
   std::vector<std::string>& notes = replay->notes;
   if (counts->bad > 0) {
-    notes.push_back("Skipped " + plural(counts->bad, "unreadable line") + ", first " + counts->first_error +
-                    ".");
+    notes.push_back("Skipped " + pluralize(counts->bad, "unreadable line") + ", first " +
+                    counts->first_error + ".");
   }
   if (counts->skipped > 0) {
     notes.push_back(
-        "Not replayed: " + plural(counts->skipped, "line") +
+        "Not replayed: " + pluralize(counts->skipped, "line") +
         " with methods other than GET and HEAD, tunnels, malformed requests or requests between edges.");
   }
   if (world.geo_files.empty()) {
@@ -98,7 +98,7 @@ Result<Replay> load_replay(const std::string& log_file, const World& world) {
         "Without a GeoIP file the clients of the log cannot be located, so the places keep their shares. "
         "`--geo` names one.");
   } else if (counts->unlocated > 0) {
-    notes.push_back("The client's location is unknown in " + plural(counts->unlocated, "line") +
+    notes.push_back("The client's location is unknown in " + pluralize(counts->unlocated, "line") +
                     " of the log. These are divided between the places by their shares.");
   }
   return replay;

@@ -10,7 +10,7 @@
 
 namespace meridian::drill {
 
-Result<void> enter_network(const std::string& file) {
+Result<void> enter_network_namespace(const std::string& file) {
   if (file.empty()) return {};
   const auto failed = [&](const std::string& why) {
     return fail(ErrorCode::kIo, ErrorSource::kOperator, "cannot enter the network " + file + ": " + why);
@@ -26,18 +26,19 @@ Result<void> enter_network(const std::string& file) {
   return {};
 }
 
-Result<std::unique_ptr<NetworkThread>> NetworkThread::start(const std::string& network, Make make) {
-  std::unique_ptr<NetworkThread> made(new NetworkThread());
+Result<std::unique_ptr<NetnsThread>> NetnsThread::start(const std::string& network, Factory make) {
+  std::unique_ptr<NetnsThread> made(new NetnsThread());
   std::promise<Result<void>> promise;
   std::future<Result<void>> started = promise.get_future();
   made->thread_ =
       std::thread([&made = *made, network, make = std::move(make), promise = std::move(promise)]() mutable {
-        if (auto entered = enter_network(network); !entered) return promise.set_value(std::move(entered));
+        if (auto entered = enter_network_namespace(network); !entered)
+          return promise.set_value(std::move(entered));
         const Result<std::unique_ptr<EventLoop>> loop = EventLoop::create();
         if (!loop) return promise.set_value(Failure(loop.error()));
-        const std::unique_ptr<Tenant> tenant = make(**loop);
+        const std::unique_ptr<HostedObject> hosted = make(**loop);
         made.loop_ = loop->get();
-        made.tenant_ = tenant.get();
+        made.hosted_ = hosted.get();
         promise.set_value({});
         (*loop)->run();
       });
@@ -45,13 +46,13 @@ Result<std::unique_ptr<NetworkThread>> NetworkThread::start(const std::string& n
   return made;
 }
 
-NetworkThread::~NetworkThread() {
+NetnsThread::~NetnsThread() {
   if (loop_ != nullptr) loop_->stop();
   if (thread_.joinable()) thread_.join();
 }
 
-void NetworkThread::post(std::function<void(Tenant&)> work) {
-  loop_->post([this, work = std::move(work)] { work(*tenant_); });
+void NetnsThread::post(std::function<void(HostedObject&)> work) {
+  loop_->post([this, work = std::move(work)] { work(*hosted_); });
 }
 
 }  // namespace meridian::drill

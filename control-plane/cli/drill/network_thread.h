@@ -12,32 +12,32 @@ namespace meridian::drill {
 
 // Moves the calling thread into the network namespace of a file; "": the thread stays where it is. Sockets
 // that it opens from then on belong there.
-[[nodiscard]] Result<void> enter_network(const std::string& file);
+[[nodiscard]] Result<void> enter_network_namespace(const std::string& file);
 
 // A thread with an event loop in a network namespace. Owned by another thread.
-class NetworkThread {
+class NetnsThread {
  public:
   // An object that lives on the loop. Made and destroyed on the thread.
-  class Tenant {
+  class HostedObject {
    public:
-    virtual ~Tenant() = default;
+    virtual ~HostedObject() = default;
   };
-  using Make = std::function<std::unique_ptr<Tenant>(EventLoop&)>;
+  using Factory = std::function<std::unique_ptr<HostedObject>(EventLoop&)>;
 
-  [[nodiscard]] static Result<std::unique_ptr<NetworkThread>> start(const std::string& network, Make make);
+  [[nodiscard]] static Result<std::unique_ptr<NetnsThread>> start(const std::string& network, Factory make);
   // Destroys the tenant, and waits for the thread's end.
-  ~NetworkThread();
-  NetworkThread(const NetworkThread&) = delete;
-  NetworkThread& operator=(const NetworkThread&) = delete;
+  ~NetnsThread();
+  NetnsThread(const NetnsThread&) = delete;
+  NetnsThread& operator=(const NetnsThread&) = delete;
 
   // `work` runs on the thread with the tenant.
-  void post(std::function<void(Tenant&)> work);
+  void post(std::function<void(HostedObject&)> work);
 
  private:
-  NetworkThread() = default;
+  NetnsThread() = default;
 
   EventLoop* loop_ = nullptr;  // on the thread's stack, until the thread is told to end
-  Tenant* tenant_ = nullptr;
+  HostedObject* hosted_ = nullptr;
   std::thread thread_;
 };
 

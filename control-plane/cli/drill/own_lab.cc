@@ -50,8 +50,8 @@ Result<void> check_geo_files(const LabOptions& options) {
   return {};
 }
 
-Result<std::unique_ptr<OwnLab>> OwnLab::start(const LabOptions& options) {
-  std::unique_ptr<OwnLab> lab(new OwnLab());
+Result<std::unique_ptr<LabProcess>> LabProcess::start(const LabOptions& options) {
+  std::unique_ptr<LabProcess> lab(new LabProcess());
   std::error_code failed;
   std::string folder = (std::filesystem::temp_directory_path(failed) / "meridian-drill-XXXXXX").string();
   if (failed) return no_lab("the folder for temporary files (TMPDIR): " + failed.message());
@@ -75,19 +75,19 @@ Result<std::unique_ptr<OwnLab>> OwnLab::start(const LabOptions& options) {
   return lab;
 }
 
-Result<void> OwnLab::wait_until_ready() const {
+Result<void> LabProcess::wait_until_ready() const {
   std::string said;
   char buffer[4096];
   while (true) {
     const ssize_t got = ::read(output_, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return no_lab(messages().empty() ? "meridian-lab has exited" : messages());
+    if (got <= 0) return no_lab(stderr_text().empty() ? "meridian-lab has exited" : stderr_text());
     said.append(buffer, static_cast<std::size_t>(got));
     if (said.starts_with("ready\n") || said.find("\nready\n") != std::string::npos) return {};
   }
 }
 
-OwnLab::~OwnLab() {
+LabProcess::~LabProcess() {
   if (input_ >= 0) ::close(input_);
   if (pid_ > 0) ::waitpid(pid_, nullptr, 0);
   if (output_ >= 0) ::close(output_);

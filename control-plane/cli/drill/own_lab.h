@@ -16,20 +16,20 @@ namespace meridian::drill {
 
 // A lab that runs for one drill: meridian-lab as a child process, with a temporary folder. The lab ends with
 // the object, and also if this program is killed, because it then loses its standard input.
-class OwnLab {
+class LabProcess {
  public:
   // Blocks until every region of the world answers. An error includes the lab's own message.
-  [[nodiscard]] static Result<std::unique_ptr<OwnLab>> start(const LabOptions& options);
-  ~OwnLab();
-  OwnLab(const OwnLab&) = delete;
-  OwnLab& operator=(const OwnLab&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<LabProcess>> start(const LabOptions& options);
+  ~LabProcess();
+  LabProcess(const LabProcess&) = delete;
+  LabProcess& operator=(const LabProcess&) = delete;
 
   const std::string& folder() const { return folder_; }
   // The lab's standard error so far: warnings, and programs that have exited by themselves.
-  std::string messages() const { return errors_.text(); }
+  std::string stderr_text() const { return errors_.text(); }
 
  private:
-  OwnLab() = default;
+  LabProcess() = default;
   Result<void> wait_until_ready() const;
 
   std::string folder_;

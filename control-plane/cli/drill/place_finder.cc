@@ -8,14 +8,14 @@ namespace {
 
 std::optional<geo::Coordinates> coordinates_or_centre(geo::Country country,
                                                       const std::optional<geo::Coordinates>& at) {
-  if (at || country.unknown()) return at;
-  return geo::areas()[geo::area_of(country, std::nullopt)].centre;
+  if (at || country.is_unknown()) return at;
+  return geo::areas()[geo::nearest_area(country, std::nullopt)].centre;
 }
 
 }  // namespace
 
-PlaceFinder::PlaceFinder(const std::vector<Place>& places) {
-  for (const Place& place : places) {
+PlaceFinder::PlaceFinder(const std::vector<ClientLocation>& places) {
+  for (const ClientLocation& place : places) {
     const geo::Country country = geo::Country::parse(place.country);
     places_.emplace_back(country, coordinates_or_centre(country, place.location));
   }
@@ -37,7 +37,7 @@ std::vector<std::size_t> PlaceFinder::search(const Location& client) const {
     const auto& [country, location] = places_[i];
     if (!location) continue;
     if (country == client.first) in_country.push_back(i);
-    ranked.emplace_back(country != client.first, geo::kilometres(*at, *location), i);
+    ranked.emplace_back(country != client.first, geo::distance_km(*at, *location), i);
   }
   if (ranked.empty() || (!client.second && !in_country.empty())) return in_country;
   return {std::get<2>(*std::min_element(ranked.begin(), ranked.end()))};

@@ -13,7 +13,7 @@ namespace meridian::drill {
 // Maps the location of a real client to the places of a lab. Pure.
 class PlaceFinder {
  public:
-  explicit PlaceFinder(const std::vector<Place>& places);
+  explicit PlaceFinder(const std::vector<ClientLocation>& places);
 
   // Returns the nearest place, preferring those in the client's country; all places of the country if the
   // client has no coordinates; and none if its location is unknown. The result lives as long as the finder.

@@ -18,7 +18,7 @@ constexpr std::int64_t kSecondNs = 1'000'000'000;
 
 timespec to_timespec(std::int64_t ns) { return {ns / kSecondNs, ns % kSecondNs}; }
 
-std::vector<SocketAddress> servers_of(const NameSource& resolver) {
+std::vector<SocketAddress> servers_of(const ClientResolver& resolver) {
   if (!resolver.address.empty()) return {SocketAddress::parse(resolver.address).value()};
   std::ifstream file("/etc/resolv.conf", std::ios::binary);
   std::ostringstream text;
@@ -28,32 +28,33 @@ std::vector<SocketAddress> servers_of(const NameSource& resolver) {
 
 }  // namespace
 
-PlaceLoad::PlaceLoad(EventLoop& loop, const Load& load, const std::vector<Client>& clients, std::size_t place,
-                     Handlers handlers)
+TrafficGenerator::TrafficGenerator(EventLoop& loop, const TrafficSettings& load,
+                                   const std::vector<Client>& clients, std::size_t place, Handlers handlers)
     : load_(load),
       handlers_(std::move(handlers)),
-      hand_over_(loop, [this] { hand_over(); }),
-      metronome_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
-      watch_(loop, metronome_.get(), *this) {
-  CHECK(metronome_.get() >= 0);
-  const Place& home = load.world->places[place];
-  std::map<std::tuple<const NameSource*, bool, Kind>, Caller*> groups;
+      flush_timer_(loop, [this] { flush_samples(); }),
+      timer_fd_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
+      watch_(loop, timer_fd_.get(), *this) {
+  CHECK(timer_fd_.get() >= 0);
+  const ClientLocation& home = load.world->places[place];
+  std::map<std::tuple<const ClientResolver*, bool, ClientKind>, ClientGroup*> groups;
   for (std::size_t number = 0; number < clients.size(); ++number) {
     const Client& client = clients[number];
     if (client.place != place) continue;
     const auto named = std::find_if(home.resolvers.begin(), home.resolvers.end(),
-                                    [&](const NameSource& each) { return each.kind == client.resolver; });
-    const NameSource* const resolver = load.world->name_servers.empty() ? &*named : nullptr;
-    Caller*& caller = groups[{resolver, client.is_ipv6, client.kind}];
+                                    [&](const ClientResolver& each) { return each.kind == client.resolver; });
+    const ClientResolver* const resolver = load.world->name_servers.empty() ? &*named : nullptr;
+    ClientGroup*& caller = groups[{resolver, client.is_ipv6, client.kind}];
     if (caller == nullptr) {
-      std::vector<const AnswerHistory*> histories(load.servers.size());
+      std::vector<const DnsAnswerHistory*> histories(load.servers.size());
       for (std::size_t site = 0; site < histories.size(); ++site)
-        histories[site] = &history_of(loop, resolver, client.is_ipv6, site);
-      callers_.push_back(std::make_unique<Caller>(
-          loop, load, std::move(histories), [this](const Sample& sample) { samples_.push_back(sample); }));
+        histories[site] = &dns_history_for(loop, resolver, client.is_ipv6, site);
+      callers_.push_back(
+          std::make_unique<ClientGroup>(loop, load, std::move(histories),
+                                        [this](const RequestSample& sample) { samples_.push_back(sample); }));
       caller = callers_.back().get();
     }
-    caller->add(static_cast<std::uint32_t>(number), client);
+    caller->add_client(static_cast<std::uint32_t>(number), client);
   }
   // Places take turns too.
   const auto places = static_cast<std::int64_t>(load.world->places.size());
@@ -62,14 +63,14 @@ PlaceLoad::PlaceLoad(EventLoop& loop, const Load& load, const std::vector<Client
   itimerspec times{};
   times.it_value = to_timespec(load.began_ns + first_us_ * 1000);
   times.it_interval = to_timespec(std::max<std::int64_t>(step_us, 1) * 1000);
-  CHECK(::timerfd_settime(metronome_.get(), TFD_TIMER_ABSTIME, &times, nullptr) == 0);
-  watch_.want(true, false);
-  hand_over_.arm(kHandOverMs);
+  CHECK(::timerfd_settime(timer_fd_.get(), TFD_TIMER_ABSTIME, &times, nullptr) == 0);
+  watch_.set_interest(true, false);
+  flush_timer_.arm(kFlushIntervalMs);
 }
 
-const AnswerHistory& PlaceLoad::history_of(EventLoop& loop, const NameSource* resolver, bool is_ipv6,
-                                           std::size_t site) {
-  AnswerPoller::Channels& channels = channels_[resolver];
+const DnsAnswerHistory& TrafficGenerator::dns_history_for(EventLoop& loop, const ClientResolver* resolver,
+                                                          bool is_ipv6, std::size_t site) {
+  DnsAnswerPoller::Channels& channels = channels_[resolver];
   const auto open = [&](std::vector<SocketAddress> servers) {
     channels.push_back(std::make_unique<DnsChannel>(
         loop, DnsChannel::Options{std::move(servers), load_.timeout_ms * 3 / 4}));
@@ -86,9 +87,9 @@ const AnswerHistory& PlaceLoad::history_of(EventLoop& loop, const NameSource* re
       .first->second.history();
 }
 
-void PlaceLoad::on_fd(bool, bool) {
+void TrafficGenerator::on_fd_ready(bool, bool) {
   std::uint64_t due = 0;
-  if (::read(metronome_.get(), &due, sizeof due) != sizeof due || is_ending_) return;
+  if (::read(timer_fd_.get(), &due, sizeof due) != sizeof due || is_ending_) return;
   // Clients start when DNS has answered or failed for the first time.
   if (std::any_of(pollers_.begin(), pollers_.end(),
                   [](const auto& poller) { return poller.second.history().empty(); })) {
@@ -99,19 +100,19 @@ void PlaceLoad::on_fd(bool, bool) {
   for (; due > 0; --due) {
     const auto call = static_cast<std::int64_t>(calls_++);
     const std::int64_t planned_us = first_us_ + call * (load_.interval_us / callers);
-    callers_[static_cast<std::size_t>(call % callers)]->call(static_cast<std::uint64_t>(call / callers),
-                                                             planned_us);
+    callers_[static_cast<std::size_t>(call % callers)]->send_request(
+        static_cast<std::uint64_t>(call / callers), planned_us);
   }
 }
 
-void PlaceLoad::finish() { is_ending_ = true; }
+void TrafficGenerator::finish() { is_ending_ = true; }
 
-void PlaceLoad::hand_over() {
+void TrafficGenerator::flush_samples() {
   const bool is_over = is_ending_ && std::all_of(callers_.begin(), callers_.end(),
                                                  [](const auto& caller) { return caller->is_idle(); });
-  if (!samples_.empty()) handlers_.take(std::exchange(samples_, {}));
+  if (!samples_.empty()) handlers_.on_samples(std::exchange(samples_, {}));
   if (is_over) return handlers_.on_end();
-  hand_over_.arm(kHandOverMs);
+  flush_timer_.arm(kFlushIntervalMs);
 }
 
 }  // namespace meridian::drill

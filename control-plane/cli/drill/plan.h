@@ -8,14 +8,14 @@
 namespace meridian::drill {
 
 // How long a drill takes, and how much its clients ask.
-struct Pace {
+struct DrillSchedule {
   std::int64_t before_ms, for_ms, after_ms;
   std::uint64_t rate;  // requests per second of each client
 };
-inline constexpr Pace kLabPace = {15'000, 60'000, 30'000, 10};
+inline constexpr DrillSchedule kLabSchedule = {15'000, 60'000, 30'000, 10};
 // The pace for a real fleet: steering needs minutes to move all clients, and the load goes to real servers.
-inline constexpr Pace kFleetPace = {30'000, 600'000, 60'000, 5};
-inline constexpr std::uint64_t kMostFleetRate = 20;
+inline constexpr DrillSchedule kFleetSchedule = {30'000, 600'000, 60'000, 5};
+inline constexpr std::uint64_t kMaxFleetRate = 20;
 
 // The options of a lab that the drill starts itself, as meridian-lab takes them.
 struct LabOptions {
@@ -28,7 +28,7 @@ struct LabOptions {
 };
 
 // The options of a drill, from its command line.
-struct Plan {
+struct DrillOptions {
   std::string region;
   std::string kind;  // "kill"; see Fault
   std::string lab;   // state folder of a running lab
@@ -43,7 +43,7 @@ struct Plan {
   // Options for a real fleet.
   std::string url;                        // of a site: "https://shop.example.com"
   std::vector<std::string> name_servers;  // that clients ask; empty: those of this machine
-  bool is_meant = false;
+  bool is_confirmed = false;
   // Options of `drill all`.
   bool tries_all = false;
   bool only_lists = false;
@@ -52,8 +52,8 @@ struct Plan {
 
   // False: the drill is for the fleet of the user's login.
   bool is_in_lab() const { return !lab.empty() || !own_lab.source().empty(); }
-  Pace pace() const {
-    const Pace& usual = is_in_lab() ? kLabPace : kFleetPace;
+  DrillSchedule schedule() const {
+    const DrillSchedule& usual = is_in_lab() ? kLabSchedule : kFleetSchedule;
     return {before_ms.value_or(usual.before_ms), for_ms.value_or(usual.for_ms),
             after_ms.value_or(usual.after_ms), rate.value_or(usual.rate)};
   }

@@ -9,7 +9,7 @@
 
 namespace meridian::drill {
 
-std::string last_second(const World& world, const Record& record, std::int64_t now_us) {
+std::string last_second_summary(const DrillTopology& world, const DrillRecord& record, std::int64_t now_us) {
   std::size_t requests = 0;
   std::size_t failed = 0;
   std::vector<bool> fails_in(world.places.size());
@@ -19,27 +19,28 @@ std::string last_second(const World& world, const Record& record, std::int64_t n
     if (ago_us > 3 * kSecondUs) break;
     if (ago_us <= kSecondUs || ago_us > 2 * kSecondUs) continue;
     ++requests;
-    if (sample->is_good()) continue;
+    if (sample->succeeded()) continue;
     ++failed;
     fails_in[record.clients[sample->client].place] = true;
   }
-  std::string text = duration_text(now_us / kSecondUs * kSecondUs) + ": " + plural(requests, "request") +
-                     ", " + (failed == 0 ? "none" : counted(failed)) + " failed";
+  std::string text = format_duration_us(now_us / kSecondUs * kSecondUs) + ": " +
+                     pluralize(requests, "request") + ", " + (failed == 0 ? "none" : format_count(failed)) +
+                     " failed";
   for (std::size_t place = 0, named = 0; place < fails_in.size(); ++place) {
     if (fails_in[place]) text += (named++ == 0 ? " in " : ", ") + world.places[place].name;
   }
   return text;
 }
 
-Progress::Progress() : is_terminal_(::isatty(STDERR_FILENO) == 1) {}
+ProgressPrinter::ProgressPrinter() : is_terminal_(::isatty(STDERR_FILENO) == 1) {}
 
-void Progress::say(std::string_view sentence) {
+void ProgressPrinter::print_message(std::string_view sentence) {
   std::fprintf(stderr, "%s%.*s\n", has_line_ ? "\r\033[K" : "", static_cast<int>(sentence.size()),
                sentence.data());
   has_line_ = false;
 }
 
-void Progress::show(const std::string& line) {
+void ProgressPrinter::update_status_line(const std::string& line) {
   if (!is_terminal_) return;
   // The terminal cuts it off at its edge: only the last line of several could be replaced.
   std::fprintf(stderr, "\r\033[K\033[?7l%s\033[?7h", line.c_str());

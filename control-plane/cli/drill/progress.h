@@ -10,14 +10,14 @@
 namespace meridian::drill {
 
 // The last second in one line: "18 s: 400 requests, 40 failed in berlin, paris". Pure.
-std::string last_second(const World& world, const Record& record, std::int64_t now_us);
+std::string last_second_summary(const DrillTopology& world, const DrillRecord& record, std::int64_t now_us);
 
 // Says on standard error how a drill progresses. A terminal also shows a line that changes each second.
-class Progress {
+class ProgressPrinter {
  public:
-  Progress();
-  void say(std::string_view sentence);
-  void show(const std::string& line);
+  ProgressPrinter();
+  void print_message(std::string_view sentence);
+  void update_status_line(const std::string& line);
 
  private:
   const bool is_terminal_;

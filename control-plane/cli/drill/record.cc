@@ -2,19 +2,19 @@
 
 namespace meridian::drill {
 
-std::string_view name_of(Kind kind) {
-  constexpr std::array<std::string_view, kKinds.size()> kNames = {"new", "kept", "old"};
+std::string_view name_of(ClientKind kind) {
+  constexpr std::array<std::string_view, kClientKinds.size()> kNames = {"new", "kept", "old"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-std::string_view describe(Kind kind) {
-  constexpr std::array<std::string_view, kKinds.size()> kTexts = {"new connections", "kept connections",
-                                                                  "old DNS answers"};
+std::string_view describe(ClientKind kind) {
+  constexpr std::array<std::string_view, kClientKinds.size()> kTexts = {"new connections", "kept connections",
+                                                                        "old DNS answers"};
   return kTexts[static_cast<std::size_t>(kind)];
 }
 
-std::string_view name_of(End end) {
-  constexpr std::array<std::string_view, kEnds.size()> kNames = {
+std::string_view name_of(RequestOutcome end) {
+  constexpr std::array<std::string_view, kRequestOutcomes.size()> kNames = {
       "good", "no address", "no connection", "no answer in time", "broken connection", "5xx", "4xx"};
   return kNames[static_cast<std::size_t>(end)];
 }

@@ -14,33 +14,36 @@
 namespace meridian::drill {
 
 // How a client finds its way to the fleet.
-enum class Kind : std::uint8_t {
-  kNew,   // asks DNS and opens a connection for each request
-  kKept,  // keeps its connections, and asks DNS again when one has failed
-  kOld,   // keeps its first DNS answer for ever, and opens a connection for each request
+enum class ClientKind : std::uint8_t {
+  kNewConnection,  // asks DNS and opens a connection for each request
+  kKeepAlive,      // keeps its connections, and asks DNS again when one has failed
+  kStaleDns,       // keeps its first DNS answer for ever, and opens a connection for each request
 };
-inline constexpr std::array kKinds = {Kind::kNew, Kind::kKept, Kind::kOld};
-std::string_view name_of(Kind kind);   // "new"
-std::string_view describe(Kind kind);  // "new connections"
+inline constexpr std::array kClientKinds = {ClientKind::kNewConnection, ClientKind::kKeepAlive,
+                                            ClientKind::kStaleDns};
+std::string_view name_of(ClientKind kind);   // "new"
+std::string_view describe(ClientKind kind);  // "new connections"
 
 // How a request has ended.
-enum class End : std::uint8_t {
+enum class RequestOutcome : std::uint8_t {
   kGood,
   kNoAddress,     // DNS gave none
   kNoConnection,  // nobody accepted it
-  kSilent,        // no answer in time
+  kTimedOut,      // no answer in time
   kBroken,        // the connection ended before the answer was whole
   kServerError,   // 5xx
   kClientError,   // 4xx: the site does not know what was asked for
 };
-inline constexpr std::array kEnds = {End::kGood,   End::kNoAddress,   End::kNoConnection, End::kSilent,
-                                     End::kBroken, End::kServerError, End::kClientError};
-std::string_view name_of(End end);  // "no connection"
+inline constexpr std::array kRequestOutcomes = {RequestOutcome::kGood,         RequestOutcome::kNoAddress,
+                                                RequestOutcome::kNoConnection, RequestOutcome::kTimedOut,
+                                                RequestOutcome::kBroken,       RequestOutcome::kServerError,
+                                                RequestOutcome::kClientError};
+std::string_view name_of(RequestOutcome end);  // "no connection"
 
 // A simulated client. Clients of one place and kind that ask different DNS servers are different clients.
 struct Client {
   std::size_t place = 0;
-  Kind kind = Kind::kNew;
+  ClientKind kind = ClientKind::kNewConnection;
   std::string resolver;  // the kind of DNS server that it asks
   bool is_ipv6 = false;
   // The share of its lifetime for which a DNS answer stays in the client's cache after the name servers have
@@ -49,7 +52,7 @@ struct Client {
   std::int64_t min_ttl_ms = 0;  // the resolver keeps answers at least this long, whatever their TTL
   std::uint64_t share = 1;      // of its place; see Place
 
-  bool honours_ttl() const { return kind != Kind::kOld && min_ttl_ms == 0; }
+  bool honours_ttl() const { return kind != ClientKind::kStaleDns && min_ttl_ms == 0; }
 };
 
 inline constexpr std::int64_t kSecondUs = 1'000'000;
@@ -57,18 +60,18 @@ inline constexpr std::uint16_t kNoRegion = UINT16_MAX;
 
 // One request. Times are in microseconds since the drill began. Each request is planned for a moment, and its
 // latency counts from there, so that one that had to wait does not look quick.
-struct Sample {
+struct RequestSample {
   std::uint32_t client = 0;
   std::uint32_t latency_us = 0;
   std::int64_t planned_us = 0;
   std::uint16_t served_by = kNoRegion;  // the region that has answered
   std::uint16_t sent_to = kNoRegion;    // the region whose address DNS gave, if it was asked
-  End end = End::kGood;
+  RequestOutcome outcome = RequestOutcome::kGood;
   bool is_hit = false;  // answered by a cache
   // The request was sent once for several clients, and another sample is the original.
   bool is_copy = false;
 
-  bool is_good() const { return end == End::kGood; }
+  bool succeeded() const { return outcome == RequestOutcome::kGood; }
   std::int64_t ended_us() const { return planned_us + latency_us; }
 };
 
@@ -91,12 +94,12 @@ struct RegionLoad {
 enum class Phase : std::uint8_t { kBefore, kDuring, kAfter };
 inline constexpr std::size_t kPhases = 3;
 
-struct Record {
+struct DrillRecord {
   Fault fault = Fault::kKill;
   std::vector<Client> clients;
   std::int64_t interval_us = 1;  // between two requests of a client
   std::size_t region = 0;        // that the fault is in
-  std::vector<Sample> samples;
+  std::vector<RequestSample> samples;
   std::vector<OriginCount> origins;  // of each origin in the order of time
   std::vector<RegionLoad> loads;     // of each region in the order of time; only of real fleets
   // Requests that were planned before this only fill the caches, and count for nothing.
@@ -107,7 +110,7 @@ struct Record {
   std::int64_t end_us = 0;
 
   // A request that was running when the fault began counts as affected by it.
-  Phase phase_of(const Sample& sample) const {
+  Phase phase_of(const RequestSample& sample) const {
     if (sample.ended_us() < fault_us) return Phase::kBefore;
     return sample.planned_us < heal_us ? Phase::kDuring : Phase::kAfter;
   }

@@ -5,7 +5,7 @@
 namespace meridian::drill {
 namespace {
 
-std::size_t phase_at(const Record& record, std::int64_t at_us) {
+std::size_t phase_at(const DrillRecord& record, std::int64_t at_us) {
   return at_us < record.fault_us ? 0 : at_us < record.heal_us ? 1 : 2;
 }
 
@@ -15,7 +15,7 @@ struct Moment {
   double requests_per_s = 0, hits_per_s = 0;
 };
 
-std::vector<Moment> moments_of(const Record& record) {
+std::vector<Moment> moments_of(const DrillRecord& record) {
   std::vector<Moment> moments;
   for (const RegionLoad& load : record.loads) {
     if (moments.empty() || moments.back().at_us != load.at_us) moments.push_back({load.at_us});
@@ -27,9 +27,9 @@ std::vector<Moment> moments_of(const Record& record) {
 
 }  // namespace
 
-std::vector<RegionCourse> region_courses(const Record& record, std::size_t regions) {
+std::vector<RegionTraffic> traffic_by_region(const DrillRecord& record, std::size_t regions) {
   if (record.loads.empty()) return {};
-  std::vector<RegionCourse> courses(regions);
+  std::vector<RegionTraffic> courses(regions);
   struct Sum {
     double requests = 0, errors = 0;
   };
@@ -50,7 +50,7 @@ std::vector<RegionCourse> region_courses(const Record& record, std::size_t regio
   return courses;
 }
 
-Warmth fleet_warmth(const Record& record) {
+CacheEffectiveness fleet_cache_effectiveness(const DrillRecord& record) {
   // Caches are as warm as before again when hardly fewer answers come from them.
   constexpr double kAsGoodAs = 0.05;
   const std::vector<Moment> moments = moments_of(record);
@@ -64,7 +64,7 @@ Warmth fleet_warmth(const Record& record) {
     sum.hits += moment.hits_per_s;
     ++sum.moments;
   }
-  Warmth warmth;
+  CacheEffectiveness warmth;
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
     const Sum& sum = sums[phase];
     if (sum.moments > 0) warmth.origin_requests_per_s[phase] = (sum.requests - sum.hits) / sum.moments;

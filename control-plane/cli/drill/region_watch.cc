@@ -6,8 +6,8 @@
 
 namespace meridian::drill {
 
-std::uint64_t sum_of(std::string_view metrics, std::string_view name,
-                     std::initializer_list<std::string_view> labels) {
+std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
+                         std::initializer_list<std::string_view> labels) {
   std::uint64_t sum = 0;
   while (!metrics.empty()) {
     const std::string_view line = metrics.substr(0, metrics.find('\n'));
@@ -26,56 +26,57 @@ std::uint64_t sum_of(std::string_view metrics, std::string_view name,
   return sum;
 }
 
-RegionWatch::RegionWatch(EventLoop& loop, const World& world, std::size_t region, std::size_t watched,
-                         Handlers handlers)
+RegionMetricsPoller::RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region,
+                                         std::size_t watched, Handlers handlers)
     : loop_(loop),
       resolver_(Resolver::create(loop, {})),
       handlers_(std::move(handlers)),
-      timer_(loop, [this] { ask_all(); }) {
+      timer_(loop, [this] { scrape_all(); }) {
   for (std::size_t i = 0; i < world.origins.size(); ++i) {
     if (world.origins[i].region != world.regions[region].name) continue;
-    add(world.origins[i].admin, [this, i](std::string_view metrics) {
-      handlers_.count({i, 0, sum_of(metrics, "meridian_origin_requests_total", {})});
+    add_target(world.origins[i].admin, [this, i](std::string_view metrics) {
+      handlers_.count({i, 0, sum_metric(metrics, "meridian_origin_requests_total", {})});
     });
   }
   const std::string label = "region=\"" + world.regions[watched].name + "\"";
   for (const Edge& edge : world.regions[region].edges) {
     if (region == watched) break;
-    add(edge.admin, [this, name = edge.name, label,
-                     before = std::optional<EdgeCounts>()](std::string_view metrics) mutable {
+    add_target(edge.admin, [this, name = edge.name, label,
+                            before = std::optional<EdgeCounts>()](std::string_view metrics) mutable {
       constexpr std::string_view kProbes = "meridian_edge_region_probes_total";
       constexpr std::string_view kAnnounced = "meridian_edge_announced";
-      const EdgeCounts now = {sum_of(metrics, kProbes, {label, "result=\"failed\""}) +
-                                  sum_of(metrics, kProbes, {label, "result=\"silent\""}),
-                              sum_of(metrics, kAnnounced, {"preference=\"normal\""}) +
-                                  sum_of(metrics, kAnnounced, {"preference=\"low\""})};
-      if (before && expects_failure_) compare(name, *before, now);
+      const EdgeCounts now = {sum_metric(metrics, kProbes, {label, "result=\"failed\""}) +
+                                  sum_metric(metrics, kProbes, {label, "result=\"silent\""}),
+                              sum_metric(metrics, kAnnounced, {"preference=\"normal\""}) +
+                                  sum_metric(metrics, kAnnounced, {"preference=\"low\""})};
+      if (before && expects_failure_) report_changes(name, *before, now);
       before = now;
     });
   }
-  ask_all();
+  scrape_all();
 }
 
-void RegionWatch::compare(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now) {
+void RegionMetricsPoller::report_changes(const std::string& edge, const EdgeCounts& before,
+                                         const EdgeCounts& now) {
   if (now.failed > before.failed && !std::exchange(has_failure_, true)) handlers_.failure(edge);
   if (now.announced > before.announced && !std::exchange(has_announcement_, true))
     handlers_.announcement(edge);
 }
 
-void RegionWatch::add(const std::string& admin, std::function<void(std::string_view)> read) {
+void RegionMetricsPoller::add_target(const std::string& admin, std::function<void(std::string_view)> read) {
   const Result<SocketAddress> address = SocketAddress::parse(admin);
   if (!address) return;
-  auto program = std::make_unique<Program>();
+  auto program = std::make_unique<ScrapeTarget>();
   program->client = std::make_unique<http::Client>(
-      loop_, *resolver_, http::ClientServer{address->ip(), address->port(), nullptr});
+      loop_, *resolver_, http::ServerEndpoint{address->ip(), address->port(), nullptr});
   program->read = std::move(read);
-  programs_.push_back(std::move(program));
+  targets_.push_back(std::move(program));
 }
 
 // One that has not answered yet is not asked again.
-void RegionWatch::ask_all() {
-  for (const auto& each : programs_) {
-    Program& program = *each;
+void RegionMetricsPoller::scrape_all() {
+  for (const auto& each : targets_) {
+    ScrapeTarget& program = *each;
     if (program.running != nullptr) continue;
     http::ClientRequest request;
     request.target = "/metrics";
@@ -85,7 +86,7 @@ void RegionWatch::ask_all() {
           if (answer && answer->status == 200) program.read(answer->body);
         });
   }
-  timer_.arm(kEveryMs);
+  timer_.arm(kPollIntervalMs);
 }
 
 }  // namespace meridian::drill

@@ -17,14 +17,14 @@
 namespace meridian::drill {
 
 // The sum of a metric in the text of a program's /metrics, over the lines that have all of these labels.
-std::uint64_t sum_of(std::string_view metrics, std::string_view name,
-                     std::initializer_list<std::string_view> labels);
+std::uint64_t sum_metric(std::string_view metrics, std::string_view name,
+                         std::initializer_list<std::string_view> labels);
 
 // Reads, within one region, the load of the origins there, when its edges first find that the region with the
 // fault does not answer them, and when they first announce its addresses in its place. On its loop's thread.
-class RegionWatch final : public NetworkThread::Tenant {
+class RegionMetricsPoller final : public NetnsThread::HostedObject {
  public:
-  static constexpr std::int64_t kEveryMs = 500;
+  static constexpr std::int64_t kPollIntervalMs = 500;
 
   struct Handlers {
     std::function<void(OriginCount)> count;  // without its time
@@ -32,8 +32,8 @@ class RegionWatch final : public NetworkThread::Tenant {
     std::function<void(const std::string&edge)> failure, announcement;
   };
   // `world` outlives it.
-  RegionWatch(EventLoop& loop, const World& world, std::size_t region, std::size_t watched,
-              Handlers handlers);
+  RegionMetricsPoller(EventLoop& loop, const DrillTopology& world, std::size_t region, std::size_t watched,
+                      Handlers handlers);
 
   void expect_failure() { expects_failure_ = true; }
 
@@ -43,19 +43,19 @@ class RegionWatch final : public NetworkThread::Tenant {
     std::uint64_t failed = 0;     // requests by which it observes the region
     std::uint64_t announced = 0;  // addresses that it announces by BGP
   };
-  struct Program {
+  struct ScrapeTarget {
     std::unique_ptr<http::Client> client;
     std::unique_ptr<Operation> running;
     std::function<void(std::string_view metrics)> read;
   };
-  void add(const std::string& admin, std::function<void(std::string_view)> read);
-  void compare(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now);
-  void ask_all();
+  void add_target(const std::string& admin, std::function<void(std::string_view)> read);
+  void report_changes(const std::string& edge, const EdgeCounts& before, const EdgeCounts& now);
+  void scrape_all();
 
   EventLoop& loop_;
   const std::unique_ptr<Resolver> resolver_;
   const Handlers handlers_;
-  std::vector<std::unique_ptr<Program>> programs_;
+  std::vector<std::unique_ptr<ScrapeTarget>> targets_;
   bool expects_failure_ = false;
   bool has_failure_ = false;
   bool has_announcement_ = false;

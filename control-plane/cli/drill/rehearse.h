@@ -10,17 +10,18 @@
 namespace meridian::drill {
 
 // The results of a drill, for its caller.
-struct Outcome {
+struct DrillResult {
   std::string text;  // the report for a terminal
   std::string json, html;
-  std::vector<std::string> broken;  // a sentence for each limit of the budget that was broken
-  std::size_t unjudged = 0;         // failures of `drill all` without a result
+  std::vector<std::string> exceeded_limits;  // a sentence for each limit of the budget that was broken
+  std::size_t inconclusive = 0;              // failures of `drill all` without a result
 };
 
 // Runs the drill of a command line in a lab, and says on standard error how it progresses.
-[[nodiscard]] Result<Outcome> rehearse(const Plan& plan, const OpenFleet& open_fleet, bool has_colours);
-// The same in a real fleet, of which a region is drained. `world`: its regions and edges; see fleet_world().
-[[nodiscard]] Result<Outcome> rehearse_in_fleet(const Plan& plan, World world, const OpenFleet& open_fleet,
+[[nodiscard]] Result<DrillResult> run_lab_drill(const DrillOptions& plan, const ApiClientFactory& open_fleet,
                                                 bool has_colours);
+// The same in a real fleet, of which a region is drained. `world`: its regions and edges; see fleet_world().
+[[nodiscard]] Result<DrillResult> run_drain_drill(const DrillOptions& plan, DrillTopology world,
+                                                  const ApiClientFactory& open_fleet, bool has_colours);
 
 }  // namespace meridian::drill

@@ -10,42 +10,43 @@
 namespace meridian::drill {
 namespace {
 
-std::string where_of(const World& world, const Client& client) {
-  return world.places[client.place].name + server_of(world, client);
+std::string where_of(const DrillTopology& world, const Client& client) {
+  return world.places[client.place].name + resolver_suffix(world, client);
 }
 
 // The requests that failed first and last, among those of each kind of client.
-void add_failures(const World& world, const Record& record, std::vector<Event>& events) {
-  const Sample* first = nullptr;
-  std::array<const Sample*, kKinds.size()> last{};
-  for (const Sample& sample : record.samples) {
-    if (sample.is_good() || record.phase_of(sample) == Phase::kBefore) continue;
+void add_failures(const DrillTopology& world, const DrillRecord& record, std::vector<TimelineEvent>& events) {
+  const RequestSample* first = nullptr;
+  std::array<const RequestSample*, kClientKinds.size()> last{};
+  for (const RequestSample& sample : record.samples) {
+    if (sample.succeeded() || record.phase_of(sample) == Phase::kBefore) continue;
     if (first == nullptr || sample.planned_us < first->planned_us) first = &sample;
-    const Sample*& latest = last[static_cast<std::size_t>(record.clients[sample.client].kind)];
+    const RequestSample*& latest = last[static_cast<std::size_t>(record.clients[sample.client].kind)];
     if (latest == nullptr || sample.planned_us > latest->planned_us) latest = &sample;
   }
-  const auto add = [&](const Sample* sample, std::string_view which) {
+  const auto add = [&](const RequestSample* sample, std::string_view which) {
     if (sample == nullptr) return;
     const Client& client = record.clients[sample->client];
     // One that was under way has failed by the fault, not before it.
     events.push_back({std::max(sample->planned_us, record.fault_us), "users",
                       std::string(which) + " failed request with " + std::string(describe(client.kind)) +
-                          " (" + where_of(world, client) + ": " + std::string(name_of(sample->end)) + ")",
+                          " (" + where_of(world, client) + ": " + std::string(name_of(sample->outcome)) + ")",
                       record.interval_us});
   };
   add(first, "first");
-  for (const Sample* const sample : last) add(sample, "last");
+  for (const RequestSample* const sample : last) add(sample, "last");
 }
 
 // When DNS servers stopped sending clients to the region.
-void add_answers(const World& world, const Accounts& accounts, std::vector<Event>& events) {
-  const Record& record = accounts.record();
+void add_answers(const DrillTopology& world, const DrillAnalyzer& accounts,
+                 std::vector<TimelineEvent>& events) {
+  const DrillRecord& record = accounts.record();
   const std::string& region = world.regions[record.region].name;
-  const Sample* first_without = nullptr;
-  const Sample* last_with = nullptr;
+  const RequestSample* first_without = nullptr;
+  const RequestSample* last_with = nullptr;
   for (std::size_t client = 0; client < record.clients.size(); ++client) {
-    if (record.clients[client].kind != Kind::kNew || !accounts.is_affected(client)) continue;
-    for (const Sample& sample : accounts.of_client(client)) {
+    if (record.clients[client].kind != ClientKind::kNewConnection || !accounts.is_affected(client)) continue;
+    for (const RequestSample& sample : accounts.client_samples(client)) {
       if (sample.sent_to == kNoRegion || record.phase_of(sample) != Phase::kDuring) continue;
       if (sample.sent_to != record.region) {
         if (first_without == nullptr || sample.planned_us < first_without->planned_us)
@@ -56,7 +57,7 @@ void add_answers(const World& world, const Accounts& accounts, std::vector<Event
     }
   }
   if (first_without == nullptr) return;
-  const auto who = [&](const Sample& sample) {
+  const auto who = [&](const RequestSample& sample) {
     return " (" + where_of(world, record.clients[sample.client]) + ")";
   };
   events.push_back({first_without->planned_us, "DNS", "first answer without " + region + who(*first_without),
@@ -69,13 +70,13 @@ void add_answers(const World& world, const Accounts& accounts, std::vector<Event
 }
 
 // Steering moves clients by many maps, one after the other: they become one event.
-void join_maps(std::vector<Event>& events, std::int64_t fault_us) {
-  std::vector<Event> joined;
+void join_maps(std::vector<TimelineEvent>& events, std::int64_t fault_us) {
+  std::vector<TimelineEvent> joined;
   std::size_t more = 0;
-  for (Event& event : events) {
+  for (TimelineEvent& event : events) {
     if (event.what == "map" && !joined.empty() && joined.back().what == "map") {
-      joined.back().text =
-          "new map, and " + std::to_string(++more) + " more until " + tenths_text(event.at_us - fault_us);
+      joined.back().text = "new map, and " + std::to_string(++more) + " more until " +
+                           format_time_offset(event.at_us - fault_us);
       continue;
     }
     more = 0;
@@ -84,9 +85,10 @@ void join_maps(std::vector<Event>& events, std::int64_t fault_us) {
   events = std::move(joined);
 }
 
-std::vector<Stretch> stretches_of(const Accounts& accounts, const std::vector<std::size_t>& cohort) {
+std::vector<ServingInterval> stretches_of(const DrillAnalyzer& accounts,
+                                          const std::vector<std::size_t>& cohort) {
   constexpr std::int64_t kSteps = 120;
-  const Record& record = accounts.record();
+  const DrillRecord& record = accounts.record();
   // A step has several requests, so that addresses which take turns show as a share and not as stripes.
   const std::int64_t step_us = std::max(record.end_us / kSteps, 4 * record.interval_us);
   struct Step {
@@ -98,26 +100,26 @@ std::vector<Stretch> stretches_of(const Accounts& accounts, const std::vector<st
   const std::int64_t start_us = std::min(record.fault_us, record.end_us) % step_us - step_us;
   std::vector<Step> steps(static_cast<std::size_t>((record.end_us - start_us) / step_us) + 1);
   for (const std::size_t client : cohort) {
-    for (const Sample& sample : accounts.of_client(client)) {
-      const bool has_failed_by_fault = !sample.is_good() && record.phase_of(sample) != Phase::kBefore;
+    for (const RequestSample& sample : accounts.client_samples(client)) {
+      const bool has_failed_by_fault = !sample.succeeded() && record.phase_of(sample) != Phase::kBefore;
       const std::int64_t at_us = std::max(sample.planned_us, has_failed_by_fault ? record.fault_us : 0);
       const auto at = static_cast<std::size_t>((at_us - start_us) / step_us);
       if (at >= steps.size()) continue;
       ++steps[at].requests;
-      sample.is_good() ? ++steps[at].served[sample.served_by] : ++steps[at].failed;
+      sample.succeeded() ? ++steps[at].served[sample.served_by] : ++steps[at].failed;
     }
   }
-  std::vector<Stretch> stretches;
+  std::vector<ServingInterval> stretches;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const Step& step = steps[i];
     if (step.requests == 0) continue;
     const std::int64_t from_us = start_us + static_cast<std::int64_t>(i) * step_us;
-    Stretch next{from_us, from_us + step_us, kNoRegion,
-                 static_cast<double>(step.failed) / static_cast<double>(step.requests)};
+    ServingInterval next{from_us, from_us + step_us, kNoRegion,
+                         static_cast<double>(step.failed) / static_cast<double>(step.requests)};
     const auto most = std::max_element(step.served.begin(), step.served.end(),
                                        [](const auto& a, const auto& b) { return a.second < b.second; });
     if (most != step.served.end()) next.region = most->first;
-    Stretch* const before = stretches.empty() ? nullptr : &stretches.back();
+    ServingInterval* const before = stretches.empty() ? nullptr : &stretches.back();
     if (before != nullptr && before->region == next.region && before->failed == next.failed &&
         before->to_us == next.from_us) {
       before->to_us = next.to_us;
@@ -140,61 +142,63 @@ std::vector<std::vector<std::size_t>> cohorts_of(const std::vector<Client>& clie
   return cohorts;
 }
 
-Harm harm_within_ttl(const Accounts& accounts) {
+UserImpact harm_within_ttl(const DrillAnalyzer& accounts) {
   const std::vector<Client>& clients = accounts.record().clients;
   std::set<std::size_t> places;  // with clients that honour the TTL
   for (const Client& client : clients) {
     if (client.honours_ttl()) places.insert(client.place);
   }
-  return accounts.harm([&](std::size_t at) {
+  return accounts.user_impact([&](std::size_t at) {
     const Client& client = clients[at];
-    return places.contains(client.place) ? client.honours_ttl() : client.kind != Kind::kOld;
+    return places.contains(client.place) ? client.honours_ttl() : client.kind != ClientKind::kStaleDns;
   });
 }
 
 }  // namespace
 
-std::string server_of(const World& world, const Client& client) {
-  const bool has_others = client.kind == Kind::kNew && world.places[client.place].resolvers.size() > 1;
+std::string resolver_suffix(const DrillTopology& world, const Client& client) {
+  const bool has_others =
+      client.kind == ClientKind::kNewConnection && world.places[client.place].resolvers.size() > 1;
   return has_others ? ", DNS server '" + client.resolver + "'" : "";
 }
 
-bool Row::felt_something() const {
+bool ImpactRow::has_visible_impact() const {
   // Without any fault the slowest hundredth is now and then some 30 ms slower than before.
   constexpr double kMuchSlower = 1.5;
   constexpr std::int64_t kClearlyUs = 50'000;
-  const auto is_slower = [&](std::optional<std::int64_t> Latency::*of) {
+  const auto is_slower = [&](std::optional<std::int64_t> LatencyPercentiles::*of) {
     const std::optional<std::int64_t> before_us = figures.latency[0].*of;
     const std::optional<std::int64_t> during_us = figures.latency[1].*of;
     return before_us && during_us && *during_us - *before_us > kClearlyUs &&
            static_cast<double>(*during_us) > kMuchSlower * static_cast<double>(*before_us);
   };
-  return figures.failed() > 0 || figures.moved > 0 || is_slower(&Latency::p50_us) ||
-         is_slower(&Latency::p99_us);
+  return figures.failed() > 0 || figures.moved > 0 || is_slower(&LatencyPercentiles::p50_us) ||
+         is_slower(&LatencyPercentiles::p99_us);
 }
 
-bool Report::is_broken() const {
-  return std::any_of(findings.begin(), findings.end(), [](const Finding& each) { return each.is_broken; });
+bool ReportData::exceeds_budget() const {
+  return std::any_of(findings.begin(), findings.end(),
+                     [](const BudgetCheck& each) { return each.is_exceeded; });
 }
 
-Report make_report(const World& world, const Record& record, Telling telling) {
-  const Accounts accounts(record);
-  Report report;
+ReportData make_report(const DrillTopology& world, const DrillRecord& record, ReportInputs inputs) {
+  const DrillAnalyzer accounts(record);
+  ReportData report;
   report.world = &world;
   report.record = &record;
-  report.is_lab = telling.is_lab;
-  report.began_ms = telling.began_ms;
-  report.all = accounts.figures([](std::size_t) { return true; });
+  report.is_lab = inputs.is_lab;
+  report.began_ms = inputs.began_ms;
+  report.all = accounts.impact_stats([](std::size_t) { return true; });
   report.affected =
-      accounts.figures([&](std::size_t client) { return accounts.is_affected(client); }).clients;
-  report.warmth = accounts.warmth();
-  report.moves = accounts.moves();
-  report.regions = region_courses(record, world.regions.size());
-  report.events = std::move(telling.events);
-  report.notes = std::move(telling.notes);
+      accounts.impact_stats([&](std::size_t client) { return accounts.is_affected(client); }).clients;
+  report.warmth = accounts.cache_effectiveness();
+  report.moves = accounts.client_moves();
+  report.regions = traffic_by_region(record, world.regions.size());
+  report.events = std::move(inputs.events);
+  report.notes = std::move(inputs.notes);
   for (std::size_t place = 0; place < world.places.size(); ++place) {
-    for (const Kind kind : kKinds) {
-      Row row;
+    for (const ClientKind kind : kClientKinds) {
+      ImpactRow row;
       row.place = place;
       row.kind = kind;
       const auto is_meant = [&](std::size_t client) {
@@ -202,7 +206,7 @@ Report make_report(const World& world, const Record& record, Telling telling) {
       };
       for (std::size_t client = 0; client < record.clients.size(); ++client)
         row.is_affected = row.is_affected || (is_meant(client) && accounts.is_affected(client));
-      row.figures = accounts.figures(is_meant);
+      row.figures = accounts.impact_stats(is_meant);
       if (row.figures.clients == 0) continue;
       report.rows.push_back(row);
     }
@@ -214,7 +218,7 @@ Report make_report(const World& world, const Record& record, Telling telling) {
   add_failures(world, record, report.events);
   add_answers(world, accounts, report.events);
   std::stable_sort(report.events.begin(), report.events.end(),
-                   [](const Event& a, const Event& b) { return a.at_us < b.at_us; });
+                   [](const TimelineEvent& a, const TimelineEvent& b) { return a.at_us < b.at_us; });
   if (record.fault_us != INT64_MAX) join_maps(report.events, record.fault_us);
   const bool answers = record.fault == Fault::kDrain || record.fault == Fault::kBrownout;
   if (answers && report.affected > 0 && report.all.moved == 0 && record.fault_us != INT64_MAX) {
@@ -222,10 +226,11 @@ Report make_report(const World& world, const Record& record, Telling telling) {
         "No client has moved yet: from a region that answers, steering moves at most a quarter of an area "
         "within one `ttl`. A longer --for shows more.");
   }
-  if (telling.budget) report.findings = judge(*telling.budget, accounts);
+  if (inputs.budget) report.findings = check_budget(*inputs.budget, accounts);
   // What has ended the drill stays broken, however well the rest went.
-  for (Finding& finding : report.findings) {
-    if (telling.broken_limit && telling.broken_limit->limit == finding.limit) finding = *telling.broken_limit;
+  for (BudgetCheck& finding : report.findings) {
+    if (inputs.exceeded_limit && inputs.exceeded_limit->limit == finding.limit)
+      finding = *inputs.exceeded_limit;
   }
   return report;
 }

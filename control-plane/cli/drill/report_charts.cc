@@ -46,7 +46,7 @@ white-space:nowrap}
 // Maps the time from the end of the warm-up to the end of the drill onto the width of a chart.
 class TimeAxis {
  public:
-  explicit TimeAxis(const Record& record)
+  explicit TimeAxis(const DrillRecord& record)
       : record_(record), span_us_(std::max<std::int64_t>(record.end_us - record.warm_us, 1)) {}
 
   // In hundredths of a percent, which is less than a pixel.
@@ -89,7 +89,7 @@ class TimeAxis {
     return html;
   }
 
-  const Record& record_;
+  const DrillRecord& record_;
   const std::int64_t span_us_;
 };
 
@@ -98,24 +98,25 @@ std::string colour_of(std::uint16_t region) {
 }
 
 std::string legend_entry(const std::string& colour, std::string_view text) {
-  return "<span><i style=\"background:" + colour + "\"></i>" + html::escaped(text) + "</span>";
+  return "<span><i style=\"background:" + colour + "\"></i>" + html::escape_html(text) + "</span>";
 }
 
-std::string strip(const Report& report, const TimeAxis& axis, const std::vector<Stretch>& stretches) {
+std::string strip(const ReportData& report, const TimeAxis& axis,
+                  const std::vector<ServingInterval>& stretches) {
   constexpr std::int64_t kOverlap = 15;
   const std::int64_t fault_us = report.record->fault_us;
   std::string out = "<div class=\"strip\">";
-  for (const Stretch& stretch : stretches) {
+  for (const ServingInterval& stretch : stretches) {
     const std::string extent = axis.extent(stretch.from_us, stretch.to_us, kOverlap);
-    std::string tip = tenths_text(stretch.from_us - fault_us);
-    tip.append(" to ").append(tenths_text(stretch.to_us - fault_us)).append(": served by ");
+    std::string tip = format_time_offset(stretch.from_us - fault_us);
+    tip.append(" to ").append(format_time_offset(stretch.to_us - fault_us)).append(": served by ");
     tip += stretch.region == kNoRegion ? "nobody" : report.world->regions[stretch.region].name;
-    if (stretch.failed > 0) tip.append(", ").append(percent_text(stretch.failed)).append(" failed");
-    const std::string title = "\" title=\"" + html::escaped(tip) + "\"></";
+    if (stretch.failed > 0) tip.append(", ").append(format_percent(stretch.failed)).append(" failed");
+    const std::string title = "\" title=\"" + html::escape_html(tip) + "\"></";
     out.append("<i style=\"").append(extent).append(";background:").append(colour_of(stretch.region));
     out.append(title).append("i>");
     if (stretch.failed <= 0) continue;
-    out.append("<u style=\"").append(extent).append(";height:").append(rounded(stretch.failed * 100));
+    out.append("<u style=\"").append(extent).append(";height:").append(format_rounded(stretch.failed * 100));
     out.append("%").append(title).append("u>");
   }
   return out + "</div>\n";
@@ -125,16 +126,16 @@ std::string strip(const Report& report, const TimeAxis& axis, const std::vector<
 using Medians = std::map<std::int64_t, std::int64_t>;
 
 // Returns the medians of new and of kept connections for each place.
-std::vector<std::array<Medians, 2>> medians_by_place(const Report& report, std::int64_t step_us) {
-  const Record& record = *report.record;
+std::vector<std::array<Medians, 2>> medians_by_place(const ReportData& report, std::int64_t step_us) {
+  const DrillRecord& record = *report.record;
   using Steps = std::map<std::int64_t, std::vector<std::uint32_t>>;
   std::vector<std::array<Steps, 2>> latencies(report.world->places.size());
-  for (const Sample& sample : record.samples) {
+  for (const RequestSample& sample : record.samples) {
     const Client& client = record.clients[sample.client];
-    const bool counts = sample.is_good() && sample.planned_us >= record.warm_us;
-    if (!counts || client.kind == Kind::kOld) continue;
+    const bool counts = sample.succeeded() && sample.planned_us >= record.warm_us;
+    if (!counts || client.kind == ClientKind::kStaleDns) continue;
     const std::int64_t step = (sample.planned_us - record.warm_us) / step_us;
-    latencies[client.place][client.kind == Kind::kKept ? 1 : 0][step].push_back(sample.latency_us);
+    latencies[client.place][client.kind == ClientKind::kKeepAlive ? 1 : 0][step].push_back(sample.latency_us);
   }
   std::vector<std::array<Medians, 2>> medians(latencies.size());
   for (std::size_t place = 0; place < latencies.size(); ++place) {
@@ -165,8 +166,8 @@ std::int64_t scale_top_us(const std::array<Medians, 2>& lines) {
 
 std::string_view chart_style() { return kChartStyle; }
 
-std::string region_chart(const Report& report) {
-  const World& world = *report.world;
+std::string region_chart(const ReportData& report) {
+  const DrillTopology& world = *report.world;
   const TimeAxis axis(*report.record);
   std::string legend = "<div class=\"legend\">";
   for (std::size_t i = 0; i < world.regions.size(); ++i)
@@ -176,18 +177,19 @@ std::string region_chart(const Report& report) {
   std::size_t place = SIZE_MAX;
   for (std::size_t i = 0; i < report.cohorts.size(); ++i) {
     const Client& client = report.record->clients[report.cohorts[i].front()];
-    if (client.place != place) rows += html::element("div", "place", world.places[client.place].name);
+    if (client.place != place) rows += html::render_element("div", "place", world.places[client.place].name);
     place = client.place;
-    rows += html::element("div", "faint", std::string(describe(client.kind)) + server_of(world, client));
+    rows += html::render_element("div", "faint",
+                                 std::string(describe(client.kind)) + resolver_suffix(world, client));
     rows += strip(report, axis, report.stretches[i]);
   }
-  return html::section("Serving region over time", legend + axis.around(rows));
+  return html::render_section("Serving region over time", legend + axis.around(rows));
 }
 
-std::string latency_chart(const Report& report) {
+std::string latency_chart(const ReportData& report) {
   constexpr std::int64_t kSteps = 60;
   constexpr std::int64_t kHeight = 1000;
-  const Record& record = *report.record;
+  const DrillRecord& record = *report.record;
   const TimeAxis axis(record);
   const std::int64_t step_us = std::max((record.end_us - record.warm_us) / kSteps, 5 * record.interval_us);
   const std::int64_t fault_x = axis.position(record.fault_us);
@@ -201,8 +203,8 @@ std::string latency_chart(const Report& report) {
   for (std::size_t place = 0; place < medians.size(); ++place) {
     const std::int64_t top_us = scale_top_us(medians[place]);
     rows.append("<div class=\"scale\">")
-        .append(html::element("span", "strong", report.world->places[place].name));
-    rows.append(html::element("span", "faint", "0 to " + duration_text(top_us)))
+        .append(html::render_element("span", "strong", report.world->places[place].name));
+    rows.append(html::render_element("span", "faint", "0 to " + format_duration_us(top_us)))
         .append("</div>")
         .append(frame);
     for (const std::size_t line : {0U, 1U}) {
@@ -217,10 +219,11 @@ std::string latency_chart(const Report& report) {
     }
     rows += "</svg></div>\n";
   }
-  const std::string legend = "<div class=\"legend\">" + legend_entry("var(--ink)", describe(Kind::kNew)) +
-                             legend_entry("var(--r0)", describe(Kind::kKept)) +
-                             html::element("span", "faint", "gap: no good answer") + "</div>\n";
-  return html::section("Median latency over time", legend + axis.around(rows));
+  const std::string legend = "<div class=\"legend\">" +
+                             legend_entry("var(--ink)", describe(ClientKind::kNewConnection)) +
+                             legend_entry("var(--r0)", describe(ClientKind::kKeepAlive)) +
+                             html::render_element("span", "faint", "gap: no good answer") + "</div>\n";
+  return html::render_section("Median latency over time", legend + axis.around(rows));
 }
 
 }  // namespace meridian::drill

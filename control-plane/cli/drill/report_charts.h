@@ -11,7 +11,7 @@ namespace meridian::drill {
 
 // The CSS rules that the charts need.
 std::string_view chart_style();
-std::string region_chart(const Report& report);
-std::string latency_chart(const Report& report);
+std::string region_chart(const ReportData& report);
+std::string latency_chart(const ReportData& report);
 
 }  // namespace meridian::drill

@@ -8,29 +8,31 @@ namespace meridian::drill {
 namespace {
 
 // Each tile repeats a figure of the summary, with the same basis and rounding.
-std::vector<html::Tile> tiles_of(const Report& report) {
-  const Figures& all = report.all;
-  const Harm& harm = report.harm;
-  const auto look = [](bool is_bad) { return is_bad ? Look::kBad : Look::kGood; };
+std::vector<html::Tile> tiles_of(const ReportData& report) {
+  const ImpactStats& all = report.all;
+  const UserImpact& harm = report.harm;
+  const auto look = [](bool is_bad) { return is_bad ? TextStyle::kBad : TextStyle::kGood; };
   std::vector<html::Tile> tiles = {
-      {percent_text(harm.users), "of the users who honour the TTL were hurt", look(harm.worst_us > 0)}};
+      {format_percent(harm.users), "of the users who honour the TTL were hurt", look(harm.worst_us > 0)}};
   if (harm.worst_us > 0) {
-    tiles.push_back({duration_text(harm.worst_us),
-                     "for them at worst, " + duration_text(harm.median_us) + " in the median", Look::kBad});
+    tiles.push_back({format_duration_us(harm.worst_us),
+                     "for them at worst, " + format_duration_us(harm.median_us) + " in the median",
+                     TextStyle::kBad});
   }
-  tiles.push_back({all.failed() == 0 ? "None" : all.failed_text(),
-                   "of " + plural(all.basis(), "request") + " failed", look(all.failed() > 0)});
+  tiles.push_back({all.failed() == 0 ? "None" : all.failure_rate_text(),
+                   "of " + pluralize(all.rate_denominator(), "request") + " failed", look(all.failed() > 0)});
   if (all.failed() > 0)
-    tiles.push_back(
-        {duration_text(all.blackout_us), "longest time without a good answer, any client", Look::kBad});
+    tiles.push_back({format_duration_us(all.blackout_us), "longest time without a good answer, any client",
+                     TextStyle::kBad});
   if (report.affected > 0) {
-    tiles.push_back({counted(all.moved - all.moved_without_need) + " of " + counted(report.affected),
-                     "clients of " + report.region() + " moved"});
+    tiles.push_back(
+        {format_count(all.moved - all.moved_without_need) + " of " + format_count(report.affected),
+         "clients of " + report.region() + " moved"});
   }
-  tiles.push_back(
-      {counted(all.moved_without_need), "other clients moved needlessly", look(all.moved_without_need > 0)});
+  tiles.push_back({format_count(all.moved_without_need), "other clients moved needlessly",
+                   look(all.moved_without_need > 0)});
   if (report.warmth.origin_factor.value_or(0) > 1)
-    tiles.push_back({factor_text(report.warmth.origin_factor), "as many requests to the origins, at most"});
+    tiles.push_back({format_factor(report.warmth.origin_factor), "as many requests to the origins, at most"});
   return tiles;
 }
 
@@ -44,22 +46,23 @@ std::string date_of(std::int64_t ms) {
 
 }  // namespace
 
-std::string to_html(const Report& report) {
-  const std::vector<std::string> summary = summary_of(report);
-  std::string body = html::element("p", "faint", "Meridian drill, " + date_of(report.began_ms)) + "\n";
-  body += html::element("h1", "", summary.front()) + "\n";
-  for (std::size_t i = 1; i < summary.size(); ++i) body += html::element("p", "", summary[i]) + "\n";
+std::string to_html(const ReportData& report) {
+  const std::vector<std::string> summary = summary_sentences(report);
+  std::string body = html::render_element("p", "faint", "Meridian drill, " + date_of(report.began_ms)) + "\n";
+  body += html::render_element("h1", "", summary.front()) + "\n";
+  for (std::size_t i = 1; i < summary.size(); ++i) body += html::render_element("p", "", summary[i]) + "\n";
   if (report.record->fault_us != INT64_MAX) {
-    body += html::tiles(tiles_of(report));
-    if (report.diagnosis) body += html::list("Causes and fixes", cause_lines(*report.diagnosis));
-    body += html::section(budget_table(report)) + region_chart(report) + latency_chart(report);
+    body += html::render_tiles(tiles_of(report));
+    if (report.diagnosis) body += html::render_list("Causes and fixes", cause_lines(*report.diagnosis));
+    body += html::render_section(budget_table(report)) + region_chart(report) + latency_chart(report);
     for (const auto table_of : {impact_table, event_table, error_table, move_table, region_table})
-      body += html::section(table_of(report));
-    body += html::list("Caches and origins", warmth_sentences(report));
+      body += html::render_section(table_of(report));
+    body += html::render_list("Caches and origins", cache_effect_sentences(report));
   }
-  body += html::list("Notes", report.notes) + html::list("Not measured by this drill", limits_of(report));
-  return html::page("Drill: " + report.region() + ", " + std::string(name_of(report.record->fault)),
-                    chart_style(), body);
+  body += html::render_list("Notes", report.notes) +
+          html::render_list("Not measured by this drill", measurement_caveats(report));
+  return html::render_page("Drill: " + report.region() + ", " + std::string(name_of(report.record->fault)),
+                           chart_style(), body);
 }
 
 }  // namespace meridian::drill

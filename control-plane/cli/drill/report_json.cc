@@ -13,25 +13,25 @@ std::string decimal(double number) {
 
 constexpr std::array<std::string_view, kPhases> kPhaseNames = {"before", "during", "after"};
 
-void write_harm(const Harm& harm, JsonWriter& to) {
+void write_harm(const UserImpact& harm, JsonWriter& to) {
   to.key("hurt").begin_object().key("users_share").raw(decimal(harm.users));
   to.key("median_us").integer(harm.median_us).key("worst_us").integer(harm.worst_us).end_object();
 }
 
-void write_figures(const Figures& figures, JsonWriter& to) {
+void write_figures(const ImpactStats& figures, JsonWriter& to) {
   write_harm(figures.harm, to);
   to.key("sent").number(figures.sent);
   to.key("clients").number(figures.clients).key("requests").number(figures.requests);
   to.key("failed").number(figures.failed()).key("errors").begin_object();
-  for (const End end : kEnds) {
-    const std::uint64_t count = figures.ends[static_cast<std::size_t>(end)];
-    if (end != End::kGood && count > 0) to.key(name_of(end)).number(count);
+  for (const RequestOutcome end : kRequestOutcomes) {
+    const std::uint64_t count = figures.outcome_counts[static_cast<std::size_t>(end)];
+    if (end != RequestOutcome::kGood && count > 0) to.key(name_of(end)).number(count);
   }
   to.end_object().key("blackout_us").integer(figures.blackout_us);
   to.key("moved").number(figures.moved).key("moved_without_need").number(figures.moved_without_need);
   to.key("latency").begin_object();
   for (std::size_t phase = 0; phase < kPhases; ++phase) {
-    const Latency& latency = figures.latency[phase];
+    const LatencyPercentiles& latency = figures.latency[phase];
     to.key(kPhaseNames[phase]).begin_object().key("answers").number(latency.answers);
     if (latency.p50_us) to.key("p50_us").integer(*latency.p50_us);
     if (latency.p99_us) to.key("p99_us").integer(*latency.p99_us);
@@ -55,21 +55,21 @@ void write_lines(std::string_view name, const std::vector<std::string>& lines, J
   to.end_array();
 }
 
-void write_moves(const Report& report, JsonWriter& to) {
+void write_moves(const ReportData& report, JsonWriter& to) {
   to.key("moves").begin_array();
-  for (const Move& move : report.moves) {
+  for (const ClientMove& move : report.moves) {
     const Client& client = report.record->clients[move.client];
     to.begin_object().key("place").string(report.world->places[client.place].name);
     to.key("client_with").string(name_of(client.kind)).key("dns_server").string(client.resolver);
-    to.key("ipv6").flag(client.is_ipv6).key("cache_phase").raw(decimal(client.cache_phase));
+    to.key("ipv6").boolean(client.is_ipv6).key("cache_phase").raw(decimal(client.cache_phase));
     to.key("from").string(report.world->regions[move.from].name);
     to.key("to").string(report.world->regions[move.to].name);
-    to.key("at_us").integer(move.at_us).key("needed").flag(move.was_needed).end_object();
+    to.key("at_us").integer(move.at_us).key("needed").boolean(move.was_needed).end_object();
   }
   to.end_array();
 }
 
-void write_regions(const Report& report, JsonWriter& to) {
+void write_regions(const ReportData& report, JsonWriter& to) {
   if (report.regions.empty()) return;
   to.key("regions").begin_array();
   for (std::size_t i = 0; i < report.regions.size(); ++i) {
@@ -85,8 +85,8 @@ void write_regions(const Report& report, JsonWriter& to) {
 
 }  // namespace
 
-std::string to_json(const Report& report) {
-  const Record& record = *report.record;
+std::string to_json(const ReportData& report) {
+  const DrillRecord& record = *report.record;
   std::string text;
   JsonWriter to(text);
   to.begin_object().key("format").number(1).key("region").string(report.region());
@@ -94,19 +94,19 @@ std::string to_json(const Report& report) {
   to.key("resolution_us").integer(record.interval_us).key("end_us").integer(record.end_us);
   if (record.fault_us != INT64_MAX) to.key("fault_us").integer(record.fault_us);
   if (record.heal_us != INT64_MAX) to.key("heal_us").integer(record.heal_us);
-  write_lines("summary", summary_of(report), to);
+  write_lines("summary", summary_sentences(report), to);
   write_harm(report.harm, to);
   to.key("all").begin_object();
   write_figures(report.all, to);
   to.end_object().key("rows").begin_array();
-  for (const Row& row : report.rows) {
+  for (const ImpactRow& row : report.rows) {
     to.begin_object().key("place").string(report.world->places[row.place].name);
-    to.key("clients_with").string(name_of(row.kind)).key("affected").flag(row.is_affected);
+    to.key("clients_with").string(name_of(row.kind)).key("affected").boolean(row.is_affected);
     write_figures(row.figures, to);
     to.end_object();
   }
   to.end_array().key("time_line").begin_array();
-  for (const Event& event : report.events) {
+  for (const TimelineEvent& event : report.events) {
     to.begin_object().key("at_us").integer(event.at_us).key("what").string(event.what);
     to.key("text").string(event.text).key("resolution_us").integer(event.resolution_us).end_object();
   }
@@ -118,14 +118,14 @@ std::string to_json(const Report& report) {
   if (report.warmth.warm_after_us) to.key("warm_after_us").integer(*report.warmth.warm_after_us);
   if (report.warmth.origin_factor) to.key("origin_factor").raw(decimal(*report.warmth.origin_factor));
   to.key("budget").begin_array();
-  for (const Finding& finding : report.findings) {
+  for (const BudgetCheck& finding : report.findings) {
     to.begin_object().key("limit").string(finding.limit).key("found").string(finding.found);
-    to.key("broken").flag(finding.is_broken).key("unproven").flag(finding.is_unproven).end_object();
+    to.key("broken").boolean(finding.is_exceeded).key("unproven").boolean(finding.is_unproven).end_object();
   }
   to.end_array();
   if (report.diagnosis) write(*report.diagnosis, to.key("diagnosis"));
   write_lines("notes", report.notes, to);
-  write_lines("cannot_tell", limits_of(report), to);
+  write_lines("cannot_tell", measurement_caveats(report), to);
   to.end_object();
   return text + "\n";
 }

@@ -7,18 +7,18 @@ namespace meridian::drill {
 namespace {
 
 // "2 s with new connections (berlin) and 60 s with old DNS answers (paris)".
-std::string blackouts_of(const Report& report) {
+std::string blackouts_of(const ReportData& report) {
   std::vector<std::string> parts;
-  for (const Kind kind : kKinds) {
-    const Row* worst = nullptr;
-    for (const Row& row : report.rows) {
+  for (const ClientKind kind : kClientKinds) {
+    const ImpactRow* worst = nullptr;
+    for (const ImpactRow& row : report.rows) {
       if (row.kind == kind && (worst == nullptr || row.figures.blackout_us > worst->figures.blackout_us))
         worst = &row;
     }
     if (worst == nullptr || worst->figures.blackout_us == 0) continue;
-    parts.push_back(duration_text(worst->figures.blackout_us) + " with " + std::string(describe(kind)) +
+    parts.push_back(format_duration_us(worst->figures.blackout_us) + " with " + std::string(describe(kind)) +
                     " (" + report.world->places[worst->place].name +
-                    server_of(*report.world, report.record->clients[worst->figures.longest]) + ")");
+                    resolver_suffix(*report.world, report.record->clients[worst->figures.longest]) + ")");
   }
   std::string text;
   for (std::size_t i = 0; i < parts.size(); ++i)
@@ -26,30 +26,31 @@ std::string blackouts_of(const Report& report) {
   return text;
 }
 
-std::string harm_sentence(const Harm& harm) {
+std::string harm_sentence(const UserImpact& harm) {
   if (harm.worst_us == 0) return "Of the users who honour the DNS TTL, none was hurt.";
-  return "Of the users who honour the DNS TTL, " + percent_text(harm.users) + " were hurt: for " +
-         duration_text(harm.median_us) + " in the median, and " + duration_text(harm.worst_us) + " at worst.";
+  return "Of the users who honour the DNS TTL, " + format_percent(harm.users) + " were hurt: for " +
+         format_duration_us(harm.median_us) + " in the median, and " + format_duration_us(harm.worst_us) +
+         " at worst.";
 }
 
 // "4 of 7 clients of eu-west moved to another region. No other client moved."
-std::string moves_of(const Report& report) {
+std::string moves_of(const ReportData& report) {
   const std::size_t without_need = report.all.moved_without_need;
   const std::size_t needed = report.all.moved - without_need;
   std::string text;
   if (report.affected > 0) {
-    text = (needed == 0 ? "None" : counted(needed)) + " of " + plural(report.affected, "client") + " of " +
-           report.region() + " moved to another region. ";
+    text = (needed == 0 ? "None" : format_count(needed)) + " of " + pluralize(report.affected, "client") +
+           " of " + report.region() + " moved to another region. ";
   }
   if (without_need == 0) return text + (text.empty() ? "No client moved." : "No other client moved.");
-  return text + plural(without_need, text.empty() ? "client" : "other client") + " moved needlessly.";
+  return text + pluralize(without_need, text.empty() ? "client" : "other client") + " moved needlessly.";
 }
 
 // "The fleet found after 1.4 s that eu-west is dead. The first DNS answer without eu-west came after 18 s."
-std::string reaction_of(const Report& report) {
+std::string reaction_of(const ReportData& report) {
   const std::int64_t fault_us = report.record->fault_us;
   const auto first = [&](std::string_view what, const std::string& text) {
-    return std::find_if(report.events.begin(), report.events.end(), [&](const Event& event) {
+    return std::find_if(report.events.begin(), report.events.end(), [&](const TimelineEvent& event) {
       const bool is_about_it = event.text.starts_with(text);
       return event.what == what && is_about_it && event.at_us >= fault_us &&
              event.at_us < report.record->heal_us;
@@ -59,30 +60,30 @@ std::string reaction_of(const Report& report) {
   const auto answer = first("DNS", "first ");
   std::string text;
   if (verdict != report.events.end())
-    text =
-        "The fleet found after " + tenths_text(verdict->at_us - fault_us) + " that " + verdict->text + ". ";
+    text = "The fleet found after " + format_time_offset(verdict->at_us - fault_us) + " that " +
+           verdict->text + ". ";
   if (answer != report.events.end())
     text += "The first DNS answer without " + report.region() + " came after " +
-            tenths_text(answer->at_us - fault_us) + ".";
+            format_time_offset(answer->at_us - fault_us) + ".";
   if (text.ends_with(' ')) text.pop_back();
   return text;
 }
 
 }  // namespace
 
-std::vector<std::string> summary_of(const Report& report) {
-  const Record& record = *report.record;
+std::vector<std::string> summary_sentences(const ReportData& report) {
+  const DrillRecord& record = *report.record;
   if (record.fault_us == INT64_MAX) return {"The drill was stopped before the fault began."};
   const std::int64_t until_us = std::min(record.heal_us, record.end_us);
   std::vector<std::string> sentences = {report.region() + " " + std::string(describe(record.fault)) +
-                                        " for " + duration_text(until_us - record.fault_us) + "."};
-  const Figures& all = report.all;
+                                        " for " + format_duration_us(until_us - record.fault_us) + "."};
+  const ImpactStats& all = report.all;
   if (all.failed() == 0) {
-    sentences.push_back("None of " + plural(all.basis(), "request") +
-                        " failed from then on: " + all.failed_text() + " with 95 % certainty.");
+    sentences.push_back("None of " + pluralize(all.rate_denominator(), "request") +
+                        " failed from then on: " + all.failure_rate_text() + " with 95 % certainty.");
   } else {
-    sentences.push_back(share_text(all.failed(), all.requests) + " of " + plural(all.requests, "request") +
-                        " failed from then on.");
+    sentences.push_back(format_share(all.failed(), all.requests) + " of " +
+                        pluralize(all.requests, "request") + " failed from then on.");
     sentences.push_back("The longest time without a good answer was " + blackouts_of(report) + ".");
     sentences.push_back(harm_sentence(report.harm));
   }
@@ -91,8 +92,8 @@ std::vector<std::string> summary_of(const Report& report) {
   return sentences;
 }
 
-std::vector<std::string> warmth_sentences(const Report& report) {
-  const Warmth& warmth = report.warmth;
+std::vector<std::string> cache_effect_sentences(const ReportData& report) {
+  const CacheEffectiveness& warmth = report.warmth;
   std::vector<std::string> sentences;
   const auto course = [](const auto& of, const auto& text) {
     std::string all;
@@ -100,33 +101,34 @@ std::vector<std::string> warmth_sentences(const Report& report) {
     return all;
   };
   if (warmth.hit_share[0]) {
-    sentences.push_back("Answers from caches: " +
-                        course(warmth.hit_share, [](double share) { return rounded(share * 100) + " %"; }) +
-                        ". " +
-                        (!warmth.warm_after_us ? "The hit ratio had not recovered when the drill ended."
-                         : *warmth.warm_after_us > 0
-                             ? "Back at the previous level after " + duration_text(*warmth.warm_after_us) +
-                                   (report.is_lab ? " (± 1 s)." : " (± 10 s).")
-                             : "Never clearly below the previous level."));
+    sentences.push_back(
+        "Answers from caches: " +
+        course(warmth.hit_share, [](double share) { return format_rounded(share * 100) + " %"; }) + ". " +
+        (!warmth.warm_after_us ? "The hit ratio had not recovered when the drill ended."
+         : *warmth.warm_after_us > 0
+             ? "Back at the previous level after " + format_duration_us(*warmth.warm_after_us) +
+                   (report.is_lab ? " (± 1 s)." : " (± 10 s).")
+             : "Never clearly below the previous level."));
   }
   if (warmth.origin_requests_per_s[0]) {
     sentences.push_back(
         (report.is_lab ? "Requests to the origins: " : "Requests that no cache answered: ") +
-        course(warmth.origin_requests_per_s, [](double rate) { return rounded(rate); }) + " a second" +
-        (warmth.origin_factor.value_or(0) > 1 ? ", at most " + factor_text(warmth.origin_factor) + " as many"
-                                              : "") +
+        course(warmth.origin_requests_per_s, [](double rate) { return format_rounded(rate); }) + " a second" +
+        (warmth.origin_factor.value_or(0) > 1
+             ? ", at most " + format_factor(warmth.origin_factor) + " as many"
+             : "") +
         ".");
   }
   return sentences;
 }
 
-std::vector<std::string> limits_of(const Report& report) {
-  const std::string interval = duration_text(report.record->interval_us);
+std::vector<std::string> measurement_caveats(const ReportData& report) {
+  const std::string interval = format_duration_us(report.record->interval_us);
   std::vector<std::string> limits = {"Each client sends a request every " + interval +
                                      ", so no time here is more exact than that."};
-  if (report.all.sent < report.all.basis()) {
+  if (report.all.sent < report.all.rate_denominator()) {
     limits.push_back("Clients of one place with the same DNS answer share a request: " +
-                     counted(report.all.sent) + " were sent from the fault on.");
+                     format_count(report.all.sent) + " were sent from the fault on.");
   }
   if (report.is_lab) {
     limits.insert(

@@ -13,49 +13,49 @@ namespace {
 std::string course(const std::array<std::optional<double>, kPhases>& of, double factor) {
   std::string text;
   for (const std::optional<double>& each : of)
-    text.append(text.empty() ? "" : " → ").append(each ? rounded(*each * factor) : "-");
+    text.append(text.empty() ? "" : " → ").append(each ? format_rounded(*each * factor) : "-");
   return text;
 }
 
 std::string error_mark(std::int64_t resolution_us) {
-  return resolution_us == 0 ? "" : "± " + duration_text(resolution_us);
+  return resolution_us == 0 ? "" : "± " + format_duration_us(resolution_us);
 }
 
 // "21 → 48 → 21 ms": before the fault, during it and after it.
-std::string latency_course(const Figures& figures, std::optional<std::int64_t> Latency::*of) {
+std::string latency_course(const ImpactStats& figures, std::optional<std::int64_t> LatencyPercentiles::*of) {
   std::string text;
-  for (const Latency& latency : figures.latency) {
+  for (const LatencyPercentiles& latency : figures.latency) {
     text += text.empty() ? "" : " → ";
-    text += latency.*of ? rounded(static_cast<double>(*(latency.*of)) / 1000) : "-";
+    text += latency.*of ? format_rounded(static_cast<double>(*(latency.*of)) / 1000) : "-";
   }
   return text + " ms";
 }
 
-std::vector<Cell> row_cells(const Report& report, const Row& row) {
-  const Figures& figures = row.figures;
-  const Look look = figures.failed() > 0 ? Look::kBad : Look::kFaint;
+std::vector<Cell> row_cells(const ReportData& report, const ImpactRow& row) {
+  const ImpactStats& figures = row.figures;
+  const TextStyle look = figures.failed() > 0 ? TextStyle::kBad : TextStyle::kFaint;
   return {{report.world->places[row.place].name},
           {std::string(describe(row.kind))},
-          {measured_text(figures.blackout_us, report.record->interval_us), look},
-          {figures.failed_text(), look},
-          {latency_course(figures, &Latency::p50_us)},
-          {latency_course(figures, &Latency::p99_us)},
+          {format_measured_time(figures.blackout_us, report.record->interval_us), look},
+          {figures.failure_rate_text(), look},
+          {latency_course(figures, &LatencyPercentiles::p50_us)},
+          {latency_course(figures, &LatencyPercentiles::p99_us)},
           {std::to_string(figures.moved) + " of " + std::to_string(figures.clients),
-           figures.moved_without_need > 0 ? Look::kBad : Look::kPlain}};
+           figures.moved_without_need > 0 ? TextStyle::kBad : TextStyle::kPlain}};
 }
 
 }  // namespace
 
-Table impact_table(const Report& report) {
+Table impact_table(const ReportData& report) {
   Table table{"Impact on users, before → during → after the fault",
               {"place", "clients with", "blackout", "failed", "median", "99th percentile", "moved"},
               {false, false, true, true, true, true, true},
               {}};
-  for (const Row& row : report.rows) table.rows.push_back(row_cells(report, row));
+  for (const ImpactRow& row : report.rows) table.rows.push_back(row_cells(report, row));
   return table;
 }
 
-Table move_table(const Report& report) {
+Table move_table(const ReportData& report) {
   Table table{"Clients that moved to another region",
               {"place", "clients with", "moved", "from", "to", "after", ""},
               {false, false, true, false, false, true, false},
@@ -63,44 +63,46 @@ Table move_table(const Report& report) {
   for (const std::vector<std::size_t>& cohort : report.cohorts) {
     // The times of the moves, by old region, new region and need.
     std::map<std::tuple<std::uint16_t, std::uint16_t, bool>, std::multiset<std::int64_t>> moves;
-    for (const Move& move : report.moves) {
+    for (const ClientMove& move : report.moves) {
       if (move.client >= cohort.front() && move.client <= cohort.back())
         moves[{move.from, move.to, move.was_needed}].insert(move.at_us - report.record->fault_us);
     }
     const Client& client = report.record->clients[cohort.front()];
     for (const auto& [key, times_us] : moves) {
       const auto [from, to, was_needed] = key;
-      std::string after = tenths_text(*times_us.begin());
-      if (const std::string last = tenths_text(*times_us.rbegin()); last != after) after += " to " + last;
+      std::string after = format_time_offset(*times_us.begin());
+      if (const std::string last = format_time_offset(*times_us.rbegin()); last != after)
+        after += " to " + last;
       table.rows.push_back({{report.world->places[client.place].name},
-                            {std::string(describe(client.kind)) + server_of(*report.world, client)},
-                            {counted(times_us.size()) + " of " + counted(cohort.size())},
+                            {std::string(describe(client.kind)) + resolver_suffix(*report.world, client)},
+                            {format_count(times_us.size()) + " of " + format_count(cohort.size())},
                             {report.world->regions[from].name},
                             {report.world->regions[to].name},
                             {after},
-                            {was_needed ? "" : "needlessly", Look::kBad}});
+                            {was_needed ? "" : "needlessly", TextStyle::kBad}});
     }
   }
   return table;
 }
 
-Table error_table(const Report& report) {
+Table error_table(const ReportData& report) {
   Table table{"Why requests failed", {"place", "clients with"}, {false, false}, {}};
   std::vector<std::size_t> ends;
-  for (const End end : kEnds) {
+  for (const RequestOutcome end : kRequestOutcomes) {
     const auto at = static_cast<std::size_t>(end);
-    if (end == End::kGood || report.all.ends[at] == 0) continue;
+    if (end == RequestOutcome::kGood || report.all.outcome_counts[at] == 0) continue;
     ends.push_back(at);
     table.columns.emplace_back(name_of(end));
-    table.to_right.push_back(true);
+    table.right_aligned.push_back(true);
   }
-  const auto add = [&](std::string place, std::string kind, const Figures& figures) {
+  const auto add = [&](std::string place, std::string kind, const ImpactStats& figures) {
     std::vector<Cell> cells = {{std::move(place)}, {std::move(kind)}};
     for (const std::size_t end : ends)
-      cells.push_back({counted(figures.ends[end]), figures.ends[end] > 0 ? Look::kPlain : Look::kFaint});
+      cells.push_back({format_count(figures.outcome_counts[end]),
+                       figures.outcome_counts[end] > 0 ? TextStyle::kPlain : TextStyle::kFaint});
     table.rows.push_back(std::move(cells));
   };
-  for (const Row& row : report.rows) {
+  for (const ImpactRow& row : report.rows) {
     if (row.figures.failed() > 0)
       add(report.world->places[row.place].name, std::string(describe(row.kind)), row.figures);
   }
@@ -108,18 +110,18 @@ Table error_table(const Report& report) {
   return table;
 }
 
-Table event_table(const Report& report) {
+Table event_table(const ReportData& report) {
   Table table{"Timeline since the fault began", {}, {true, false, false, false}, {}};
-  for (const Event& event : report.events) {
-    table.rows.push_back({{tenths_text(event.at_us - report.record->fault_us), Look::kStrong},
-                          {error_mark(event.resolution_us), Look::kFaint},
-                          {event.what, Look::kFaint},
+  for (const TimelineEvent& event : report.events) {
+    table.rows.push_back({{format_time_offset(event.at_us - report.record->fault_us), TextStyle::kStrong},
+                          {error_mark(event.resolution_us), TextStyle::kFaint},
+                          {event.what, TextStyle::kFaint},
                           {event.text}});
   }
   return table;
 }
 
-Table region_table(const Report& report) {
+Table region_table(const ReportData& report) {
   Table table{"Load of each region, before → during → after the drain, as its edges report",
               {"region", "requests/s", "expected", "capacity", "5xx"},
               {false, true, true, true, true},
@@ -130,20 +132,20 @@ Table region_table(const Report& report) {
     const bool has_errors = std::any_of(errors.begin(), errors.end(),
                                         [](const std::optional<double>& share) { return share > 0; });
     table.rows.push_back({{region.name},
-                          {course(report.regions[i].requests_per_s, 1), Look::kStrong},
-                          {rounded(region.expected), Look::kFaint},
-                          {region.capacity > 0 ? rounded(region.capacity) : "-", Look::kFaint},
-                          {course(errors, 100) + " %", has_errors ? Look::kBad : Look::kFaint}});
+                          {course(report.regions[i].requests_per_s, 1), TextStyle::kStrong},
+                          {format_rounded(region.expected), TextStyle::kFaint},
+                          {region.capacity > 0 ? format_rounded(region.capacity) : "-", TextStyle::kFaint},
+                          {course(errors, 100) + " %", has_errors ? TextStyle::kBad : TextStyle::kFaint}});
   }
   return table;
 }
 
-Table budget_table(const Report& report) {
+Table budget_table(const ReportData& report) {
   Table table{"Budget", {}, {false, false, false}, {}};
-  for (const Finding& finding : report.findings) {
-    const Cell mark = finding.is_broken     ? Cell{"broken", Look::kBad}
-                      : finding.is_unproven ? Cell{"unproven", Look::kStrong}
-                                            : Cell{"kept", Look::kGood};
+  for (const BudgetCheck& finding : report.findings) {
+    const Cell mark = finding.is_exceeded   ? Cell{"broken", TextStyle::kBad}
+                      : finding.is_unproven ? Cell{"unproven", TextStyle::kStrong}
+                                            : Cell{"kept", TextStyle::kGood};
     table.rows.push_back({mark, {finding.limit}, {finding.found}});
   }
   return table;

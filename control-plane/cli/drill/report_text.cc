@@ -8,17 +8,17 @@ namespace meridian::drill {
 namespace {
 
 // How a terminal shows a text: the numbers of ECMA-48, "" for a plain one.
-std::string_view code_of(Look look) {
+std::string_view code_of(TextStyle look) {
   switch (look) {
-    case Look::kStrong:
+    case TextStyle::kStrong:
       return "1";
-    case Look::kFaint:
+    case TextStyle::kFaint:
       return "2";
-    case Look::kGood:
+    case TextStyle::kGood:
       return "32";
-    case Look::kBad:
+    case TextStyle::kBad:
       return "31";
-    case Look::kPlain:
+    case TextStyle::kPlain:
       break;
   }
   return "";
@@ -35,24 +35,25 @@ class Printer {
  public:
   explicit Printer(bool has_colours) : has_colours_(has_colours) {}
 
-  Printer& add(std::string_view text, Look look = Look::kPlain) {
-    const bool is_plain = look == Look::kPlain || !has_colours_ || text.empty();
+  Printer& add(std::string_view text, TextStyle look = TextStyle::kPlain) {
+    const bool is_plain = look == TextStyle::kPlain || !has_colours_ || text.empty();
     if (!is_plain) text_.append("\033[").append(code_of(look)).append("m");
     text_.append(text);
     if (!is_plain) text_.append("\033[0m");
     return *this;
   }
-  void heading(std::string_view text) { add("\n").add(text, Look::kStrong).add("\n"); }
+  void heading(std::string_view text) { add("\n").add(text, TextStyle::kStrong).add("\n"); }
 
   void table(const Table& table) {
     if (table.rows.empty()) return;
     std::vector<std::vector<Cell>> rows = table.rows;
     if (!table.columns.empty()) {
       rows.insert(rows.begin(), std::vector<Cell>());
-      for (const std::string& head : table.columns) rows.front().push_back({in_capitals(head), Look::kFaint});
+      for (const std::string& head : table.columns)
+        rows.front().push_back({in_capitals(head), TextStyle::kFaint});
     }
     heading(table.heading);
-    cells(rows, table.to_right);
+    cells(rows, table.right_aligned);
   }
   // Columns as wide as their widest cell. Those of `to_right` hold figures.
   void cells(const std::vector<std::vector<Cell>>& rows, const std::vector<bool>& to_right) {
@@ -65,7 +66,7 @@ class Printer {
         const std::string blanks(widths[i] - columns_of(row[i].text), ' ');
         add("  ");
         if (to_right[i]) add(blanks);
-        add(row[i].text, row[i].look);
+        add(row[i].text, row[i].style);
         if (!to_right[i] && i + 1 < row.size()) add(blanks);
       }
       text_.erase(text_.find_last_not_of(' ') + 1);
@@ -77,28 +78,28 @@ class Printer {
  private:
   static std::size_t columns_of(std::string_view text) {
     return text.size() -
-           static_cast<std::size_t>(std::count_if(text.begin(), text.end(), wire::is_inside_character));
+           static_cast<std::size_t>(std::count_if(text.begin(), text.end(), wire::is_utf8_continuation));
   }
 
   const bool has_colours_;
   std::string text_;
 };
 
-void print_rows(const Report& report, Printer& to) {
+void print_rows(const ReportData& report, Printer& to) {
   Table table = impact_table(report);
   std::size_t row = 0;
   std::vector<std::vector<Cell>> felt;
   for (std::vector<Cell>& cells : table.rows) {
-    if (report.rows[row++].felt_something()) felt.push_back(std::move(cells));
+    if (report.rows[row++].has_visible_impact()) felt.push_back(std::move(cells));
   }
   table.rows = std::move(felt);
   const std::size_t quiet = report.rows.size() - table.rows.size();
   if (table.rows.empty()) to.heading(table.heading);
   to.table(table);
   if (quiet == 0) return;
-  to.add("  ").add((!table.rows.empty() ? plural(quiet, "other row") : "All " + plural(quiet, "row")) +
+  to.add("  ").add((!table.rows.empty() ? pluralize(quiet, "other row") : "All " + pluralize(quiet, "row")) +
                        ": no error, no move, and hardly slower than before.",
-                   Look::kGood);
+                   TextStyle::kGood);
   to.add("\n");
 }
 
@@ -110,9 +111,10 @@ void print_list(std::string_view heading, const std::vector<std::string>& lines,
 
 }  // namespace
 
-std::string to_text(const Report& report, bool has_colours) {
+std::string to_text(const ReportData& report, bool has_colours) {
   Printer to(has_colours);
-  for (const std::string& sentence : summary_of(report)) to.add(sentence, Look::kStrong).add("\n");
+  for (const std::string& sentence : summary_sentences(report))
+    to.add(sentence, TextStyle::kStrong).add("\n");
   if (report.record->fault_us != INT64_MAX) {
     if (report.diagnosis) print_list("Causes and fixes", cause_lines(*report.diagnosis), to);
     print_rows(report, to);
@@ -120,11 +122,11 @@ std::string to_text(const Report& report, bool has_colours) {
     to.table(move_table(report));
     to.table(event_table(report));
     to.table(region_table(report));
-    print_list("Caches and origins", warmth_sentences(report), to);
+    print_list("Caches and origins", cache_effect_sentences(report), to);
     to.table(budget_table(report));
   }
   print_list("Notes", report.notes, to);
-  print_list("Not measured by this drill", limits_of(report), to);
+  print_list("Not measured by this drill", measurement_caveats(report), to);
   return to.finish();
 }
 

@@ -17,27 +17,28 @@
 namespace meridian::drill {
 
 // Where a drill takes place, and what happens there.
-struct Scene {
+struct DrillScenario {
   std::string lab;  // state folder of the lab; "": a real fleet
-  World world;
+  DrillTopology world;
   std::size_t region = 0;
   Fault fault = Fault::kKill;
-  http::ClientServer server;                      // see Load
+  http::ServerEndpoint server;                    // see Load
   std::vector<std::vector<std::string>> targets;  // by place
   std::optional<config::DrillBudget> budget;      // ends the drill of a real fleet early
-  std::optional<Setup> setup = {};                // of a lab
+  std::optional<LabDeployment> setup = {};        // of a lab
   bool needs_clients = false;                     // see Drill::Parts
 
   bool is_lab() const { return !lab.empty(); }
 };
 
-struct Seen {
-  Record record;
-  Telling telling;
+struct DrillObservations {
+  DrillRecord record;
+  ReportInputs report_inputs;
   std::optional<wire::Verdict> verdict;  // see Evidence
 };
 
 // The drill itself. The fault ends at the latest when this returns.
-[[nodiscard]] Result<Seen> play(const Scene& scene, const Plan& plan, const OpenFleet& open_fleet);
+[[nodiscard]] Result<DrillObservations> run_scenario(const DrillScenario& scenario, const DrillOptions& plan,
+                                                     const ApiClientFactory& open_fleet);
 
 }  // namespace meridian::drill

@@ -6,13 +6,13 @@
 namespace meridian::drill {
 namespace {
 
-Result<void> use_https(const World& world, std::vector<http::ClientServer>& servers) {
+Result<void> use_https(const DrillTopology& world, std::vector<http::ServerEndpoint>& servers) {
   constexpr std::uint16_t kHttpsPort = 443;
   TlsClientOptions options;
   options.ca_file = world.ca_file;
   const Result<std::shared_ptr<TlsClientContext>> tls = TlsClientContext::create(options);
   if (!tls) return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "the lab's CA: " + tls.error().context);
-  for (http::ClientServer& server : servers) {
+  for (http::ServerEndpoint& server : servers) {
     server.tls = *tls;
     server.port = kHttpsPort;
     server.server_name = server.site;
@@ -20,10 +20,10 @@ Result<void> use_https(const World& world, std::vector<http::ClientServer>& serv
   return {};
 }
 
-void use_replay(Replay replay, SceneLoad& to) {
+void use_replay(TrafficReplay replay, ScenarioTraffic& to) {
   to.load.servers.clear();
   for (const Site& site : replay.sites) {
-    http::ClientServer& server = to.load.servers.emplace_back();
+    http::ServerEndpoint& server = to.load.servers.emplace_back();
     server.host = site.name;
     server.site = site.host;
   }
@@ -34,32 +34,33 @@ void use_replay(Replay replay, SceneLoad& to) {
 
 }  // namespace
 
-Result<SceneLoad> load_of(const Scene& scene, const Plan& plan) {
-  SceneLoad result{{}, clients_of(scene.world), {}};
-  Load& load = result.load;
-  load.world = &scene.world;
-  load.region = scene.region;
-  load.servers = {scene.server};
-  for (const std::vector<std::string>& paths : scene.targets) {
-    std::vector<Target>& targets = load.targets.emplace_back();
+Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario, const DrillOptions& plan) {
+  ScenarioTraffic result{{}, make_drill_clients(scenario.world), {}};
+  TrafficSettings& load = result.load;
+  load.world = &scenario.world;
+  load.region = scenario.region;
+  load.servers = {scenario.server};
+  for (const std::vector<std::string>& paths : scenario.targets) {
+    std::vector<RequestTarget>& targets = load.targets.emplace_back();
     for (const std::string& path : paths) targets.push_back({path});
   }
   if (!plan.log_file.empty()) {
-    Result<Replay> replay = load_replay(plan.log_file, scene.world);
+    Result<TrafficReplay> replay = load_replay(plan.log_file, scenario.world);
     if (!replay) return Failure(replay.error());
     use_replay(*std::move(replay), result);
   }
-  if (scene.world.is_https) {
-    if (const Result<void> done = use_https(scene.world, load.servers); !done) return Failure(done.error());
+  if (scenario.world.is_https) {
+    if (const Result<void> done = use_https(scenario.world, load.servers); !done)
+      return Failure(done.error());
   }
-  for (http::ClientServer& server : load.servers) {
-    if (scene.world.port != 0) server.port = scene.world.port;
+  for (http::ServerEndpoint& server : load.servers) {
+    if (scenario.world.port != 0) server.port = scenario.world.port;
   }
   // A hung edge keeps its BGP session, so its route is at stake as much as its address in DNS.
-  if (scene.setup && scene.fault == Fault::kEdgeHang)
-    load.anycast = scene.setup->regions[scene.region].anycast;
-  load.warm_us = plan.pace().before_ms * 1000 / 3;
-  load.interval_us = kSecondUs / static_cast<std::int64_t>(plan.pace().rate);
+  if (scenario.setup && scenario.fault == Fault::kEdgeHang)
+    load.anycast = scenario.setup->regions[scenario.region].anycast;
+  load.warm_us = plan.schedule().before_ms * 1000 / 3;
+  load.interval_us = kSecondUs / static_cast<std::int64_t>(plan.schedule().rate);
   load.timeout_ms = plan.timeout_ms;
   return result;
 }

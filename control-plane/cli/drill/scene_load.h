@@ -8,14 +8,15 @@
 
 namespace meridian::drill {
 
-struct SceneLoad {
-  Load load;  // without `began_ns`
+struct ScenarioTraffic {
+  TrafficSettings load;  // without `began_ns`
   std::vector<Client> clients;
   std::vector<std::string> notes;  // for the report
 };
 
 // Returns the clients of a scene, what they request, and how they connect. The scene outlives the result.
 // Fails if the access log or the lab's CA cannot be read.
-[[nodiscard]] Result<SceneLoad> load_of(const Scene& scene, const Plan& plan);
+[[nodiscard]] Result<ScenarioTraffic> make_scenario_traffic(const DrillScenario& scenario,
+                                                            const DrillOptions& plan);
 
 }  // namespace meridian::drill

@@ -13,7 +13,7 @@ namespace meridian::drill {
 
 // The facts about a lab's fleet that decide whether it survives a fault: what runs where, and the settings of
 // the drilled site.
-struct Setup {
+struct LabDeployment {
   struct Region {
     std::string name;
     std::vector<Fault> faults = {};  // that can be injected here; empty: the lab does not list them
@@ -29,7 +29,7 @@ struct Setup {
   struct Origin {
     std::string region;
     bool is_backup = false;
-    bool is_users = false;  // the user's app, which lacks the generated objects of meridian-origin
+    bool is_user_app = false;  // the user's app, which lacks the generated objects of meridian-origin
   };
 
   std::vector<Region> regions;
@@ -48,16 +48,16 @@ struct Setup {
 
   // Returns nullptr if there is no such region.
   const Region* region_named(std::string_view name) const;
-  double load() const;  // of all regions
+  double total_load() const;  // of all regions
 };
 
 // Combines a lab's world.json with its fleet configuration. `fleet` may be nullptr. Pure.
-Setup setup_of(const wire::Json& world, const config::FleetConfig* fleet);
+LabDeployment make_lab_deployment(const wire::Json& world, const config::FleetConfig* fleet);
 // Reads both from the lab's state folder.
-[[nodiscard]] Result<Setup> read_setup(const std::string& folder);
+[[nodiscard]] Result<LabDeployment> read_lab_deployment(const std::string& folder);
 
 // The time from a fault after which no client that honours the TTL should see errors. `timeout_ms` is that of
 // the clients' requests.
-std::int64_t recovery_limit_ms(const Setup& setup, Fault fault, std::int64_t timeout_ms);
+std::int64_t recovery_limit_ms(const LabDeployment& setup, Fault fault, std::int64_t timeout_ms);
 
 }  // namespace meridian::drill

@@ -16,18 +16,18 @@ std::string with_digits(double number, int digits) {
 
 }  // namespace
 
-std::string counted(std::uint64_t number) {
+std::string format_count(std::uint64_t number) {
   std::string text = std::to_string(number);
   for (std::size_t at = text.size(); at > 3;) text.insert(at -= 3, ",");
   return text;
 }
 
-std::string rounded(double number) {
+std::string format_rounded(double number) {
   if (number <= 0) return "0";
   const int magnitude = static_cast<int>(std::floor(std::log10(number)));
   if (magnitude >= 1) {
     const double step = std::pow(10, std::max(magnitude - 1, 0));
-    return counted(static_cast<std::uint64_t>(std::llround(number / step) * std::llround(step)));
+    return format_count(static_cast<std::uint64_t>(std::llround(number / step) * std::llround(step)));
   }
   std::string text = with_digits(number, std::min(1 - magnitude, 6));
   text.erase(text.find_last_not_of('0') + 1);
@@ -35,21 +35,21 @@ std::string rounded(double number) {
   return text;
 }
 
-std::string percent_text(double share) {
-  const std::string text = rounded(100 * share);
+std::string format_percent(double share) {
+  const std::string text = format_rounded(100 * share);
   return text == "100" && share < 1 - 1e-9 ? "> 99 %" : text + " %";
 }
 
-std::string share_text(std::uint64_t part, std::uint64_t whole) {
-  constexpr double kMostUnseen = 3;
+std::string format_share(std::uint64_t part, std::uint64_t whole) {
+  constexpr double kMaxUnseen = 3;
   if (whole == 0) return "-";
   const double parts =
-      part == 0 ? std::min(kMostUnseen, static_cast<double>(whole)) : static_cast<double>(part);
-  if (part > 0) return percent_text(parts / static_cast<double>(whole));
-  return "< " + rounded(100 * parts / static_cast<double>(whole)) + " %";
+      part == 0 ? std::min(kMaxUnseen, static_cast<double>(whole)) : static_cast<double>(part);
+  if (part > 0) return format_percent(parts / static_cast<double>(whole));
+  return "< " + format_rounded(100 * parts / static_cast<double>(whole)) + " %";
 }
 
-std::string duration_text(std::int64_t us) {
+std::string format_duration_us(std::int64_t us) {
   constexpr std::int64_t kMinuteS = 60;
   if (us == 0) return "0 s";
   if (us + 500 < kSecondUs) return std::to_string((us + 500) / 1000) + " ms";
@@ -63,21 +63,25 @@ std::string duration_text(std::int64_t us) {
   return std::to_string(seconds / kMinuteS) + " min" + (rest == 0 ? "" : " " + std::to_string(rest) + " s");
 }
 
-std::string tenths_text(std::int64_t us) {
+std::string format_time_offset(std::int64_t us) {
   const std::string text = with_digits(static_cast<double>(us) / kSecondUs, 1) + " s";
   return text == "-0.0 s" ? text.substr(1) : text;
 }
 
-std::string measured_text(std::int64_t us, std::int64_t resolution_us) {
-  return us < resolution_us ? "< " + duration_text(resolution_us) : duration_text(us);
+std::string format_measured_time(std::int64_t us, std::int64_t resolution_us) {
+  return us < resolution_us ? "< " + format_duration_us(resolution_us) : format_duration_us(us);
 }
 
-std::string latency_text(const std::optional<std::int64_t>& us) { return us ? duration_text(*us) : "-"; }
+std::string format_latency(const std::optional<std::int64_t>& us) {
+  return us ? format_duration_us(*us) : "-";
+}
 
-std::string factor_text(const std::optional<double>& factor) { return factor ? rounded(*factor) + "x" : "-"; }
+std::string format_factor(const std::optional<double>& factor) {
+  return factor ? format_rounded(*factor) + "x" : "-";
+}
 
-std::string plural(std::uint64_t number, const std::string& one) {
-  return counted(number) + " " + one + (number == 1 ? "" : "s");
+std::string pluralize(std::uint64_t number, const std::string& one) {
+  return format_count(number) + " " + one + (number == 1 ? "" : "s");
 }
 
 }  // namespace meridian::drill

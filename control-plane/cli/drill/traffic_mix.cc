@@ -19,12 +19,12 @@ double sum_of(const std::vector<double>& values) {
 
 }  // namespace
 
-TrafficMix::TrafficMix(const World& world)
+TrafficMix::TrafficMix(const DrillTopology& world)
     : world_(world),
       has_app_(world.origins.empty() ||
                std::any_of(world.origins.begin(), world.origins.end(), std::mem_fn(&Origin::is_app))) {}
 
-std::size_t TrafficMix::site_of(const LoggedRequest& request) const {
+std::size_t TrafficMix::find_site_index(const LoggedRequest& request) const {
   const auto found = std::find_if(world_.sites.begin(), world_.sites.end(), [&](const Site& site) {
     return site.host == request.host || (!request.site.empty() && site.site == request.site);
   });
@@ -33,7 +33,7 @@ std::size_t TrafficMix::site_of(const LoggedRequest& request) const {
 
 void TrafficMix::add(const LoggedRequest& request, const std::vector<std::size_t>& places) {
   requests_ += request.weight;
-  Key key{site_of(request), request.host, request.path, request.method};
+  Key key{find_site_index(request), request.host, request.path, request.method};
   if (objects_.size() >= kMaxObjects && !objects_.contains(key)) return;
   Object& object = objects_[std::move(key)];
   std::vector<double> shares(world_.places.size());
@@ -68,8 +68,8 @@ std::vector<TrafficMix::Host> TrafficMix::popular_hosts() const {
   return hosts;
 }
 
-Target TrafficMix::target_of(const Key& key, const Object& object, std::size_t number) const {
-  Target target{std::get<2>(key), 0, std::get<3>(key)};
+RequestTarget TrafficMix::make_target(const Key& key, const Object& object, std::size_t number) const {
+  RequestTarget target{std::get<2>(key), 0, std::get<3>(key)};
   if (!has_app_) {
     target.path = "/_bytes/" + std::to_string(std::min(object.bytes, kMaxBodyBytes)) +
                   "?cache-control=" + (object.is_cacheable ? "max-age%3D3600" : "no-store") +
@@ -86,10 +86,11 @@ Target TrafficMix::target_of(const Key& key, const Object& object, std::size_t n
 
 // Steps through the cumulative distribution by the golden ratio. Every stretch of the result then has nearly
 // the whole distribution, so it does not matter which one the fault hits.
-std::vector<Target> TrafficMix::draw(const std::vector<Choice>& choices, const std::vector<double>& weights) {
+std::vector<RequestTarget> TrafficMix::sample_targets(const std::vector<Choice>& choices,
+                                                      const std::vector<double>& weights) {
   std::vector<double> cumulative(weights.size());
   std::partial_sum(weights.begin(), weights.end(), cumulative.begin());
-  std::vector<Target> targets;
+  std::vector<RequestTarget> targets;
   targets.reserve(kTargetsPerPlace);
   for (std::size_t i = 0; i < kTargetsPerPlace; ++i) {
     const double point = std::fmod(static_cast<double>(i) * std::numbers::phi, 1) * cumulative.back();
@@ -99,12 +100,12 @@ std::vector<Target> TrafficMix::draw(const std::vector<Choice>& choices, const s
   return targets;
 }
 
-Result<Replay> TrafficMix::replay() const {
+Result<TrafficReplay> TrafficMix::build_replay() const {
   const std::vector<Host> hosts = popular_hosts();
   if (hosts.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator,
                 "no GET or HEAD request with a status below 500");
-  Replay replay;
+  TrafficReplay replay;
   for (const auto& [site, host] : hosts)
     replay.sites.push_back(site == kUnknownSite ? world_.sites.front() : Site{host, world_.sites[site].name});
   std::vector<Choice> choices;
@@ -112,7 +113,7 @@ Result<Replay> TrafficMix::replay() const {
   for (const auto& [key, object] : objects_) {
     const auto host = std::find(hosts.begin(), hosts.end(), Host(std::get<0>(key), std::get<1>(key)));
     if (host == hosts.end() || !object.has_worked) continue;
-    choices.push_back({target_of(key, object, choices.size()), &object});
+    choices.push_back({make_target(key, object, choices.size()), &object});
     choices.back().target.site = static_cast<std::size_t>(host - hosts.begin());
     totals.push_back(sum_of(object.requests));
   }
@@ -123,17 +124,17 @@ Result<Replay> TrafficMix::replay() const {
     weights.reserve(choices.size());
     for (const Choice& choice : choices) weights.push_back(choice.object->requests[place]);
     const double share = sum_of(weights) / total;
-    replay.targets.push_back(draw(choices, share > 0 ? weights : totals));
+    replay.targets.push_back(sample_targets(choices, share > 0 ? weights : totals));
     replay.shares.push_back(static_cast<std::uint64_t>(std::ceil(share * 1e6)));
-    shares.append(place == 0 ? "" : ", ").append(world_.places[place].name + " " + percent_text(share));
+    shares.append(place == 0 ? "" : ", ").append(world_.places[place].name + " " + format_percent(share));
   }
   const auto replayed = static_cast<std::uint64_t>(std::llround(total));
-  replay.notes.push_back("The clients follow " + plural(replayed, "request") + " of the log, for " +
-                         plural(choices.size(), "object") + " on " + plural(hosts.size(), "host") + ": " +
-                         shares + ".");
+  replay.notes.push_back("The clients follow " + pluralize(replayed, "request") + " of the log, for " +
+                         pluralize(choices.size(), "object") + " on " + pluralize(hosts.size(), "host") +
+                         ": " + shares + ".");
   if (replayed < requests_) {
     replay.notes.push_back(
-        "Left out: " + plural(requests_ - replayed, "request") +
+        "Left out: " + pluralize(requests_ - replayed, "request") +
         " for other sites, for rare hosts or objects, or for objects that always gave 5xx.");
   }
   if (hosts.front().first == kUnknownSite)

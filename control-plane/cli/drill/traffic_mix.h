@@ -13,11 +13,11 @@
 namespace meridian::drill {
 
 // What the clients of a drill request in place of the default objects.
-struct Replay {
-  std::vector<Site> sites;                   // for Target::site
-  std::vector<std::vector<Target>> targets;  // by place
-  std::vector<std::uint64_t> shares;         // by place; see Place::share
-  std::vector<std::string> notes;            // for the report
+struct TrafficReplay {
+  std::vector<Site> sites;                          // for Target::site
+  std::vector<std::vector<RequestTarget>> targets;  // by place
+  std::vector<std::uint64_t> shares;                // by place; see Place::share
+  std::vector<std::string> notes;                   // for the report
 };
 
 // Counts the requests of an access log by object and place, and derives a replay with the same popularity.
@@ -29,12 +29,12 @@ class TrafficMix {
   static constexpr std::size_t kTargetsPerPlace = 4096;
   static constexpr std::uint64_t kMaxBodyBytes = std::uint64_t{256} * 1024;
 
-  explicit TrafficMix(const World& world);
+  explicit TrafficMix(const DrillTopology& world);
 
   // Divides the request between `places` by their shares. Empty: between all places.
   void add(const LoggedRequest& request, const std::vector<std::size_t>& places);
   // Fails if no request can be replayed.
-  [[nodiscard]] Result<Replay> replay() const;
+  [[nodiscard]] Result<TrafficReplay> build_replay() const;
 
  private:
   struct Object {
@@ -48,16 +48,17 @@ class TrafficMix {
   using Key = std::tuple<std::size_t, std::string, std::string, std::string>;
   using Host = std::pair<std::size_t, std::string>;
   struct Choice {
-    Target target;
+    RequestTarget target;
     const Object* object;
   };
 
-  std::size_t site_of(const LoggedRequest& request) const;
+  std::size_t find_site_index(const LoggedRequest& request) const;
   std::vector<Host> popular_hosts() const;
-  Target target_of(const Key& key, const Object& object, std::size_t number) const;
-  static std::vector<Target> draw(const std::vector<Choice>& choices, const std::vector<double>& weights);
+  RequestTarget make_target(const Key& key, const Object& object, std::size_t number) const;
+  static std::vector<RequestTarget> sample_targets(const std::vector<Choice>& choices,
+                                                   const std::vector<double>& weights);
 
-  const World& world_;
+  const DrillTopology& world_;
   const bool has_app_;  // an origin knows the paths of the log
   std::map<Key, Object> objects_;
   std::uint64_t requests_ = 0;

@@ -40,16 +40,16 @@ struct Origin {
 };
 
 // One of the DNS servers that the users of a place may have.
-struct NameSource {
+struct ClientResolver {
   std::string kind;             // "subnet", "plain", "late"
   std::string address;          // "198.18.20.2:53"; "": what resolv.conf says
   std::int64_t min_ttl_ms = 0;  // the resolver keeps answers at least this long
 };
 
-struct Place {
+struct ClientLocation {
   std::string name;
   std::string network;  // as for regions
-  std::vector<NameSource> resolvers;
+  std::vector<ClientResolver> resolvers;
   std::uint64_t share = 1;  // of all users, in proportion to the shares of the other places
   bool has_ipv6 = false;
   std::string country = {};  // "DE"; "": unknown
@@ -63,12 +63,12 @@ struct Site {
   std::string site = {};  // the name in the configuration, if known
 };
 
-struct World {
+struct DrillTopology {
   std::string login;  // file with a login for the control plane; "": there is none
   std::vector<Site> sites;
   std::vector<Region> regions;
   std::vector<Origin> origins;
-  std::vector<Place> places;
+  std::vector<ClientLocation> places;
   // The addresses of the authoritative name servers. Empty: clients ask the resolvers of their place.
   std::vector<SocketAddress> name_servers;
   std::vector<std::string> geo_files;  // the GeoIP databases of the name servers
@@ -76,21 +76,21 @@ struct World {
   std::uint16_t port = 0;  // of all sites; 0: that of each edge's address
   std::string ca_file;     // for HTTPS; "": the system's CAs
 
-  std::optional<std::size_t> region_named(std::string_view name) const;
+  std::optional<std::size_t> find_region(std::string_view name) const;
   // The region of the edge with this name.
   std::optional<std::size_t> region_of_edge(std::string_view name) const;
   // The edge at this IP address. Nothing also if several regions have it.
-  struct Door {
+  struct EdgeEndpoint {
     std::size_t region;
     std::uint16_t port;
   };
-  std::optional<Door> door_at(std::string_view ip) const;
+  std::optional<EdgeEndpoint> find_edge_by_ip(std::string_view ip) const;
 };
 
 // An IP address, perhaps with a port; without one it means that of DNS.
 [[nodiscard]] Result<SocketAddress> parse_name_server(const std::string& text);
 
 // Reads a world.json. Members that this version does not know are ignored.
-[[nodiscard]] Result<World> parse_world(std::string_view text, const std::string& file);
+[[nodiscard]] Result<DrillTopology> parse_topology(std::string_view text, const std::string& file);
 
 }  // namespace meridian::drill

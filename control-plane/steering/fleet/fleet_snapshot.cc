@@ -8,7 +8,7 @@ namespace meridian::control::steering {
 namespace {
 
 // Beside them there is always the class of sites without a fence.
-static_assert(config::kMostFences <= meridian::steering::kMostClasses);
+static_assert(config::kMaxRegionConstraints <= meridian::steering::kMaxClasses);
 
 std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
   std::vector<geo::AreaId> ids;
@@ -16,7 +16,7 @@ std::vector<geo::AreaId> areas_named(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const geo::Country country = geo::Country::parse(name);
     for (std::size_t i = 0; i < areas.size(); ++i) {
-      const bool is_in_it = !country.unknown() && areas[i].country == country;
+      const bool is_in_it = !country.is_unknown() && areas[i].country == country;
       if (is_in_it || areas[i].name == name) ids.push_back(static_cast<geo::AreaId>(i));
     }
   }
@@ -27,7 +27,7 @@ Region region_of(const config::FleetRegionConfig& from) {
   Region region;
   region.name = from.name;
   region.country = from.country;
-  region.at = from.location;
+  region.location = from.location;
   region.capacity = from.capacity;
   region.weight = from.weight;
   region.first_for = areas_named(from.first_for);
@@ -47,26 +47,26 @@ double load_of(const config::FleetConfig& fleet) {
 
 }  // namespace
 
-Fence fence_of(const config::SiteConfig& site) {
-  Fence fence;
+RegionConstraint site_region_constraint(const config::SiteConfig& site) {
+  RegionConstraint fence;
   if (site.serve_from) fence = {site.serve_from->regions, site.serve_from->countries};
-  fence.sort();
+  fence.normalize();
   return fence;
 }
 
-Snapshot snapshot_of(const config::FleetConfig& fleet) {
-  Snapshot snapshot;
+SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet) {
+  SteeringSnapshot snapshot;
   for (const config::FleetRegionConfig& region : fleet.regions) snapshot.regions.push_back(region_of(region));
   if (fleet.steering) snapshot.ttl_ms = std::int64_t{fleet.steering->ttl_s} * 1000;
-  std::map<Fence, double> sites;
-  for (const config::SiteConfig& site : fleet.sites) sites[fence_of(site)] += 1;
+  std::map<RegionConstraint, double> sites;
+  for (const config::SiteConfig& site : fleet.sites) sites[site_region_constraint(site)] += 1;
   double people = 0;
-  for (const geo::Area& area : geo::areas()) people += area.people;
+  for (const geo::Area& area : geo::areas()) people += area.users_thousands;
   for (const auto& [fence, count] : sites) {
     SiteClass& each = snapshot.classes.emplace_back();
     each.fence = fence;
     const double share = load_of(fleet) * count / static_cast<double>(fleet.sites.size());
-    for (const geo::Area& area : geo::areas()) each.demand.push_back(share * area.people / people);
+    for (const geo::Area& area : geo::areas()) each.demand.push_back(share * area.users_thousands / people);
   }
   return snapshot;
 }

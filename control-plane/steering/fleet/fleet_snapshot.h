@@ -7,8 +7,8 @@
 namespace meridian::control::steering {
 
 // With all regions up, and the demand of each area in proportion to its people. The caller sets `now_ms`.
-Snapshot snapshot_of(const config::FleetConfig& fleet);
+SteeringSnapshot make_steering_snapshot(const config::FleetConfig& fleet);
 
-Fence fence_of(const config::SiteConfig& site);
+RegionConstraint site_region_constraint(const config::SiteConfig& site);
 
 }  // namespace meridian::control::steering

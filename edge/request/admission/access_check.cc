@@ -13,16 +13,18 @@
 namespace meridian::edge {
 namespace {
 
-bool is_preflight(const RequestFacts& facts) {
-  const http::RequestHead& head = facts.head();
+bool is_preflight(const RequestState& request_state) {
+  const http::RequestHead& head = request_state.head();
   return head.method == http::Method::kOptions && head.fields.has(http::FieldId::kOrigin) &&
-         head.fields.find("Access-Control-Request-Method") != nullptr && !facts.exchange->has_request_body();
+         head.fields.find("Access-Control-Request-Method") != nullptr &&
+         !request_state.exchange->has_request_body();
 }
 
 // Whether a client to which the rule does not apply may get what others have to prove their access for.
-bool spares_some_clients(const config::RuleConfig& rule) {
-  return !rule.when.networks.empty() || !rule.unless.networks.empty() || config::asks_for_place(rule.when) ||
-         config::asks_for_place(rule.unless) || !rule.unless.headers.empty() || !rule.unless.cookies.empty();
+bool exempts_some_clients(const config::RuleConfig& rule) {
+  return !rule.when.networks.empty() || !rule.unless.networks.empty() ||
+         config::needs_client_location(rule.when) || config::needs_client_location(rule.unless) ||
+         !rule.unless.headers.empty() || !rule.unless.cookies.empty();
 }
 
 // A header or cookie that needs a password, as for a preview, asks the app for something else than the URL's
@@ -41,10 +43,10 @@ void leave_token(const config::RequireJwtConfig& jwt, const http::FieldList& fie
 }
 
 // One machine has many addresses of an IPv6 network.
-std::uint64_t machine_of(const SocketAddress& client) {
+std::uint64_t client_network_hash(const SocketAddress& client) {
   const SocketAddress address = embedded_v4(client);
   return address.valid()
-             ? hash_bytes(Cidr::around(address, address.family() == AF_INET ? 32 : 64).to_string())
+             ? hash_bytes(Cidr::containing(address, address.family() == AF_INET ? 32 : 64).to_string())
              : 0;
 }
 
@@ -58,47 +60,50 @@ std::string_view bearer_challenge(AccessRefusal refusal) {
 }  // namespace
 
 Step AccessCheck::begin() {
-  const SiteAccess& access = *facts_.site->access;
-  const bool is_clear = access.find(facts_.head().path, readings_, entries_);
+  const SiteAccessPolicy& access = *request_state_.site->access;
+  const bool is_clear = access.find(request_state_.head().path, readings_, entries_);
   // The edge that the client has asked has checked the credentials, and kept them.
-  if (const wire::HopAsk* const edge = caller_.edge()) {
+  if (const wire::PeerRequestHeader* const edge = caller_.peer_edge()) {
     if ((is_clear && entries_.empty()) || edge->access == access.digest()) return Step::kAdmit;
-    note(AccessRefusal::kOtherEdge);
-    return hops_.refuse(wire::HopRefusal::kUnable);
+    record_denial(AccessRefusal::kOtherEdge);
+    return peer_service_.refuse(wire::PeerRefusalReason::kUnable);
   }
-  if (!is_clear) return refuse(AccessRefusal::kAmbiguousPath);
+  if (!is_clear) return deny_access(AccessRefusal::kAmbiguousPath);
   if (access.has_identity_headers()) {
     const auto is_forged = [&](const http::Field& field) { return access.is_identity_header(field.name); };
-    if (std::any_of(facts_.head().fields.begin(), facts_.head().fields.end(), is_forged))
-      facts_.edit_head().fields.keep_if([&](const http::Field& field) { return !is_forged(field); });
+    if (std::any_of(request_state_.head().fields.begin(), request_state_.head().fields.end(), is_forged))
+      request_state_.edit_head().fields.keep_if([&](const http::Field& field) { return !is_forged(field); });
   }
   std::erase_if(entries_, [&](std::uint32_t entry) {
     const config::RuleConfig* const rule = access.at(entry).rule;
-    if (rule == nullptr || rules_.is_fulfilled(*rule)) return false;
-    facts_.is_private = facts_.is_private || spares_some_clients(*rule);
+    if (rule == nullptr || rules_.conditions_hold(*rule)) return false;
+    request_state_.is_private = request_state_.is_private || exempts_some_clients(*rule);
     return true;
   });
   if (entries_.empty()) return Step::kAdmit;
   for (const std::uint32_t entry : entries_) {
-    if (const Credentials::Refusal refusal = check_place(requirement(entry).config)) return refuse(*refusal);
+    if (const CredentialChecker::Refusal refusal = check_network_and_country(requirement(entry).config))
+      return deny_access(*refusal);
   }
-  if (is_preflight(facts_))
+  if (is_preflight(request_state_))
     std::erase_if(entries_,
                   [this](std::uint32_t entry) { return requirement(entry).config.passes_preflights; });
-  credentials_.admission().clear();
+  credentials_.admitted_request().clear();
   for (const std::uint32_t entry : entries_) {
-    if (const Credentials::Refusal refusal = check_proofs(requirement(entry))) return refuse(*refusal);
+    if (const CredentialChecker::Refusal refusal = check_signature_and_token(requirement(entry)))
+      return deny_access(*refusal);
   }
   next_login_ = 0;
   return check_logins();
 }
 
-Applicant AccessCheck::applicant() {
-  return {facts_.head(), caller_.scheme(), caller_.authority(), context_.now_s(),
-          facts_.edge_config().access.remember_bytes};
+AccessCheckInput AccessCheck::make_auth_input() {
+  return {request_state_.head(), caller_.scheme(), caller_.authority(), context_.now_s(),
+          request_state_.edge_config().access.remember_bytes};
 }
 
-Credentials::Refusal AccessCheck::check_place(const config::RequireConfig& require) const {
+CredentialChecker::Refusal AccessCheck::check_network_and_country(
+    const config::RequireConfig& require) const {
   if (!require.networks.empty()) {
     const SocketAddress client = caller_.client();
     const auto has_client = [&](const Cidr& network) { return network.contains(client); };
@@ -107,117 +112,122 @@ Credentials::Refusal AccessCheck::check_place(const config::RequireConfig& requi
   }
   const std::vector<geo::Country>& countries = require.countries;
   if (!countries.empty() &&
-      std::find(countries.begin(), countries.end(), caller_.place().country) == countries.end())
+      std::find(countries.begin(), countries.end(), caller_.client_location().country) == countries.end())
     return AccessRefusal::kCountry;
   return std::nullopt;
 }
 
-Credentials::Refusal AccessCheck::check_proofs(const Requirement& requirement) {
+CredentialChecker::Refusal AccessCheck::check_signature_and_token(const AccessRequirement& requirement) {
   if (requirement.signature_keys) {
     std::optional<Cidr> network;
-    if (const Credentials::Refusal refusal = credentials_.check_signature(requirement, applicant(), network))
+    if (const CredentialChecker::Refusal refusal =
+            credentials_.check_signature(requirement, make_auth_input(), network))
       return refusal;
     if (network && !network->contains(caller_.client())) return AccessRefusal::kSignatureOtherAddress;
   }
-  return requirement.token_keys ? credentials_.check_token(requirement, applicant()) : std::nullopt;
+  return requirement.token_keys ? credentials_.check_token(requirement, make_auth_input()) : std::nullopt;
 }
 
 Step AccessCheck::check_logins() {
   for (; next_login_ < entries_.size(); ++next_login_) {
-    const Requirement& required = requirement(entries_[next_login_]);
+    const AccessRequirement& required = requirement(entries_[next_login_]);
     if (!required.users) continue;
-    std::optional<PasswordChecker::Question> question;
-    if (const Credentials::Refusal refusal = credentials_.check_login(required, applicant(), question))
-      return refuse(*refusal);
+    std::optional<PasswordChecker::CheckRequest> question;
+    if (const CredentialChecker::Refusal refusal =
+            credentials_.check_login(required, make_auth_input(), question))
+      return deny_access(*refusal);
     if (!question) continue;
-    if (context_.passwords() == nullptr) return refuse(AccessRefusal::kLoginBusy);
-    question->client = machine_of(caller_.client());
+    if (context_.passwords() == nullptr) return deny_access(AccessRefusal::kLoginBusy);
+    question->client = client_network_hash(caller_.client());
     ticket_ = std::make_shared<AccessCheck*>(this);
-    const PasswordChecker::Answer answer =
-        context_.passwords()->ask(*std::move(question), facts_.edge_config().access, context_.loop(),
-                                  [ticket = std::weak_ptr(ticket_)](bool is_right) {
-                                    if (const auto held = ticket.lock())
-                                      (*held)->runner_.resume((*held)->take_verdict(is_right));
-                                  });
-    if (answer == PasswordChecker::Answer::kLater) return Step::kWait;
-    if (answer == PasswordChecker::Answer::kFull) {
-      context_.sheet().add(stats::kLimits, stats::Limit::kAccessHashQueue);
-      return refuse(AccessRefusal::kLoginBusy);
+    const PasswordChecker::SubmitResult answer = context_.passwords()->submit_check(
+        *std::move(question), request_state_.edge_config().access, context_.loop(),
+        [ticket = std::weak_ptr(ticket_)](bool is_right) {
+          if (const auto held = ticket.lock())
+            (*held)->runner_.resume((*held)->on_password_checked(is_right));
+        });
+    if (answer == PasswordChecker::SubmitResult::kPending) return Step::kWait;
+    if (answer == PasswordChecker::SubmitResult::kFull) {
+      context_.counters().add(stats::kLimits, stats::Limit::kAccessHashQueue);
+      return deny_access(AccessRefusal::kLoginBusy);
     }
-    credentials_.accept_login(required, applicant());
+    credentials_.accept_login(required, make_auth_input());
   }
-  return admit();
+  return grant_access();
 }
 
-Step AccessCheck::take_verdict(bool is_right) {
-  if (!is_right) return refuse(AccessRefusal::kLoginWrong);
-  credentials_.accept_login(requirement(entries_[next_login_++]), applicant());
+Step AccessCheck::on_password_checked(bool is_right) {
+  if (!is_right) return deny_access(AccessRefusal::kLoginWrong);
+  credentials_.accept_login(requirement(entries_[next_login_++]), make_auth_input());
   return check_logins();
 }
 
-Step AccessCheck::admit() {
-  AdmittedRequest& admission = credentials_.admission();
+Step AccessCheck::grant_access() {
+  AdmittedRequest& admission = credentials_.admitted_request();
   // The client could else have the edge drop what the edge itself says of it.
-  for (const http::Field& field : facts_.head().fields) {
-    const auto is_listed = [&](const auto& header) { return http::list_has(field.value, header.first); };
+  for (const http::Field& field : request_state_.head().fields) {
+    const auto is_listed = [&](const auto& header) { return http::list_contains(field.value, header.first); };
     if (field.id == http::FieldId::kConnection &&
         std::any_of(admission.headers.begin(), admission.headers.end(), is_listed))
-      return refuse(AccessRefusal::kIdentityHeader);
+      return deny_access(AccessRefusal::kIdentityHeader);
   }
   for (const std::uint32_t entry : entries_) {
     const std::optional<config::RequireJwtConfig>& jwt = requirement(entry).config.jwt;
-    if (jwt && jwt->passes_token) leave_token(*jwt, facts_.head().fields, admission);
-    admission.is_personal = admission.is_personal || protects_variant(facts_.site->access->at(entry).rule);
+    if (jwt && jwt->passes_token) leave_token(*jwt, request_state_.head().fields, admission);
+    admission.is_personal =
+        admission.is_personal || protects_variant(request_state_.site->access->at(entry).rule);
   }
   if (!admission.parameters.empty()) {
-    write_without_parameters(facts_.head().path, admission.parameters, target_);
-    facts_.edit_head().path = target_;
-    facts_.is_key_made = false;
+    write_without_parameters(request_state_.head().path, admission.parameters, target_);
+    request_state_.edit_head().path = target_;
+    request_state_.is_key_made = false;
   }
-  if (!admission.cookies.empty() && facts_.head().fields.has(http::FieldId::kCookie)) remove_cookies();
-  if (admission.has_authorization) facts_.edit_head().fields.remove(http::FieldId::kAuthorization);
-  for (const auto& [name, value] : admission.headers) facts_.edit_head().fields.add(name, value);
-  facts_.claims = std::move(admission.claims);
-  facts_.is_identified = admission.is_personal;
-  facts_.fulfilled = &entries_;
-  facts_.is_private = true;
+  if (!admission.cookies.empty() && request_state_.head().fields.has(http::FieldId::kCookie))
+    remove_cookies();
+  if (admission.has_authorization) request_state_.edit_head().fields.remove(http::FieldId::kAuthorization);
+  for (const auto& [name, value] : admission.headers) request_state_.edit_head().fields.add(name, value);
+  request_state_.claims = std::move(admission.claims);
+  request_state_.is_identified = admission.is_personal;
+  request_state_.fulfilled = &entries_;
+  request_state_.is_private = true;
   return Step::kAdmit;
 }
 
 void AccessCheck::remove_cookies() {
-  const AdmittedRequest& admission = credentials_.admission();
+  const AdmittedRequest& admission = credentials_.admitted_request();
   cookies_.clear();
-  each_cookie(facts_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
-    const bool is_consumed =
-        (admission.has_cloudfront_cookies && name.starts_with(signing::kCloudFrontCookie)) ||
-        std::find(admission.cookies.begin(), admission.cookies.end(), name) != admission.cookies.end();
-    if (!is_consumed && !whole.empty()) cookies_.append(cookies_.empty() ? "" : "; ").append(whole);
-  });
-  http::FieldList& fields = facts_.edit_head().fields;
+  for_each_cookie(
+      request_state_.head().fields, [&](std::string_view name, std::string_view, std::string_view whole) {
+        const bool is_consumed =
+            (admission.has_cloudfront_cookies && name.starts_with(signing::kCloudFrontCookie)) ||
+            std::find(admission.cookies.begin(), admission.cookies.end(), name) != admission.cookies.end();
+        if (!is_consumed && !whole.empty()) cookies_.append(cookies_.empty() ? "" : "; ").append(whole);
+      });
+  http::FieldList& fields = request_state_.edit_head().fields;
   fields.remove(http::FieldId::kCookie);
   if (!cookies_.empty()) fields.add(http::FieldId::kCookie, cookies_);
 }
 
-void AccessCheck::note(AccessRefusal refusal) {
-  context_.sheet().add(stats::kAccessRefused, stats::label<stats::AccessRefusal>(refusal));
-  refusal_.set_reason(describe(refusal).token);
+void AccessCheck::record_denial(AccessRefusal refusal) {
+  context_.counters().add(stats::kAccessRefused, stats::label<stats::AccessRefusal>(refusal));
+  rejection_.set_reason(describe(refusal).token);
 }
 
-Step AccessCheck::refuse(AccessRefusal refusal) {
-  note(refusal);
+Step AccessCheck::deny_access(AccessRefusal refusal) {
+  record_denial(refusal);
   if (refusal == AccessRefusal::kLoginMissing || refusal == AccessRefusal::kLoginWrong) {
     const std::string& realm = requirement(entries_[next_login_]).config.login->realm;
-    http::append_field(refusal_.lines(), "WWW-Authenticate",
+    http::append_field(rejection_.header_lines(), "WWW-Authenticate",
                        "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
   } else if (const std::string_view challenge = bearer_challenge(refusal); !challenge.empty()) {
-    http::append_field(refusal_.lines(), "WWW-Authenticate", challenge);
+    http::append_field(rejection_.header_lines(), "WWW-Authenticate", challenge);
   }
   const AccessRefusalText& text = describe(refusal);
   const bool is_ours = text.status == 503;
   // Error pages end the sentence themselves.
-  return refusal_.refuse(text.status,
-                         {ErrorCode::kRefused, is_ours ? ErrorSource::kEdge : ErrorSource::kClient, is_ours,
-                          std::string(text.explanation.substr(0, text.explanation.size() - 1))});
+  return rejection_.reject(text.status,
+                           {ErrorCode::kRefused, is_ours ? ErrorSource::kEdge : ErrorSource::kClient, is_ours,
+                            std::string(text.explanation.substr(0, text.explanation.size() - 1))});
 }
 
 }  // namespace meridian::edge

@@ -22,44 +22,45 @@ namespace meridian::edge {
 // is refused anyway is not asked for one, and costs no hashing.
 class AccessCheck {
  public:
-  AccessCheck(LoopContext& context, RequestFacts& facts, Refusal& refusal, Caller& caller, RuleChoice& rules,
-              HopService& hops, VerifiedMemory& memory, StepRunner& runner)
+  AccessCheck(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller,
+              RuleSelector& rules, PeerRequestService& peer_service, CredentialCache& memory,
+              StepRunner& runner)
       : context_(context),
-        facts_(facts),
-        refusal_(refusal),
+        request_state_(request_state),
+        rejection_(refusal),
         caller_(caller),
         rules_(rules),
-        hops_(hops),
+        peer_service_(peer_service),
         runner_(runner),
-        credentials_(memory, context.sheet()) {}
+        credentials_(memory, context.counters()) {}
 
   // For a site with requirements.
   Step begin();
   void reset() { ticket_.reset(); }
 
  private:
-  const Requirement& requirement(std::uint32_t entry) const {
-    return facts_.site->access->at(entry).requirement;
+  const AccessRequirement& requirement(std::uint32_t entry) const {
+    return request_state_.site->access->at(entry).requirement;
   }
-  Applicant applicant();
-  Credentials::Refusal check_place(const config::RequireConfig& require) const;
-  Credentials::Refusal check_proofs(const Requirement& requirement);
+  AccessCheckInput make_auth_input();
+  CredentialChecker::Refusal check_network_and_country(const config::RequireConfig& require) const;
+  CredentialChecker::Refusal check_signature_and_token(const AccessRequirement& requirement);
   Step check_logins();
-  Step take_verdict(bool is_right);
-  Step admit();
+  Step on_password_checked(bool is_right);
+  Step grant_access();
   void remove_cookies();
-  void note(AccessRefusal refusal);
-  Step refuse(AccessRefusal refusal);
+  void record_denial(AccessRefusal refusal);
+  Step deny_access(AccessRefusal refusal);
 
   LoopContext& context_;
-  RequestFacts& facts_;
-  Refusal& refusal_;
-  Caller& caller_;
-  RuleChoice& rules_;
-  HopService& hops_;
+  RequestState& request_state_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  RuleSelector& rules_;
+  PeerRequestService& peer_service_;
   StepRunner& runner_;
-  Credentials credentials_;
-  PathReadings readings_;
+  CredentialChecker credentials_;
+  PathInterpretations readings_;
   std::vector<std::uint32_t> entries_;    // of the site's requirements: those that apply
   std::size_t next_login_ = 0;            // among these
   std::shared_ptr<AccessCheck*> ticket_;  // while a password is hashed

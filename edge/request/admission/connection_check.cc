@@ -29,7 +29,7 @@ bool claims_https(const http::FieldList& fields) {
 }
 
 // No patterns: any name.
-bool has_one_of(const ShownCertificate& shown, std::span<const std::string> patterns) {
+bool matches_any_name(const PresentedCertificate& shown, std::span<const std::string> patterns) {
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return std::any_of(shown.names().begin(), shown.names().end(),
                               [&](const std::string& name) { return http::matches_pattern(pattern, name); });
@@ -40,15 +40,15 @@ bool has_one_of(const ShownCertificate& shown, std::span<const std::string> patt
 
 std::optional<Step> ConnectionCheck::run() {
   // The edge that asks has checked its client.
-  if (caller_.edge() != nullptr) return std::nullopt;
-  const Site& site = *facts_.site;
-  if (site.config.https.only && caller_.scheme() != "https" && !is_acme_challenge(facts_.head().path))
-    return send_to_https();
+  if (caller_.peer_edge() != nullptr) return std::nullopt;
+  const Site& site = *request_state_.site;
+  if (site.config.https.only && caller_.scheme() != "https" && !is_acme_challenge(request_state_.head().path))
+    return redirect_to_https();
   return site.client_authority == nullptr ? std::nullopt : check_certificate();
 }
 
-Step ConnectionCheck::send_to_https() {
-  if (claims_https(facts_.head().fields)) {
+Step ConnectionCheck::redirect_to_https() {
+  if (claims_https(request_state_.head().fields)) {
     return refuse(http::BadMessage::kHttpsUntrustedProxy,
                   caller_.is_trusted()
                       ? "the site is only served over https; the proxy that ends TLS has to send "
@@ -58,10 +58,10 @@ Step ConnectionCheck::send_to_https() {
   }
   std::string_view host, port;
   http::split_authority(caller_.authority(), host, port);
-  const std::string_view target = facts_.head().path;
+  const std::string_view target = request_state_.head().path;
   std::string location = "https://";
   location.append(host).append(https_port(!port.empty())).append(target.starts_with('/') ? target : "/");
-  outcome_.cache.redirected("https-only");
+  outcome_.cache.record_redirect("https-only");
   return response_.send_redirect(308, location);
 }
 
@@ -69,9 +69,9 @@ Step ConnectionCheck::send_to_https() {
 // ports, and no proxy stands between.
 std::string ConnectionCheck::https_port(bool names_port) const {
   constexpr unsigned kUsual = 443;
-  unsigned port = facts_.site->config.https.port;
+  unsigned port = request_state_.site->config.https.port;
   if (port == 0 && names_port && !caller_.is_trusted()) {
-    for (const config::ListenConfig& listen : facts_.edge_config().listen) {
+    for (const config::ListenConfig& listen : request_state_.edge_config().listen) {
       if (listen.tls && (port == 0 || listen.address.port() == kUsual)) port = listen.address.port();
     }
   }
@@ -80,15 +80,15 @@ std::string ConnectionCheck::https_port(bool names_port) const {
 
 std::optional<Step> ConnectionCheck::check_certificate() {
   using http::BadMessage;
-  const config::ClientCertificateConfig& wanted = facts_.site->config.client_certificate;
-  const TlsInfo* const tls = facts_.exchange->tls();
-  const std::optional<RuleSet::CertificateDemand> further = rules_.certificate_demand();
+  const config::ClientCertificateConfig& wanted = request_state_.site->config.client_certificate;
+  const TlsInfo* const tls = request_state_.exchange->tls();
+  const std::optional<RuleSet::ClientCertRequirement> further = rules_.certificate_requirement();
   const bool is_optional = wanted.is_optional && !(further && further->is_required);
   const std::optional<BadMessage> refusal =
-      judge_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());
+      verify_client_certificate(tls, is_optional, further ? further->names : std::span<const std::string>());
   if (refusal == BadMessage::kClientCertificateElsewhere) {
     // A client of HTTP/1.1 would ask here again.
-    facts_.exchange->close_after();
+    request_state_.exchange->close_after_response();
     return refuse(*refusal, "this host needs a TLS connection of its own, for the client's certificate");
   }
   if (refusal && !is_optional) {
@@ -100,51 +100,55 @@ std::optional<Step> ConnectionCheck::check_certificate() {
   // Not even a trusted proxy speaks for the clients of such a site.
   for (const std::string_view name :
        {kClientCert, kClientCertSubject, std::string_view("Client-Cert-Chain")}) {
-    if (facts_.head().fields.find(name) != nullptr) facts_.remove_field(name);
+    if (request_state_.head().fields.find(name) != nullptr) request_state_.remove_field(name);
   }
   if (refusal) return std::nullopt;
-  facts_.is_private = !is_optional || wanted.forward;
+  request_state_.is_private = !is_optional || wanted.forward;
   if (wanted.forward) {
-    http::append_field(facts_.identity_lines, kClientCert,
-                       std::string(":").append(tls->shown->der_base64()) += ':');
-    http::append_field(facts_.identity_lines, kClientCertSubject, tls->shown->subject());
+    http::append_field(request_state_.identity_lines, kClientCert,
+                       std::string(":").append(tls->client_certificate->der_base64()) += ':');
+    http::append_field(request_state_.identity_lines, kClientCertSubject, tls->client_certificate->subject());
   }
   return std::nullopt;
 }
 
 // Nothing: the client has shown a certificate that the site accepts.
-std::optional<http::BadMessage> ConnectionCheck::judge_certificate(
+std::optional<http::BadMessage> ConnectionCheck::verify_client_certificate(
     const TlsInfo* tls, bool is_optional, std::span<const std::string> further_names) const {
   using http::BadMessage;
-  using Verdict = ShownCertificate::Verdict;
+  using Verdict = PresentedCertificate::VerifyResult;
   if (tls == nullptr) return BadMessage::kClientCertificateMissing;
-  Verdict verdict = tls->shown == nullptr
+  Verdict verdict = tls->client_certificate == nullptr
                         ? Verdict::kNotAsked
-                        : tls->shown->judge(*facts_.site->client_authority, context_.loop().wall_ms());
+                        : tls->client_certificate->check_against(*request_state_.site->client_authority,
+                                                                 context_.loop().wall_ms());
   if (verdict == Verdict::kNotAsked) {
     std::string host;
-    http::host_of(caller_.authority(), host);
+    http::extract_host(caller_.authority(), host);
     // The connection is for this host, and a reload has changed the site. A client that names no host would
     // not be asked on a new connection either.
     const bool is_own = host == tls->server_name;
-    const bool needs_new = tls->shown == nullptr && !is_optional;
+    const bool needs_new = tls->client_certificate == nullptr && !is_optional;
     if (!tls->server_name.empty() && (!is_own || needs_new)) return BadMessage::kClientCertificateElsewhere;
-    verdict = is_own && tls->shown != nullptr && tls->shown->exists() ? Verdict::kInvalid : Verdict::kMissing;
+    verdict = is_own && tls->client_certificate != nullptr && tls->client_certificate->exists()
+                  ? Verdict::kInvalid
+                  : Verdict::kMissing;
   }
   if (verdict == Verdict::kMissing) return BadMessage::kClientCertificateMissing;
   if (verdict == Verdict::kInvalid) return BadMessage::kClientCertificateInvalid;
   if (verdict == Verdict::kRevoked) return BadMessage::kClientCertificateRevoked;
-  const std::vector<std::string>& names = facts_.site->config.client_certificate.names;
-  if (!has_one_of(*tls->shown, names) || !has_one_of(*tls->shown, further_names))
+  const std::vector<std::string>& names = request_state_.site->config.client_certificate.names;
+  if (!matches_any_name(*tls->client_certificate, names) ||
+      !matches_any_name(*tls->client_certificate, further_names))
     return BadMessage::kClientCertificateName;
   return std::nullopt;
 }
 
 Step ConnectionCheck::refuse(http::BadMessage reason, std::string sentence) {
-  context_.sheet().add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason));
-  refusal_.set_reason(http::token_of(reason));
-  return refusal_.refuse(http::status_of(reason),
-                         {ErrorCode::kRefused, ErrorSource::kClient, false, std::move(sentence)});
+  context_.counters().add(stats::kBadRequests, stats::label<stats::BadRequestReason>(reason));
+  rejection_.set_reason(http::token_of(reason));
+  return rejection_.reject(http::status_of(reason),
+                           {ErrorCode::kRefused, ErrorSource::kClient, false, std::move(sentence)});
 }
 
 }  // namespace meridian::edge

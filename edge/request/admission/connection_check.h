@@ -19,12 +19,12 @@ namespace meridian::edge {
 // `client_certificate`. Made for one request.
 class ConnectionCheck {
  public:
-  ConnectionCheck(LoopContext& context, RequestFacts& facts, RequestOutcome& outcome, Refusal& refusal,
-                  Caller& caller, RuleChoice& rules, Response& response)
+  ConnectionCheck(LoopContext& context, RequestState& request_state, RequestOutcome& outcome,
+                  Rejection& refusal, RequestSender& caller, RuleSelector& rules, ResponseSender& response)
       : context_(context),
-        facts_(facts),
+        request_state_(request_state),
         outcome_(outcome),
-        refusal_(refusal),
+        rejection_(refusal),
         caller_(caller),
         rules_(rules),
         response_(response) {}
@@ -33,20 +33,20 @@ class ConnectionCheck {
   std::optional<Step> run();
 
  private:
-  Step send_to_https();
+  Step redirect_to_https();
   std::string https_port(bool names_port) const;
   std::optional<Step> check_certificate();
-  std::optional<http::BadMessage> judge_certificate(const TlsInfo* tls, bool is_optional,
-                                                    std::span<const std::string> further_names) const;
+  std::optional<http::BadMessage> verify_client_certificate(const TlsInfo* tls, bool is_optional,
+                                                            std::span<const std::string> further_names) const;
   Step refuse(http::BadMessage reason, std::string sentence);
 
   LoopContext& context_;
-  RequestFacts& facts_;
+  RequestState& request_state_;
   RequestOutcome& outcome_;
-  Refusal& refusal_;
-  Caller& caller_;
-  RuleChoice& rules_;
-  Response& response_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  RuleSelector& rules_;
+  ResponseSender& response_;
 };
 
 }  // namespace meridian::edge

@@ -20,67 +20,71 @@ namespace meridian::edge {
 // function that returns false has prepared Step::kRefuse. Limits count at the client's edge alone.
 class LimitCheck {
  public:
-  LimitCheck(LoopContext& context, const RequestFacts& facts, RequestOutcome& outcome, Refusal& refusal,
-             const Caller& caller)
-      : context_(context), facts_(facts), outcome_(outcome), refusal_(refusal), caller_(caller) {}
+  LimitCheck(LoopContext& context, const RequestState& request_state, RequestOutcome& outcome,
+             Rejection& refusal, const RequestSender& caller)
+      : context_(context),
+        request_state_(request_state),
+        outcome_(outcome),
+        rejection_(refusal),
+        caller_(caller) {}
 
   // Before any work is spent on the request.
   bool admit_request() {
-    return (facts_.rate_limits().empty() && context_.pressure().hits == 0) || judge_request();
+    return (request_state_.rate_limits().empty() && context_.pressure().hits == 0) || check_request_limits();
   }
   // Once its claims are known.
-  bool admit_verified() { return facts_.rate_limits().empty() || judge_verified(); }
+  bool admit_verified() { return request_state_.rate_limits().empty() || check_claim_limits(); }
 
   // Whether admit_fetch() has anything to decide.
-  bool judges_fetch() const {
-    return !has_fetched_ && (!facts_.rate_limits().empty() || context_.pressure().misses > 0);
+  bool has_fetch_limits() const {
+    return !has_fetched_ && (!request_state_.rate_limits().empty() || context_.pressure().misses > 0);
   }
   // Before the origin is asked for this request. `has_stale`: in place of a refusal the outcome gets the
   // reason, and the caller delivers what is stored.
   bool admit_fetch(bool has_stale);
   // The origin has not been asked for this request after all, so it does not count as a miss.
-  void forgive_fetch();
+  void refund_fetch();
 
   // Returns the field lines that tell the client where it stands with its rate limits.
-  const std::string& lines() const { return lines_; }
+  const std::string& header_lines() const { return header_lines_; }
 
   void reset() {
-    if (facts_.site == nullptr || (facts_.rate_limits().empty() && !has_fetched_)) return;
-    met_.clear();
-    lines_.clear();
+    if (request_state_.site == nullptr || (request_state_.rate_limits().empty() && !has_fetched_)) return;
+    applied_.clear();
+    header_lines_.clear();
     has_fetched_ = false;
   }
 
  private:
-  struct Met {
+  struct AppliedLimit {
     const limits::RateLimit* limit;
-    limits::RateTable::Ask ask;
-    limits::RateTable::Verdict verdict;
+    limits::RateLimitTable::Query query;
+    limits::RateLimitTable::Decision decision;
     bool is_counted = false;
   };
-  bool judge_request();
-  bool judge_verified();
-  bool sheds(double share);
+  bool check_request_limits();
+  bool check_claim_limits();
+  bool should_shed(double share);
   void count_shed(stats::Shed what);
   void refuse_for_overload();
-  void meet(limits::RateLimit::Stage stage);
-  bool is_within(limits::RateLimit::Stage stage);
-  void forgive_all();
-  void give_back(Met& met);
-  void describe();
+  void collect_limits(limits::RateLimit::Stage stage);
+  bool check_limits_at_stage(limits::RateLimit::Stage stage);
+  void refund_all();
+  void refund_limit(AppliedLimit& applied);
+  void build_header_lines();
   void refuse_for_limit();
-  std::string_view counted_path(const limits::RateLimit& limit);
+  std::string_view rate_limit_path(const limits::RateLimit& limit);
 
   LoopContext& context_;
-  const RequestFacts& facts_;
+  const RequestState& request_state_;
   RequestOutcome& outcome_;
-  Refusal& refusal_;
-  const Caller& caller_;
-  std::vector<Met> met_;  // the limits that have judged this request
+  Rejection& rejection_;
+  const RequestSender& caller_;
+  std::vector<AppliedLimit> applied_;  // the limits that have judged this request
   bool has_fetched_ = false;
-  std::string lines_;
+  std::string header_lines_;
   http::TargetKey own_key_;
-  PathReadings readings_;
+  PathInterpretations readings_;
 };
 
 }  // namespace meridian::edge

@@ -6,16 +6,17 @@ namespace meridian::edge {
 namespace {
 
 // Of an area that several regions share, the resolver's network has decided who gets whom, not the client's.
-bool serves(const steering::Map& map, steering::Map::ClassId of, geo::AreaId area, std::string_view region) {
+bool serves(const steering::SteeringMap& map, steering::SteeringMap::ClassId of, geo::AreaId area,
+            std::string_view region) {
   const auto shares = map.shares(of, area);
-  return std::any_of(shares.begin(), shares.end(), [&](const steering::Share& share) {
+  return std::any_of(shares.begin(), shares.end(), [&](const steering::SteeringShare& share) {
     return map.regions()[share.region].name == region;
   });
 }
 
 // Of some clients only the country is known, and they may live anywhere in it.
-bool serves_near(const steering::Map& map, steering::Map::ClassId of, const SteeredClient& client,
-                 std::string_view region) {
+bool serves_near(const steering::SteeringMap& map, steering::SteeringMap::ClassId of,
+                 const SteeredClient& client, std::string_view region) {
   if (client.place.at) return serves(map, of, client.area, region);
   const std::span<const geo::Area> areas = geo::areas();
   for (std::size_t i = 0; i < areas.size(); ++i) {
@@ -27,22 +28,22 @@ bool serves_near(const steering::Map& map, steering::Map::ClassId of, const Stee
 
 }  // namespace
 
-std::string_view other_region(const SteeredRegions& now, const config::EdgeConfig& edge,
-                              const config::SiteConfig& site, const SteeredClient& client) {
+std::string_view redirect_target_region(const SteeredRegions& now, const config::EdgeConfig& edge,
+                                        const config::SiteConfig& site, const SteeredClient& client) {
   if (edge.region.empty()) return {};
-  steering::Fence fence;
+  steering::RegionConstraint fence;
   if (site.serve_from) fence = {site.serve_from->regions, site.serve_from->countries};
   // The map may be of another version of the document than the edge has.
   const auto may_serve = [&](std::string_view region) {
     const auto known = edge.fleet_regions.find(region);
     return known != edge.fleet_regions.end() && fence.allows(region, known->second) &&
-           now.takes_clients(region, edge.region, edge.health.has_value()) &&
-           !(edge.health && now.fails_for(region, site.name));
+           now.accepts_clients(region, edge.region, edge.health.has_value()) &&
+           !(edge.health && now.has_site_fault(region, site.name));
   };
   if (const std::string_view by_hand = client.place.region; !by_hand.empty() && may_serve(by_hand))
     return by_hand == edge.region ? std::string_view() : by_hand;
-  if (client.place.country.unknown() && !client.place.at) return {};
-  const std::optional<steering::Map::ClassId> of = now.map->class_of(fence);
+  if (client.place.country.is_unknown() && !client.place.at) return {};
+  const std::optional<steering::SteeringMap::ClassId> of = now.map->find_site_class(fence);
   if (!of || serves_near(*now.map, *of, client, edge.region)) return {};
   const std::uint16_t chosen = now.map->region_for(*of, client.area, steering::network_hash(client.address));
   const std::string_view region = now.map->regions()[chosen].name;

@@ -11,7 +11,7 @@ namespace meridian::edge {
 namespace {
 
 // Browsers let scripts, fonts and the like have the answer of another host only if that says so (CORS).
-bool is_for_a_page_alone(const http::FieldList& fields) {
+bool is_exempt_from_cors(const http::FieldList& fields) {
   const http::Field* const mode = fields.find("Sec-Fetch-Mode");
   return !fields.has(http::FieldId::kOrigin) &&
          (mode == nullptr || mode->value == "navigate" || mode->value == "no-cors");
@@ -19,43 +19,47 @@ bool is_for_a_page_alone(const http::FieldList& fields) {
 
 }  // namespace
 
-bool RegionRedirect::arrive() {
-  if (facts_.site_index != SiteTable::kRegionHost) return false;
-  facts_.set_authority(facts_.view->table->region_hosts().own_authority(caller_.authority()));
-  facts_.site_index = context_.sites().find(caller_.authority(), *facts_.view);
-  facts_.is_in_region = true;
-  context_.sheet().add(stats::kRegionRedirects, stats::RegionRedirect::kArrived);
-  return facts_.site_index < SiteTable::kRegionHost;
+bool RegionRedirect::resolve_regional_host() {
+  if (request_state_.site_index != SiteTable::kRegionHost) return false;
+  request_state_.set_authority(
+      request_state_.view->table->region_hosts().to_site_authority(caller_.authority()));
+  request_state_.site_index = context_.sites().find(caller_.authority(), *request_state_.view);
+  request_state_.is_in_region = true;
+  context_.counters().add(stats::kRegionRedirects, stats::RegionRedirect::kArrived);
+  return request_state_.site_index < SiteTable::kRegionHost;
 }
 
 // Whatever else comes is no client that would follow, or one that would not get the same there.
-bool RegionRedirect::can_be_sent() const {
+bool RegionRedirect::is_redirectable() const {
   constexpr http::FieldSet kOfOthers = {http::FieldId::kCdnLoop, http::FieldId::kMeridianHop,
                                         http::FieldId::kUpgrade};
-  const http::RequestHead& head = facts_.head();
-  return !facts_.is_in_region && facts_.fulfilled == nullptr &&
+  const http::RequestHead& head = request_state_.head();
+  return !request_state_.is_in_region && request_state_.fulfilled == nullptr &&
          (head.method == http::Method::kGet || head.method == http::Method::kHead) &&
-         head.version != http::Version::kHttp10 && !facts_.exchange->has_request_body() &&
-         head.path.starts_with('/') && !head.fields.present().intersects(kOfOthers) &&
-         is_for_a_page_alone(head.fields) && !facts_.may_be_personal() &&
+         head.version != http::Version::kHttp10 && !request_state_.exchange->has_request_body() &&
+         head.path.starts_with('/') && !head.fields.present_ids().intersects(kOfOthers) &&
+         is_exempt_from_cors(head.fields) && !request_state_.may_be_user_specific() &&
          !http::request_directives(head.fields).only_if_cached;
 }
 
-bool RegionRedirect::applies() {
+bool RegionRedirect::should_redirect() {
   // An edge that is cut off would not hear that a region has died.
   const SteeredRegions* const regions = context_.regions();
-  if (regions == nullptr || context_.control() == nullptr || !context_.control()->is_following() ||
-      !can_be_sent())
+  if (regions == nullptr || context_.control() == nullptr || !context_.control()->is_caught_up() ||
+      !is_redirectable())
     return false;
   const SocketAddress client = caller_.client();
-  const SiteTable& table = *facts_.view->table;
-  const geo::AreaId area = context_.places().area(client);
-  const std::string_view region =
-      other_region(*regions, table.config(), facts_.site->config, {client, caller_.place(), area});
+  const SiteTable& table = *request_state_.view->table;
+  const geo::AreaId area = context_.client_locations().area(client);
+  const std::string_view region = redirect_target_region(
+      *regions, table.config(), request_state_.site->config, {client, caller_.client_location(), area});
   if (region.empty()) return false;
-  const std::string authority = table.region_hosts().authority_in(region, caller_.authority());
+  const std::string authority = table.region_hosts().to_regional_authority(region, caller_.authority());
   if (authority.empty()) return false;
-  facts_.region_url.assign(caller_.scheme()).append("://").append(authority).append(facts_.head().path);
+  request_state_.region_url.assign(caller_.scheme())
+      .append("://")
+      .append(authority)
+      .append(request_state_.head().path);
   return true;
 }
 

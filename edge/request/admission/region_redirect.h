@@ -11,21 +11,21 @@ namespace meridian::edge {
 // that no client is redirected twice, even if edges disagree on its region.
 class RegionRedirect final {
  public:
-  RegionRedirect(LoopContext& context, RequestFacts& facts, Caller& caller)
-      : context_(context), facts_(facts), caller_(caller) {}
+  RegionRedirect(LoopContext& context, RequestState& request_state, RequestSender& caller)
+      : context_(context), request_state_(request_state), caller_(caller) {}
 
   // For a request whose host is no site's own. If it is the name of a site in a region, the request continues
   // as one for the site's host, and later steps see no difference. False: no site has the host.
-  bool arrive();
+  bool resolve_regional_host();
   // Whether the client is to go to another region, and can; then the state has the address.
-  bool applies();
+  bool should_redirect();
 
  private:
-  bool can_be_sent() const;
+  bool is_redirectable() const;
 
   LoopContext& context_;
-  RequestFacts& facts_;
-  Caller& caller_;
+  RequestState& request_state_;
+  RequestSender& caller_;
 };
 
 }  // namespace meridian::edge

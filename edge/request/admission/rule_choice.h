@@ -16,17 +16,17 @@ namespace meridian::edge {
 
 // Finds the rules of the site that apply to a request, and gives the request the site with these rules
 // applied.
-class RuleChoice final : private RuleSubject {
+class RuleSelector final : private RuleMatchInput {
  public:
-  RuleChoice(LoopContext& context, RequestFacts& facts, Refusal& refusal, Caller& caller)
-      : context_(context), facts_(facts), refusal_(refusal), caller_(caller) {}
+  RuleSelector(LoopContext& context, RequestState& request_state, Rejection& refusal, RequestSender& caller)
+      : context_(context), request_state_(request_state), rejection_(refusal), caller_(caller) {}
 
   Step apply();
   // Whether the rule's `when` and `unless` let it apply to the request.
-  bool is_fulfilled(const config::RuleConfig& rule) const { return holds(rule, *this); }
+  bool conditions_hold(const config::RuleConfig& rule) const { return rule_conditions_match(rule, *this); }
   // The demands that rules for other spellings of the path make on the client's certificate. Returns nullopt
   // if the demands depend on the path, and apps may read this path as any other.
-  std::optional<RuleSet::CertificateDemand> certificate_demand();
+  std::optional<RuleSet::ClientCertRequirement> certificate_requirement();
   // Refuses a path on which a guard depends and that apps read in different ways.
   Step refuse_ambiguous_path();
   void reset() {
@@ -37,22 +37,22 @@ class RuleChoice final : private RuleSubject {
 
  private:
   // RuleSubject
-  const http::RequestHead& head() const override { return facts_.head(); }
+  const http::RequestHead& head() const override { return request_state_.head(); }
   std::string_view scheme() const override { return caller_.scheme(); }
   std::string_view host() const override;
   const SocketAddress& client() const override;
-  const geo::Place& place() const override { return context_.places().find(client()); }
+  const geo::Place& client_location() const override { return context_.client_locations().find(client()); }
 
   // Returns the step that refuses the request, or nullopt if it may go on.
   std::optional<Step> find_limits(std::string_view key_path);
-  Step refuse(std::string_view why);
+  Step reject_invalid_target(std::string_view why);
 
   LoopContext& context_;
-  RequestFacts& facts_;
-  Refusal& refusal_;
-  Caller& caller_;
+  RequestState& request_state_;
+  Rejection& rejection_;
+  RequestSender& caller_;
   RuleSet::Match match_;
-  PathReadings readings_;
+  PathInterpretations readings_;
   RuleSet::Match limiting_;
   std::vector<std::uint32_t> found_;
   mutable std::string host_;  // these two are found out when a rule asks for them

@@ -30,58 +30,62 @@ std::string_view value_in(std::string_view lines, std::string_view name) {
 // An unsafe request removes what it finds under its own spelling and the normal one (RFC 9111 section 4.4).
 // Other spellings are checked by their age. Removals from before the edge's start are unknown.
 bool CacheLookup::is_invalidated(const Object& object) const {
-  if (facts_.key.spelled.empty()) return false;
-  if (object.meta().response_time_s < context_.began_s()) return true;
-  return context_.fills().generation(facts_.hash) != 0 && context_.store().was_invalidated(object);
+  if (request_state_.key.spelled.empty()) return false;
+  if (object.meta().response_time_s < context_.start_time_s()) return true;
+  return context_.fills().generation(request_state_.hash) != 0 && context_.store().was_invalidated(object);
 }
 
 // Returns true if the response suits a cross-origin request. One that was stored for a same-origin request
 // may lack Access-Control-Allow-Origin, so the origin is asked once for each kind of URL whether it sends it.
-bool CacheLookup::is_readable(const Object& object) const {
+bool CacheLookup::is_valid_for_cors(const Object& object) const {
   if (variant_.find("\norigin") != std::string::npos) return true;
-  const std::string_view permission = value_in(lines_of(object.head()), kPermissionField);
+  const std::string_view permission = value_in(stored_header_lines(object.head()), kAllowOriginHeader);
   if (!permission.empty())
-    return permission == "*" || permission == facts_.head().fields.value(http::FieldId::kOrigin);
-  const std::uint64_t kind = AnswerKinds::kind_of(facts_.key.text, AnswerKinds::Asker::kOtherSite);
-  return context_.fills().kinds().last(kind) == AnswerKinds::Last::kAlone;
+    return permission == "*" || permission == request_state_.head().fields.value(http::FieldId::kOrigin);
+  const std::uint64_t kind = CacheabilityPredictor::prediction_key(
+      request_state_.key.text, CacheabilityPredictor::ClientType::kCrossOrigin);
+  return context_.fills().cacheability_predictor().predict(kind) ==
+         CacheabilityPredictor::Prediction::kUnshared;
 }
 
-Lookup CacheLookup::find() {
+CacheLookupResult CacheLookup::find() {
   variant_.clear();
-  if (!facts_.key.spelled.empty()) variant_ = facts_.key.spelled;
-  Lookup found = look_up(context_.store(), recalled_, facts_.key.text, facts_.hash, facts_.head().fields,
-                         facts_.use().vary_policy, context_.now_s(), variant_);
+  if (!request_state_.key.spelled.empty()) variant_ = request_state_.key.spelled;
+  CacheLookupResult found = lookup_response(
+      context_.store(), cold_objects_, request_state_.key.text, request_state_.hash,
+      request_state_.head().fields, request_state_.site_state().vary_policy, context_.now_s(), variant_);
   // A host may have moved here from another site, whose responses must not be served.
-  if (found.object && (found.object->meta().site != facts_.site->id || is_invalidated(*found.object)))
+  if (found.object && (found.object->meta().site != request_state_.site->id || is_invalidated(*found.object)))
     found.object.reset();
   const auto reject = [&found](http::MissReason reason) {
     found.object.reset();
     found.reason = reason;
     found.hit_for_miss = true;
-    found.parts = false;
+    found.may_use_partial = false;
   };
-  if (found.object && !facts_.may_have(found.object->meta())) reject(http::MissReason::kCookie);
-  if (found.object && facts_.head().fields.has(http::FieldId::kOrigin) && !is_readable(*found.object))
+  if (found.object && !request_state_.may_use_cached(found.object->meta())) reject(http::MissReason::kCookie);
+  if (found.object && request_state_.head().fields.has(http::FieldId::kOrigin) &&
+      !is_valid_for_cors(*found.object))
     reject(http::MissReason::kVaryMiss);
   return found;
 }
 
-Lookup CacheLookup::find_part() const {
+CacheLookupResult CacheLookup::find_partial_response() const {
   std::string key;
-  part_key(this->key(), key);
-  Lookup found;
+  partial_response_key(this->key(), key);
+  CacheLookupResult found;
   const auto is_dead = [&](const Object& object) {
-    found.judged = context_.store().judge(object, facts_.key.text, facts_.hash);
-    return found.judged.verdict == Judgement::kDead;
+    found.purge_result = context_.store().check_purges(object, request_state_.key.text, request_state_.hash);
+    return found.purge_result.status == PurgeStatus::kHardPurged;
   };
-  const auto is_foreign = [&](const Object& object) { return object.meta().site != facts_.site->id; };
+  const auto is_foreign = [&](const Object& object) { return object.meta().site != request_state_.site->id; };
   found.object = context_.store().find(hash_of_key(key), key);
   if (found.object) {
     if (is_foreign(*found.object) || is_invalidated(*found.object)) return {};
     if (!is_dead(*found.object)) return found;
-    context_.store().drop_dead(*found.object, found.judged);
+    context_.store().remove_purged(*found.object, found.purge_result);
   }
-  for (const Ref<const Object>& recalled : recalled_) {
+  for (const Ref<const Object>& recalled : cold_objects_) {
     if (recalled->key() != key || is_foreign(*recalled) || is_dead(*recalled)) continue;
     found.object = recalled;
     return found;
@@ -92,75 +96,76 @@ Lookup CacheLookup::find_part() const {
 stats::Tier CacheLookup::tier_of(const Object& object) const {
   if (object.detached_body() != nullptr)
     return Store::detached_body_of(object).on_ssd() ? stats::Tier::kSsd : stats::Tier::kRam;
-  for (const Ref<const Object>& recalled : recalled_) {
+  for (const Ref<const Object>& recalled : cold_objects_) {
     if (recalled.get() == &object)
       return object.has_cold_copy() ? stats::Tier::kSsd : stats::Tier::kMemcached;
   }
   return stats::Tier::kRam;
 }
 
-bool CacheLookup::is_untried(unsigned kind, std::uint64_t hash) {
+bool CacheLookup::claim_cold_lookup(unsigned kind, std::uint64_t hash) {
   if ((tried_ & kind) != 0) return false;
   tried_ |= kind;
-  return context_.store().may_recall(hash);
+  return context_.store().may_be_in_cold_tier(hash);
 }
 
-bool CacheLookup::wants_cold_lookup(const Lookup& miss) {
-  if (!context_.store().has_cold()) return false;
+bool CacheLookup::wants_cold_lookup(const CacheLookupResult& miss) {
+  if (!context_.store().has_cold_tier()) return false;
   if (miss.absent) {
-    const bool is_primary = variant_ == facts_.key.spelled;
+    const bool is_primary = variant_ == request_state_.key.spelled;
     cold_key_.assign(key());
-    cold_hash_ = variant_.empty() ? facts_.hash : hash_of_key(cold_key_);
-    if (is_untried(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
+    cold_hash_ = variant_.empty() ? request_state_.hash : hash_of_key(cold_key_);
+    if (claim_cold_lookup(is_primary ? kPrimary : kVariant, cold_hash_)) return true;
   }
-  if (!miss.parts || !facts_.wants_range()) return false;
-  part_key(key(), cold_key_);
+  if (!miss.may_use_partial || !request_state_.wants_range()) return false;
+  partial_response_key(key(), cold_key_);
   cold_hash_ = hash_of_key(cold_key_);
-  return !context_.store().find(cold_hash_, cold_key_) && is_untried(kPart, cold_hash_);
+  return !context_.store().find(cold_hash_, cold_key_) && claim_cold_lookup(kPart, cold_hash_);
 }
 
 bool CacheLookup::start_cold_lookup(Step next) {
-  const std::uint32_t generation = context_.fills().generation(facts_.hash);
-  Recall& own = context_.take_recall();
+  const std::uint32_t generation = context_.fills().generation(request_state_.hash);
+  ColdTierLookup& own = context_.acquire_cold_lookup();
   std::shared_ptr<Fill> shared =
-      context_.recalls().join_or_begin(cold_hash_, generation, context_.board(), &own);
+      context_.cold_lookups().join_or_begin(cold_hash_, generation, context_.fill_dispatcher(), &own);
   resume_step_ = Step::kWait;  // for an answer inside the call
   if (shared) {
-    context_.give_recall(own);
+    context_.release_cold_lookup(own);
     // The request subscribes as a leader, because the gauge of followers counts only origin fetches.
-    if (shared_recall_.lead(std::move(shared))) take_shared_recall();
+    if (shared_lookup_.join_as_leader(std::move(shared))) consume_shared_lookup();
   } else {
-    recall_ = &own;
-    own.start(*this, facts_.use().store_policy, cold_hash_, cold_key_, facts_.hash, generation);
+    own_lookup_ = &own;
+    own.start(*this, request_state_.site_state().store_policy, cold_hash_, cold_key_, request_state_.hash,
+              generation);
   }
   resume_step_ = next;
   return is_waiting();
 }
 
-void CacheLookup::on_recalled(Ref<const Object> object) {
-  recall_ = nullptr;
-  if (object) recalled_.push_back(std::move(object));
+void CacheLookup::on_cold_lookup_done(Ref<const Object> object) {
+  own_lookup_ = nullptr;
+  if (object) cold_objects_.push_back(std::move(object));
   runner_.resume(resume_step_);
 }
 
 void CacheLookup::on_fill_progress() {
-  if (take_shared_recall()) runner_.resume(resume_step_);
+  if (consume_shared_lookup()) runner_.resume(resume_step_);
 }
 
 // Returns false if the other request's lookup is still running.
-bool CacheLookup::take_shared_recall() {
-  const Fill::Result result = shared_recall_.view().result;
+bool CacheLookup::consume_shared_lookup() {
+  const Fill::Result result = shared_lookup_.view().result;
   if (result == Fill::Result::kPending) return false;
-  if (result == Fill::Result::kRevalidated) recalled_.push_back(shared_recall_.fill().object());
-  shared_recall_.leave();
+  if (result == Fill::Result::kRevalidated) cold_objects_.push_back(shared_lookup_.fill().object());
+  shared_lookup_.leave();
   return true;
 }
 
 void CacheLookup::reset() {
-  shared_recall_.leave();
-  if (recall_ != nullptr) std::exchange(recall_, nullptr)->forget();
+  shared_lookup_.leave();
+  if (own_lookup_ != nullptr) std::exchange(own_lookup_, nullptr)->detach_requester();
   variant_.clear();
-  recalled_.clear();
+  cold_objects_.clear();
   restarts_ = tried_ = 0;
 }
 

@@ -15,30 +15,32 @@ namespace meridian::edge {
 
 // Finds the stored response for a request: in RAM at once, and in the cold tiers (SSD, memcached)
 // asynchronously.
-class CacheLookup final : private FillReader, private RecallAsker {
+class CacheLookup final : private FillReader, private ColdLookupRequester {
  public:
-  CacheLookup(LoopContext& context, const RequestFacts& facts, StepRunner& runner)
-      : context_(context), facts_(facts), runner_(runner), shared_recall_(context, *this) {}
+  CacheLookup(LoopContext& context, const RequestState& request_state, StepRunner& runner)
+      : context_(context), request_state_(request_state), runner_(runner), shared_lookup_(context, *this) {}
 
   // Looks in RAM and among the objects that cold tiers have returned.
-  Lookup find();
+  CacheLookupResult find();
   // Finds a stored 206 that no hard purge matches.
-  Lookup find_part() const;
+  CacheLookupResult find_partial_response() const;
   // Returns the tier that holds the body of a found object.
   stats::Tier tier_of(const Object& object) const;
   // The key of the variant or spelling that the last find() has selected; empty for the primary key.
   const std::string& variant() const { return variant_; }
-  std::string_view key() const { return variant_.empty() ? std::string_view(facts_.key.text) : variant_; }
+  std::string_view key() const {
+    return variant_.empty() ? std::string_view(request_state_.key.text) : variant_;
+  }
 
   // Returns true if a cold tier that was not asked yet may have the response.
-  bool wants_cold_lookup(const Lookup& miss);
+  bool wants_cold_lookup(const CacheLookupResult& miss);
   // Returns true if the request must wait; it is then resumed at `next`. Call find() again afterwards.
   bool start_cold_lookup(Step next);
-  bool is_waiting() const { return recall_ != nullptr || shared_recall_.is_subscribed(); }
+  bool is_waiting() const { return own_lookup_ != nullptr || shared_lookup_.is_subscribed(); }
   // Allows every cold tier to be asked once more.
   void allow_cold_lookups() { tried_ = 0; }
   // Releases the objects that cold tiers have returned.
-  void release_objects() { recalled_.clear(); }
+  void release_objects() { cold_objects_.clear(); }
 
   // A request restarts its lookup a limited number of times, and then fetches for itself alone.
   bool may_restart() const { return restarts_ < kMaxRestarts; }
@@ -51,27 +53,27 @@ class CacheLookup final : private FillReader, private RecallAsker {
  private:
   static constexpr unsigned kMaxRestarts = 3;
 
-  bool is_readable(const Object& object) const;
+  bool is_valid_for_cors(const Object& object) const;
   bool is_invalidated(const Object& object) const;
-  bool is_untried(unsigned kind, std::uint64_t hash);
-  bool take_shared_recall();
+  bool claim_cold_lookup(unsigned kind, std::uint64_t hash);
+  bool consume_shared_lookup();
   // FillReader
   void on_fill_progress() override;
   // RecallAsker
-  void on_recalled(Ref<const Object> object) override;
+  void on_cold_lookup_done(Ref<const Object> object) override;
 
   LoopContext& context_;
-  const RequestFacts& facts_;
+  const RequestState& request_state_;
   StepRunner& runner_;
   std::string variant_;
-  std::vector<Ref<const Object>> recalled_;  // RAM need not have them
+  std::vector<Ref<const Object>> cold_objects_;  // RAM need not have them
   unsigned restarts_ = 0;
   unsigned tried_ = 0;  // one bit for each kind of key
   std::string cold_key_;
   std::uint64_t cold_hash_ = 0;
   Step resume_step_ = Step::kWait;
-  Recall* recall_ = nullptr;        // started by this request; owned by the loop's pool
-  FillSubscription shared_recall_;  // started by another request
+  ColdTierLookup* own_lookup_ = nullptr;  // started by this request; owned by the loop's pool
+  FillSubscription shared_lookup_;        // started by another request
 };
 
 }  // namespace meridian::edge

@@ -13,20 +13,20 @@ namespace {
 void record_freshness(const StoredResponse& stored, CacheOutcome& outcome) {
   using http::MissReason;
   const MissReason reason = stored.reuse.reason;
-  if (stored.judged.alive()) return outcome.miss(reason);
-  if (stored.judged.verdict != Judgement::kStale)
-    return outcome.miss(reason == MissReason::kNoCache ? MissReason::kUnconfirmed : reason);
-  const bool is_served = stored.reuse.verdict == http::Reuse::Verdict::kStaleWhileRevalidate;
-  outcome.miss(reason == MissReason::kStale ? MissReason::kSoftPurged : reason,
-               is_served ? http::token_of(MissReason::kSoftPurged) : "");
+  if (stored.purge_check.is_unpurged()) return outcome.record_miss(reason);
+  if (stored.purge_check.status != PurgeStatus::kSoftPurged)
+    return outcome.record_miss(reason == MissReason::kNoCache ? MissReason::kUnconfirmed : reason);
+  const bool is_served = stored.reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate;
+  outcome.record_miss(reason == MissReason::kStale ? MissReason::kSoftPurged : reason,
+                      is_served ? http::token_of(MissReason::kSoftPurged) : "");
 }
 
-void count_purged(stats::Sheet& sheet, Judgement verdict) {
-  sheet.add(stats::kPurgeJudged, static_cast<stats::PurgeVerdict>(verdict));
+void count_purged(stats::ThreadCounters& counters, PurgeStatus verdict) {
+  counters.add(stats::kPurgeJudged, static_cast<stats::PurgeVerdict>(verdict));
 }
 
-Response::Head head_of_fill(const FillHead& fill, bool is_leader) {
-  Response::Head head;
+ResponseSender::Head head_of_fill(const FillHead& fill, bool is_leader) {
+  ResponseSender::Head head;
   head.status = fill.status;
   head.phrase = fill.phrase;
   // Followers do not get the fields that are meant for the leader alone (private="x", Set-Cookie).
@@ -41,47 +41,49 @@ Response::Head head_of_fill(const FillHead& fill, bool is_leader) {
 
 }  // namespace
 
-CacheTransaction::CacheTransaction(LoopContext& context, const RequestFacts& facts, Caller& caller,
-                                   LimitCheck& limits, HopService& hops, Response& response,
-                                   RequestOutcome& outcome, Refusal& refusal, StepRunner& runner)
+CacheTransaction::CacheTransaction(LoopContext& context, const RequestState& request_state,
+                                   RequestSender& caller, LimitCheck& limits,
+                                   PeerRequestService& peer_service, ResponseSender& response,
+                                   RequestOutcome& outcome, Rejection& refusal, StepRunner& runner)
     : context_(context),
-      facts_(facts),
+      request_state_(request_state),
       caller_(caller),
-      hops_(hops),
+      peer_service_(peer_service),
       response_(response),
       outcome_(outcome.cache),
-      refusal_(refusal),
+      rejection_(refusal),
       runner_(runner),
       fill_(context, *this),
-      lookup_(context, facts, runner),
-      finder_(context, facts, caller, lookup_, stored_),
-      forwarding_(
-          {context, facts, stored_, lookup_, caller, limits, hops, finder_, fill_, outcome, refusal, runner}),
-      slices_(context, facts, hops, finder_, fill_),
-      slice_check_(context, facts, caller, limits, hops, lookup_, slices_, fill_, outcome.cache, refusal),
-      rest_(facts, caller, lookup_, finder_, fill_),
-      delivery_(context, facts, response, fill_, slices_, rest_, outcome, runner),
-      encoding_(context, facts, caller, response, delivery_, fill_, outcome, runner) {}
+      lookup_(context, request_state, runner),
+      finder_(context, request_state, caller, lookup_, stored_),
+      forwarding_({context, request_state, stored_, lookup_, caller, limits, peer_service, finder_, fill_,
+                   outcome, refusal, runner}),
+      slices_(context, request_state, peer_service, finder_, fill_),
+      slice_check_(context, request_state, caller, limits, peer_service, lookup_, slices_, fill_,
+                   outcome.cache, refusal),
+      remainder_(request_state, caller, lookup_, finder_, fill_),
+      delivery_(context, request_state, response, fill_, slices_, remainder_, outcome, runner),
+      encoding_(context, request_state, caller, response, delivery_, fill_, outcome, runner) {}
 
 // --- the lookup
 
 Step CacheTransaction::look_up() {
-  Lookup found = lookup_.find();
+  CacheLookupResult found = lookup_.find();
   was_purged_ = was_purged_ || found.purged;
   stored_.object = std::move(found.object);
   if (stored_ && (stored_.object->detached_body() == nullptr || is_body_available())) {
-    stored_.judged = found.judged;
+    stored_.purge_check = found.purge_result;
     stored_.tier = lookup_.tier_of(*stored_.object);
-    if (!found.judged.alive()) count_purged(context_.sheet(), found.judged.verdict);
-    context_.record_use(lookup_.variant().empty() ? facts_.hash : stored_.object->key_hash(),
-                        *stored_.object);
+    if (!found.purge_result.is_unpurged()) count_purged(context_.counters(), found.purge_result.status);
+    context_.record_cache_access(lookup_.variant().empty() ? request_state_.hash : stored_.object->key_hash(),
+                                 *stored_.object);
     return Step::kFreshness;
   }
   if (lookup_.wants_cold_lookup(found)) return Step::kColdLookup;
-  outcome_.miss(was_purged_ ? http::MissReason::kPurged : found.reason);
-  if (was_purged_) count_purged(context_.sheet(), Judgement::kDead);
+  outcome_.record_miss(was_purged_ ? http::MissReason::kPurged : found.reason);
+  if (was_purged_) count_purged(context_.counters(), PurgeStatus::kHardPurged);
   if (found.hit_for_miss) forwarding_.expect_private();
-  return found.parts && facts_.wants_range() ? Step::kPartLookup : on_miss();
+  return found.may_use_partial && request_state_.wants_range() ? Step::kPartLookup : on_miss();
 }
 
 // A body on SSD is a miss if the disk hangs, or if parts are missing that cannot be fetched as slices.
@@ -89,9 +91,9 @@ bool CacheTransaction::is_body_available() {
   Store& store = context_.store();
   const bool is_complete = store.has_body(*stored_.object);
   stored_.is_partial = !is_complete && slices_.can_fetch(*stored_.object);
-  if (is_complete ? !store.disk_hangs() : stored_.is_partial) return true;
-  if (!is_complete) store.remove_if(*stored_.object);
-  drop_stored();
+  if (is_complete ? !store.is_disk_stalled() : stored_.is_partial) return true;
+  if (!is_complete) store.remove_if_current(*stored_.object);
+  release_cached_response();
   return false;
 }
 
@@ -100,72 +102,75 @@ Step CacheTransaction::look_up_cold() {
 }
 
 Step CacheTransaction::on_miss() {
-  if (!http::wants_only_if_cached(facts_.head().fields, caller_.reuse_policy())) return Step::kFetch;
-  return refusal_.refuse(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
-                               "no response is stored, and the request said only-if-cached"});
+  if (!http::wants_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) return Step::kFetch;
+  return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
+                                 "no response is stored, and the request said only-if-cached"});
 }
 
 // A stored 206 answers only a single range that lies within it, and only without validation.
-Step CacheTransaction::look_up_part() {
-  Lookup part = lookup_.find_part();
-  if (!part.object || !facts_.may_have(part.object->meta())) return on_miss();
+Step CacheTransaction::look_up_partial() {
+  CacheLookupResult part = lookup_.find_partial_response();
+  if (!part.object || !request_state_.may_use_cached(part.object->meta())) return on_miss();
   const std::int64_t now_s = context_.now_s();
-  const http::Reuse reuse = http::decide_reuse(times_of(part.object->meta(), part.judged, now_s),
-                                               facts_.head().fields, now_s, caller_.reuse_policy());
-  const std::optional<PartMatch> match =
-      reuse.serve() ? match_part(facts_, *part.object, now_s) : std::nullopt;
-  outcome_.miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
+  const http::ReuseDecision reuse =
+      http::decide_reuse(stored_times(part.object->meta(), part.purge_result, now_s),
+                         request_state_.head().fields, now_s, caller_.reuse_policy());
+  const std::optional<CachedRangeMatch> match =
+      reuse.can_serve() ? match_cached_range(request_state_, *part.object, now_s) : std::nullopt;
+  outcome_.record_miss(match ? http::MissReason::kNone : http::MissReason::kPartial);
   if (!match) return on_miss();
   // The refresh repeats the client's range, because there is no whole response to validate.
-  if (reuse.verdict == http::Reuse::Verdict::kStaleWhileRevalidate) finder_.refresh();
-  stored_ = {part.object, part.judged, reuse, lookup_.tier_of(*part.object)};
+  if (reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate) finder_.refresh_in_background();
+  stored_ = {part.object, part.purge_result, reuse, lookup_.tier_of(*part.object)};
   record_hit();
-  const Step next =
-      delivery_.send_part(response_.describe(*part.object, part.judged), *match, std::move(stored_.object));
-  drop_stored();
+  const Step next = delivery_.send_cached_range(response_.head_from_object(*part.object, part.purge_result),
+                                                *match, std::move(stored_.object));
+  release_cached_response();
   return next;
 }
 
 Step CacheTransaction::check_freshness() {
   const std::int64_t now_s = context_.now_s();
-  stored_.reuse = http::decide_reuse(times_of(stored_.object->meta(), stored_.judged, now_s),
-                                     facts_.head().fields, now_s, caller_.reuse_policy());
+  stored_.reuse = http::decide_reuse(stored_times(stored_.object->meta(), stored_.purge_check, now_s),
+                                     request_state_.head().fields, now_s, caller_.reuse_policy());
   record_freshness(stored_, outcome_);
-  if (stored_.reuse.verdict == http::Reuse::Verdict::kStaleWhileRevalidate) finder_.refresh();
-  if (stored_.reuse.serve()) return stored_.delivery_step();
-  if (stored_.reuse.verdict == http::Reuse::Verdict::kValidate) return Step::kFetch;
-  return refusal_.refuse(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
-                               "the stored response is stale, and the request said only-if-cached"});
+  if (stored_.reuse.action == http::ReuseDecision::Action::kStaleWhileRevalidate)
+    finder_.refresh_in_background();
+  if (stored_.reuse.can_serve()) return stored_.delivery_step();
+  if (stored_.reuse.action == http::ReuseDecision::Action::kValidate) return Step::kFetch;
+  return rejection_.reject(504, {ErrorCode::kNotFound, ErrorSource::kClient, false,
+                                 "the stored response is stale, and the request said only-if-cached"});
 }
 
 // --- changes of the stored response
 
-Step CacheTransaction::take_revalidated() {
+Step CacheTransaction::use_revalidated_response() {
   stored_.object = forwarding_.take_revalidated();
-  stored_.judged = context_.store().judge(*stored_.object, facts_.key.text, facts_.hash);
+  stored_.purge_check =
+      context_.store().check_purges(*stored_.object, request_state_.key.text, request_state_.hash);
   stored_.is_partial = stored_.is_partial && stored_.object->detached_body() != nullptr;
   return stored_.delivery_step();
 }
 
 Step CacheTransaction::restart() {
-  forwarding_.leave();
-  drop_stored();
+  forwarding_.leave_fill();
+  release_cached_response();
   slices_.reset();
   slice_check_.reset();
-  outcome_.restarted();
+  outcome_.reset_for_retry();
   lookup_.count_restart();
   return Step::kLookup;
 }
 
-Step CacheTransaction::discard() {
-  drop_stored();
-  outcome_.restarted();
+Step CacheTransaction::discard_and_refetch() {
+  release_cached_response();
+  outcome_.reset_for_retry();
   lookup_.forbid_restarts();
   return Step::kFetch;
 }
 
 // The transaction must not keep objects alive that a stalled client's source has released.
-void CacheTransaction::drop_stored() {
+void CacheTransaction::release_cached_response() {
   stored_.object.reset();
   stored_.is_partial = false;
   lookup_.release_objects();
@@ -174,34 +179,37 @@ void CacheTransaction::drop_stored() {
 // --- the response
 
 void CacheTransaction::record_hit() {
-  outcome_.hit(stored_.tier, stored_.reuse.verdict == http::Reuse::Verdict::kFresh, stored_.reuse.ttl_s);
+  outcome_.record_hit(stored_.tier, stored_.reuse.action == http::ReuseDecision::Action::kFresh,
+                      stored_.reuse.ttl_s);
   if (stored_.object->detached_body() != nullptr) {
-    if (!stored_.is_partial) context_.store().note_detached_hit(stored_.object);
+    if (!stored_.is_partial) context_.store().record_detached_hit(stored_.object);
   } else if (stored_.tier == stats::Tier::kRam) {
-    context_.store().note_hit(stored_.object);
+    context_.store().record_hit(stored_.object);
   }
 }
 
-Step CacheTransaction::deliver() {
+Step CacheTransaction::deliver_from_cache() {
   if (!outcome_.has_result()) record_hit();
-  const Response::Head head = response_.describe(*stored_.object, stored_.judged);
+  const ResponseSender::Head head = response_.head_from_object(*stored_.object, stored_.purge_check);
   const auto kind = stored_.is_partial ? ResumingSource::Kind::kPartial : ResumingSource::Kind::kComplete;
-  const Step next = facts_.site->compresses || is_packed(stored_.object->meta())
-                        ? encoding_.use_object(head, std::move(stored_.object), kind)
+  const Step next = request_state_.site->compresses || is_stored_compressed(stored_.object->meta())
+                        ? encoding_.set_cached_source(head, std::move(stored_.object), kind)
                         : delivery_.send_object(head, std::move(stored_.object), kind);
-  drop_stored();
+  release_cached_response();
   return next;
 }
 
-Step CacheTransaction::stream() {
+Step CacheTransaction::stream_from_fill() {
   if (const std::optional<Step> instead = forwarding_.accept_head()) return *instead;
-  drop_stored();
+  release_cached_response();
   const Fill& fill = fill_.fill();
   const FillHead& fetched = fill.head();
-  if (hops_.describes_fill())
-    hops_.describe(fetched.meta, {}, {fetched.own.lines, fetched.own.tag_words(), 0}, fetched.may_keep);
-  const Response::Head head = head_of_fill(fetched, fill_.is_leader());
-  if (facts_.site->compresses) return encoding_.use_fill(head);
+  if (peer_service_.needs_metadata_headers())
+    peer_service_.build_metadata_headers(fetched.meta, {},
+                                         {fetched.edge_fields.lines, fetched.edge_fields.tag_words(), 0},
+                                         fetched.is_cacheable);
+  const ResponseSender::Head head = head_of_fill(fetched, fill_.is_leader());
+  if (request_state_.site->compresses) return encoding_.set_fill_source(head);
   // The leader learns of the head before the first byte of the body, which will wake it.
   const bool has_no_bytes =
       fill_.is_leader() && fill.view().body == BodyState::kStreaming && fill.body().size() == 0;
@@ -214,7 +222,7 @@ Step CacheTransaction::encode() {
   fill_step_ = Step::kEncode;
   const Step next = encoding_.run();
   // Another edge would mistake the wait for an encoded variant for silence, and ask elsewhere.
-  if (next == Step::kWait && !fill_.is_subscribed()) hops_.show_progress();
+  if (next == Step::kWait && !fill_.is_subscribed()) peer_service_.start_heartbeats();
   return next;
 }
 

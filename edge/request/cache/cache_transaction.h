@@ -19,39 +19,39 @@ namespace meridian::edge {
 // response that the request considers; its parts see that response and the request's facts as const.
 class CacheTransaction final : private FillReader {
  public:
-  CacheTransaction(LoopContext& context, const RequestFacts& facts, Caller& caller, LimitCheck& limits,
-                   HopService& hops, Response& response, RequestOutcome& outcome, Refusal& refusal,
-                   StepRunner& runner);
+  CacheTransaction(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                   LimitCheck& limits, PeerRequestService& peer_service, ResponseSender& response,
+                   RequestOutcome& outcome, Rejection& refusal, StepRunner& runner);
 
   // One function for each step of steps.def.
   Step look_up();
   Step look_up_cold();
-  Step look_up_part();
+  Step look_up_partial();
   Step check_freshness();
   Step fetch() { return forwarding_.start(); }
   Step await_head() {
     fill_step_ = Step::kAwaitHead;
     return forwarding_.await_head();
   }
-  Step take_revalidated();
+  Step use_revalidated_response();
   Step check_slices() { return slice_check_.start(stored_.object); }
   Step await_slice() {
     fill_step_ = Step::kAwaitSlice;
-    return slice_check_.await();
+    return slice_check_.await_first_slice();
   }
   Step restart();
-  Step discard();
-  Step deliver();
-  Step stream();
+  Step discard_and_refetch();
+  Step deliver_from_cache();
+  Step stream_from_fill();
   Step encode();
   Step write_body() {
     fill_step_ = Step::kBody;
-    return delivery_.write();
+    return delivery_.write_body();
   }
   Step finish();
 
-  Forwarding& forwarding() { return forwarding_; }
-  Delivery& delivery() { return delivery_; }
+  RequestForwarder& forwarding() { return forwarding_; }
+  ResponseDelivery& delivery() { return delivery_; }
   void reset();
 
  private:
@@ -59,15 +59,15 @@ class CacheTransaction final : private FillReader {
   bool is_body_available();
   Step on_miss();
   void record_hit();
-  void drop_stored();
+  void release_cached_response();
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Caller& caller_;
-  HopService& hops_;
-  Response& response_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
+  PeerRequestService& peer_service_;
+  ResponseSender& response_;
   CacheOutcome& outcome_;
-  Refusal& refusal_;
+  Rejection& rejection_;
   StepRunner& runner_;
 
   StoredResponse stored_;
@@ -77,12 +77,12 @@ class CacheTransaction final : private FillReader {
   Step fill_step_ = Step::kWait;  // progress of that fill resumes the request here
 
   CacheLookup lookup_;
-  FillFinder finder_;
-  Forwarding forwarding_;
+  RequestCollapser finder_;
+  RequestForwarder forwarding_;
   SliceFetcher slices_;
-  SliceCheck slice_check_;
-  RestFetcher rest_;
-  Delivery delivery_;
+  FirstSliceCheck slice_check_;
+  RemainderFetcher remainder_;
+  ResponseDelivery delivery_;
   EncodingSelector encoding_;
 };
 

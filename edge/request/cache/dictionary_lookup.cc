@@ -16,95 +16,97 @@ namespace {
 
 // A delta tells of the old copy too, so the client must have access to that. A signature for one URL says
 // nothing of another.
-bool has_access_to(std::string_view target, const RequestFacts& facts) {
-  const SiteAccess* const access = facts.site->access.get();
+bool has_access_to(std::string_view target, const RequestState& request_state) {
+  const SiteAccessPolicy* const access = request_state.site->access.get();
   if (access == nullptr) return true;
-  PathReadings readings;
+  PathInterpretations readings;
   std::vector<std::uint32_t> entries;
   return access->find(target, readings, entries) &&
          std::all_of(entries.begin(), entries.end(), [&](std::uint32_t entry) {
-           return facts.fulfilled != nullptr && !access->at(entry).requirement.signature_keys &&
-                  std::binary_search(facts.fulfilled->begin(), facts.fulfilled->end(), entry);
+           return request_state.fulfilled != nullptr && !access->at(entry).requirement.signature_keys &&
+                  std::binary_search(request_state.fulfilled->begin(), request_state.fulfilled->end(), entry);
          });
 }
 
 }  // namespace
 
 DictionaryLookup::~DictionaryLookup() {
-  if (recall_ != nullptr) recall_->forget();
+  if (cold_lookup_ != nullptr) cold_lookup_->detach_requester();
 }
 
 bool DictionaryLookup::search(std::string_view target, std::function<void()> done) {
-  if (http::make_key(facts_.key.scheme(), facts_.key.authority(), target, facts_.use().uri_policy, key_) !=
-          http::UriError::kNone ||
-      !http::matches_pattern(facts_.site->config.deltas, key_.path().substr(0, key_.path().find('?'))) ||
-      !has_access_to(target, facts_))
+  if (http::make_cache_key(request_state_.key.scheme(), request_state_.key.authority(), target,
+                           request_state_.site_state().uri_policy, key_) != http::UriError::kNone ||
+      !http::matches_pattern(request_state_.site->config.deltas,
+                             key_.path().substr(0, key_.path().find('?'))) ||
+      !has_access_to(target, request_state_))
     return true;
-  look_in_ram();
+  search_ram();
   if (found_) return true;
   done_ = std::move(done);
   const std::string& key = variant_.empty() ? key_.text : variant_;
   const std::uint64_t hash = hash_of_key(key);
-  if (!context_.store().may_recall(hash)) return !ask_owner();
+  if (!context_.store().may_be_in_cold_tier(hash)) return !fetch_from_owner();
   const std::uint64_t primary_hash = hash_of_key(key_.text);
   const std::uint32_t generation = context_.fills().generation(primary_hash);
-  Recall& recall = context_.take_recall();
-  if (context_.recalls().join_or_begin(hash, generation, context_.board(), &recall)) {
+  ColdTierLookup& recall = context_.acquire_cold_lookup();
+  if (context_.cold_lookups().join_or_begin(hash, generation, context_.fill_dispatcher(), &recall)) {
     // Another request reads it now. This one does without.
-    context_.give_recall(recall);
+    context_.release_cold_lookup(recall);
     return true;
   }
-  recall_ = &recall;
-  recall.start(*this, facts_.use().store_policy, hash, key, primary_hash, generation);
+  cold_lookup_ = &recall;
+  recall.start(*this, request_state_.site_state().store_policy, hash, key, primary_hash, generation);
   return false;
 }
 
 // As for a request that accepts no compression and offers no dictionary: hot copies vary by both.
-void DictionaryLookup::look_in_ram() {
-  http::FieldList fields = facts_.head().fields;
+void DictionaryLookup::search_ram() {
+  http::FieldList fields = request_state_.head().fields;
   fields.remove(http::FieldId::kAcceptEncoding);
   fields.remove(coding::kAvailableDictionary);
   variant_ = key_.spelled;
-  take(look_up(context_.store(), {}, key_.text, hash_of_key(key_.text), fields, facts_.use().vary_policy,
-               context_.now_s(), variant_)
-           .object);
+  accept_if_usable(lookup_response(context_.store(), {}, key_.text, hash_of_key(key_.text), fields,
+                                   request_state_.site_state().vary_policy, context_.now_s(), variant_)
+                       .object);
 }
 
-void DictionaryLookup::take(Ref<const Object> object) {
-  if (!object || object->meta().status != 200 || object->meta().site != facts_.site->id ||
-      plain_size(*object) > facts_.edge_config().compression.max_body_bytes)
+void DictionaryLookup::accept_if_usable(Ref<const Object> object) {
+  if (!object || object->meta().status != 200 || object->meta().site != request_state_.site->id ||
+      original_body_size(*object) > request_state_.edge_config().compression.max_body_bytes)
     return;
-  if (context_.store().judge(*object).verdict == Judgement::kDead) return;
+  if (context_.store().check_purges(*object).status == PurgeStatus::kHardPurged) return;
   // A body that lies on SSD in chunks comes to RAM for the clients that follow.
-  if (object->detached_body() != nullptr) return context_.store().note_detached_hit(object);
+  if (object->detached_body() != nullptr) return context_.store().record_detached_hit(object);
   found_ = std::move(object);
 }
 
-void DictionaryLookup::on_recalled(Ref<const Object> object) {
-  recall_ = nullptr;
-  take(std::move(object));
-  if (found_ || !ask_owner()) end();
+void DictionaryLookup::on_cold_lookup_done(Ref<const Object> object) {
+  cold_lookup_ = nullptr;
+  accept_if_usable(std::move(object));
+  if (found_ || !fetch_from_owner()) schedule_done();
 }
 
 // Returns whether an answer will come.
-bool DictionaryLookup::ask_owner() {
-  const RegionRing* const region = facts_.view->peers ? facts_.view->peers->table().own() : nullptr;
+bool DictionaryLookup::fetch_from_owner() {
+  const RegionRing* const region =
+      request_state_.view->peers ? request_state_.view->peers->table().own_ring() : nullptr;
   if (region == nullptr || region->edges.empty()) return false;
   const std::uint16_t owner =
-      region->edges[region->ring.owner(wire::Ring::hash_of(key_.text), context_.loop().wall_ms())];
+      region->edges[region->ring.owner(wire::RendezvousHash::hash_key(key_.text), context_.loop().wall_ms())];
   if (owner == RegionRing::kSelf) return false;
-  fetch_ = std::make_unique<EarlyFetch>(context_, [this](EarlyFetch::Outcome) {
-    look_in_ram();
-    end();
+  fetch_ = std::make_unique<PeerPrefetch>(context_, [this](PeerPrefetch::Outcome) {
+    search_ram();
+    schedule_done();
   });
   wire::HotObject wanted;
-  wanted.url.append(key_.scheme()).append("://").append(key_.authority()).append(key_.target());
-  return fetch_->start(wanted, owner, EarlyFetch::Keys::kAny) == EarlyFetch::Outcome::kRuns;
+  wanted.url.append(key_.scheme()).append("://").append(key_.authority()).append(key_.origin_target());
+  return fetch_->start(wanted, owner, PeerPrefetch::Keys::kAny) == PeerPrefetch::Outcome::kStarted;
 }
 
 // Not inside the call of whoever has answered.
-void DictionaryLookup::end() {
-  context_.loop().at_end_of_turn([this, here = std::weak_ptr<bool>(here_)] {
+void DictionaryLookup::schedule_done() {
+  context_.loop().at_end_of_iteration([this, here = std::weak_ptr<bool>(alive_)] {
     if (!here.expired()) std::exchange(done_, nullptr)();
   });
 }

@@ -16,9 +16,10 @@ namespace meridian::edge {
 // Finds the stored response that a client offers as the dictionary of a delta: in RAM, in a cold tier, or at
 // the edge of this region that owns it. Never asks the origin. The response may be stale, but not purged.
 // The caller compares its digest. Destroying this ends the search.
-class DictionaryLookup final : private RecallAsker {
+class DictionaryLookup final : private ColdLookupRequester {
  public:
-  DictionaryLookup(LoopContext& context, const RequestFacts& facts) : context_(context), facts_(facts) {}
+  DictionaryLookup(LoopContext& context, const RequestState& request_state)
+      : context_(context), request_state_(request_state) {}
   ~DictionaryLookup();
   DictionaryLookup(const DictionaryLookup&) = delete;
   DictionaryLookup& operator=(const DictionaryLookup&) = delete;
@@ -30,21 +31,21 @@ class DictionaryLookup final : private RecallAsker {
   const Ref<const Object>& found() const { return found_; }
 
  private:
-  void look_in_ram();
-  void take(Ref<const Object> object);
+  void search_ram();
+  void accept_if_usable(Ref<const Object> object);
   // RecallAsker
-  void on_recalled(Ref<const Object> object) override;
-  bool ask_owner();
-  void end();
+  void on_cold_lookup_done(Ref<const Object> object) override;
+  bool fetch_from_owner();
+  void schedule_done();
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  const std::shared_ptr<bool> here_ = std::make_shared<bool>(true);
+  const RequestState& request_state_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::function<void()> done_;
   http::TargetKey key_;
   std::string variant_;
-  Recall* recall_ = nullptr;  // of its loop's pool; set while it runs
-  std::unique_ptr<EarlyFetch> fetch_;
+  ColdTierLookup* cold_lookup_ = nullptr;  // of its loop's pool; set while it runs
+  std::unique_ptr<PeerPrefetch> fetch_;
   Ref<const Object> found_;
 };
 

@@ -19,14 +19,14 @@ struct SliceCount {
 
 // The count is for Cache-Status and the metrics, so it may stop early.
 SliceCount count_slices(Store& store, const Object& object, const SliceGrid& grid,
-                        const std::vector<Span>& wanted) {
+                        const std::vector<ByteSpan>& wanted) {
   constexpr std::uint64_t kMaxCounted = 1024;
   SliceCount count;
-  for (const Span& span : wanted) {
+  for (const ByteSpan& span : wanted) {
     for (std::uint64_t at = span.begin; at < span.end && count.needed < kMaxCounted; ++count.needed) {
-      const Span slice = grid.around(at);
+      const ByteSpan slice = grid.slice_containing(at);
       const std::uint64_t end = std::min(slice.end, span.end);
-      if (store.has_of_slice(object, slice.begin, {at, end})) ++count.stored;
+      if (store.has_slice_range(object, slice.begin, {at, end})) ++count.stored;
       at = end;
     }
   }
@@ -35,35 +35,35 @@ SliceCount count_slices(Store& store, const Object& object, const SliceGrid& gri
 
 }  // namespace
 
-Step SliceCheck::start(const Ref<const Object>& object) {
-  const std::vector<Span> wanted =
-      requested_spans(facts_, *object, StoredFields(*object, context_.name()).get(), context_.now_s());
+Step FirstSliceCheck::start(const Ref<const Object>& object) {
+  const std::vector<ByteSpan> wanted = requested_spans(
+      request_state_, *object, StoredFields(*object, context_.name()).get(), context_.now_s());
   if (wanted.empty()) return Step::kDeliver;
-  const SliceGrid grid = slices_.grid(*object);
+  const SliceGrid grid = slices_.slice_grid(*object);
   const SliceCount count = count_slices(context_.store(), *object, grid, wanted);
   if (!std::exchange(has_counted_, true)) {
-    context_.sheet().add_n(stats::kSliceLookups, count.stored, stats::SliceLookup::kHit);
-    context_.sheet().add_n(stats::kSliceLookups, count.needed - count.stored, stats::SliceLookup::kMiss);
+    context_.counters().add_n(stats::kSliceLookups, count.stored, stats::SliceLookup::kHit);
+    context_.counters().add_n(stats::kSliceLookups, count.needed - count.stored, stats::SliceLookup::kMiss);
   }
   if (count.stored == count.needed) return Step::kDeliver;
-  if (http::wants_only_if_cached(facts_.head().fields, caller_.reuse_policy())) {
-    return refusal_.refuse(504,
-                           {ErrorCode::kNotFound, ErrorSource::kClient, false,
-                            "only a part of the response is stored, and the request said only-if-cached"});
+  if (http::wants_only_if_cached(request_state_.head().fields, caller_.reuse_policy())) {
+    return rejection_.reject(504,
+                             {ErrorCode::kNotFound, ErrorSource::kClient, false,
+                              "only a part of the response is stored, and the request said only-if-cached"});
   }
   if (!limits_.admit_fetch(/*has_stale=*/false)) return Step::kRefuse;
   detail_ = std::to_string(count.stored) + " of " + std::to_string(count.needed) + " slices held";
-  outcome_.partial(slices_.will_store(*object), detail_);
-  const Span& first = wanted.front();
-  const Span slice = grid.around(first.begin);
-  if (context_.store().has_of_slice(*object, slice.begin, {first.begin, std::min(slice.end, first.end)}))
+  outcome_.record_partial_miss(slices_.will_store(*object), detail_);
+  const ByteSpan& first = wanted.front();
+  const ByteSpan slice = grid.slice_containing(first.begin);
+  if (context_.store().has_slice_range(*object, slice.begin, {first.begin, std::min(slice.end, first.end)}))
     return Step::kDeliver;
-  hops_.show_progress();
+  peer_service_.start_heartbeats();
   slices_.subscribe(object, first);
   return Step::kAwaitSlice;
 }
 
-Step SliceCheck::await() {
+Step FirstSliceCheck::await_first_slice() {
   const Fill::Result result = fill_.view().result;
   if (result == Fill::Result::kPending) return Step::kWait;
   if (result == Fill::Result::kFailed) {
@@ -72,14 +72,14 @@ Step SliceCheck::await() {
     if (error.code == ErrorCode::kCancelled && lookup_.may_restart()) return Step::kRestart;
     // A fetch of the client's own request gets the origin's explanation.
     if (error.code == ErrorCode::kCancelled || error.code == ErrorCode::kNotFound) return Step::kDiscard;
-    const int status = status_for(error);
-    return refusal_.refuse(status, std::move(error));
+    const int status = http_status_for_error(error);
+    return rejection_.reject(status, std::move(error));
   }
   if (needs_own_fetch(fill_)) {
-    slices_.leave_shared();
+    slices_.leave_shared_fetch();
     return Step::kSlices;
   }
-  outcome_.first_slice_fetched(fill_.fill().head().tier, !fill_.is_leader());
+  outcome_.record_first_slice_fetch(fill_.fill().head().tier, !fill_.is_leader());
   return Step::kDeliver;
 }
 

@@ -15,39 +15,39 @@ namespace meridian::edge {
 
 // Before the head of a partly stored response is sent, makes sure that the first wanted slice is stored or
 // that the origin still has the representation which the head describes.
-class SliceCheck {
+class FirstSliceCheck {
  public:
-  SliceCheck(LoopContext& context, const RequestFacts& facts, const Caller& caller, LimitCheck& limits,
-             HopService& hops, const CacheLookup& lookup, SliceFetcher& slices, FillSubscription& fill,
-             CacheOutcome& outcome, Refusal& refusal)
+  FirstSliceCheck(LoopContext& context, const RequestState& request_state, const RequestSender& caller,
+                  LimitCheck& limits, PeerRequestService& peer_service, const CacheLookup& lookup,
+                  SliceFetcher& slices, FillSubscription& fill, CacheOutcome& outcome, Rejection& refusal)
       : context_(context),
-        facts_(facts),
+        request_state_(request_state),
         caller_(caller),
         limits_(limits),
-        hops_(hops),
+        peer_service_(peer_service),
         lookup_(lookup),
         slices_(slices),
         fill_(fill),
         outcome_(outcome),
-        refusal_(refusal) {}
+        rejection_(refusal) {}
 
   // Step::kSlices
   Step start(const Ref<const Object>& object);
   // Step::kAwaitSlice
-  Step await();
+  Step await_first_slice();
   void reset() { has_counted_ = false; }
 
  private:
   LoopContext& context_;
-  const RequestFacts& facts_;
-  const Caller& caller_;
+  const RequestState& request_state_;
+  const RequestSender& caller_;
   LimitCheck& limits_;
-  HopService& hops_;
+  PeerRequestService& peer_service_;
   const CacheLookup& lookup_;
   SliceFetcher& slices_;
   FillSubscription& fill_;
   CacheOutcome& outcome_;
-  Refusal& refusal_;
+  Rejection& rejection_;
   bool has_counted_ = false;
   std::string detail_;  // viewed by the outcome
 };

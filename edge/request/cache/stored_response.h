@@ -10,9 +10,9 @@ namespace meridian::edge {
 
 // A response that a lookup has found: the candidate for delivery or validation.
 struct StoredResponse {
-  Ref<const Object> object;  // empty on a miss
-  Judged judged = {};        // the effect of purges
-  http::Reuse reuse = {};    // set by the freshness check
+  Ref<const Object> object;           // empty on a miss
+  PurgeCheckResult purge_check = {};  // the effect of purges
+  http::ReuseDecision reuse = {};     // set by the freshness check
   stats::Tier tier = stats::Tier::kRam;
   bool is_partial = false;  // slices of the body may be missing
 

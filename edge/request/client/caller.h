@@ -17,15 +17,16 @@ namespace meridian::edge {
 
 // The sender of a request, and the client behind it. The sender is a client, a trusted proxy that names its
 // client, or another edge that passes on what the first edge saw (docs/peers.md).
-class Caller {
+class RequestSender {
  public:
-  Caller(LoopContext& context, const RequestFacts& facts) : context_(context), facts_(facts) {}
+  RequestSender(LoopContext& context, const RequestState& request_state)
+      : context_(context), request_state_(request_state) {}
 
   // The other edge that asks; nullptr: a client does.
-  const wire::HopAsk* edge() const { return edge_ ? &*edge_ : nullptr; }
+  const wire::PeerRequestHeader* peer_edge() const { return peer_edge_ ? &*peer_edge_ : nullptr; }
   // Whether that edge asks because it cannot reach the origin.
-  bool is_relayed() const { return edge_ && edge_->relay != wire::HopRelay::kNone; }
-  void set_edge(wire::HopAsk edge);
+  bool is_relayed() const { return peer_edge_ && peer_edge_->relay != wire::PeerRelayMode::kNone; }
+  void set_peer_edge(wire::PeerRequestHeader edge);
 
   // The client's address: its connection's, or the one that trusted proxies in front of this CDN report. Not
   // valid if the address is unknown; no network contains such an address.
@@ -33,7 +34,7 @@ class Caller {
   // For logs only: falls back to the proxy's address if the client's is unknown.
   std::string client_address() const;
   // The location of that client.
-  const geo::Place& place() const { return context_.places().find(client()); }
+  const geo::Place& client_location() const { return context_.client_locations().find(client()); }
   // The address that connected to this CDN (to this edge, or to the edge that asks). This may be the client's
   // proxy.
   std::string direct_client() const;
@@ -54,25 +55,25 @@ class Caller {
   Trace& begin_trace(bool is_drawn);
   // Whether the request names its trace and comes from a trusted sender: another edge that traces, or a
   // trusted proxy. Untrusted clients cannot decide what is traced.
-  bool brings_trace() const;
+  bool has_trusted_traceparent() const;
 
   // How far the request's own directives on stored responses count.
   http::ReusePolicy reuse_policy() const;
   // The description of the request that its fetch gets.
-  ClientRequest for_fetch();
+  ClientRequest make_client_request();
   void reset();
 
  private:
   const config::ListenConfig* listener() const;
   TrustedNetworks trusted_networks() const;
-  SocketAddress client_of_edge() const;
-  void describe_proxy(ClientRequest& request) const;
+  SocketAddress client_behind_peer_edge() const;
+  void add_proxy_info(ClientRequest& request) const;
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  std::optional<wire::HopAsk> edge_;
+  const RequestState& request_state_;
+  std::optional<wire::PeerRequestHeader> peer_edge_;
   std::string request_id_;
-  std::string own_authority_;  // of a request without Host
+  std::string default_authority_;  // of a request without Host
   std::shared_ptr<Trace> trace_;
 };
 

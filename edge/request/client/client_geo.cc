@@ -23,7 +23,7 @@ std::string degrees_text(float degrees) {
 
 }  // namespace
 
-std::string client_geo(const geo::Place& place, bool is_for_others) {
+std::string client_geo_header_value(const geo::Place& place, bool is_for_others) {
   std::string value;
   append_member("country", place.country.text(), value);
   append_member("continent", place.continent, value);

@@ -62,11 +62,11 @@ SocketAddress first_untrusted_hop(std::string_view hops, SocketAddress (*parse)(
     hops = hops.substr(0, hops.find_last_not_of(", \t") + 1);
     if (hops.empty()) break;
     client = parse(pop_last_member(hops, ','));
-  } while (trusted.has(client));
+  } while (trusted.contains_address(client));
   return client;
 }
 
-std::string_view believed_header(const TrustedNetworks& trusted) {
+std::string_view client_address_header_name(const TrustedNetworks& trusted) {
   return trusted.address_header.empty() ? http::field_name(http::FieldId::kXForwardedFor)
                                         : trusted.address_header;
 }
@@ -80,16 +80,16 @@ bool TrustedNetworks::is_listed(const SocketAddress& address) const {
   });
 }
 
-ProxiedClient client_behind(const http::FieldList& request, const SocketAddress& proxy,
-                            const TrustedNetworks& trusted) {
-  const std::string_view header = believed_header(trusted);
+ProxiedClient client_behind_proxy(const http::FieldList& request, const SocketAddress& proxy,
+                                  const TrustedNetworks& trusted) {
+  const std::string_view header = client_address_header_name(trusted);
   std::string joined;
   if (trusted.address_header.empty() && request.has(http::FieldId::kXForwardedFor)) {
-    const std::string_view hops = request.combined(http::FieldId::kXForwardedFor, joined);
+    const std::string_view hops = request.combined_value(http::FieldId::kXForwardedFor, joined);
     return {first_untrusted_hop(hops, parse_hop, trusted), header};
   }
   if (const http::Field* const field = trusted.address_header.empty() ? nullptr : request.find(header)) {
-    const std::string_view value = request.combined(header, joined);
+    const std::string_view value = request.combined_value(header, joined);
     return {field->id == http::FieldId::kForwarded
                 ? first_untrusted_hop(value, parse_forwarded_element, trusted)
                 : parse_hop(value),
@@ -102,7 +102,7 @@ ProxiedClient client_behind(const http::FieldList& request, const SocketAddress&
 void log_unknown_client(const ProxiedClient& client, const SocketAddress& proxy,
                         const TrustedNetworks& trusted) {
   static std::atomic<bool> logged_missing = false, logged_malformed = false;
-  const std::string_view believed = believed_header(trusted);
+  const std::string_view believed = client_address_header_name(trusted);
   const bool is_missing = client.header != believed;
   std::atomic<bool>& logged = is_missing ? logged_missing : logged_malformed;
   if (logged.load(std::memory_order_relaxed) || logged.exchange(true)) return;

@@ -15,7 +15,7 @@ struct TrustedNetworks {
   std::array<const std::vector<Cidr>*, 2> lists = {};  // nullptr: none
   std::string_view address_header = {};                // `client_address_header`; empty for X-Forwarded-For
 
-  bool has(const SocketAddress& address) const {
+  bool contains_address(const SocketAddress& address) const {
     return (lists[0] != nullptr || lists[1] != nullptr) && is_listed(address);
   }
 
@@ -34,8 +34,8 @@ struct ProxiedClient {
 // the nearest hop backwards while the hops are trusted; any other header must hold exactly one address. The
 // address is unknown if the header is malformed there, or if it is missing while another address header shows
 // that the request was forwarded.
-ProxiedClient client_behind(const http::FieldList& request, const SocketAddress& proxy,
-                            const TrustedNetworks& trusted);
+ProxiedClient client_behind_proxy(const http::FieldList& request, const SocketAddress& proxy,
+                                  const TrustedNetworks& trusted);
 
 // Logs why the address of `client` is unknown, once per process for each of the two reasons. Thread-safe.
 void log_unknown_client(const ProxiedClient& client, const SocketAddress& proxy,

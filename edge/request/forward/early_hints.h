@@ -14,30 +14,31 @@ namespace meridian::edge {
 
 // The interim responses that a request gets while it waits for the origin: the origin's own, and a 103 Early
 // Hints (RFC 8297) that the edge makes from the links of earlier responses.
-class EarlyHints {
+class EarlyHintsSender {
  public:
-  EarlyHints(LoopContext& context, const RequestFacts& facts, Caller& caller, const RequestOutcome& outcome)
-      : context_(context), facts_(facts), caller_(caller), outcome_(outcome) {}
+  EarlyHintsSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                   const RequestOutcome& outcome)
+      : context_(context), request_state_(request_state), caller_(caller), outcome_(outcome) {}
 
   // Sends the edge's own 103, if there are hints for this request. Call it after access is granted.
-  void send_known();
-  void pass_on(const http::ResponseHead& interim);
+  void send_learned_hints();
+  void forward_interim_response(const http::ResponseHead& interim);
   // Returns nullopt if no hints can be learned from the response to this request.
-  std::optional<HintLearner::Visit> visit();
-  void reset() { has_looked_ = false; }
+  std::optional<EarlyHintsLearner::PageVisit> make_page_visit();
+  void reset() { has_checked_hints_ = false; }
 
  private:
   bool is_navigation() const;
-  bool is_among(config::HintClients clients) const;
-  bool asks_for_page() const;
-  bool name_page(HintLearner::Visit& to);
-  void append_known(std::string& block);
+  bool is_eligible_client(config::EarlyHintsAudience clients) const;
+  bool is_page_request() const;
+  bool set_page_id(EarlyHintsLearner::PageVisit& to);
+  void append_learned_links(std::string& block);
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Caller& caller_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
   const RequestOutcome& outcome_;
-  bool has_looked_ = false;  // a request may ask the origin more than once
+  bool has_checked_hints_ = false;  // a request may ask the origin more than once
 };
 
 }  // namespace meridian::edge

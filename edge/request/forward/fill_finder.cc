@@ -7,21 +7,22 @@
 
 namespace meridian::edge {
 
-std::string FillFinder::key_of_whole() const {
+std::string RequestCollapser::full_body_collapse_key() const {
   std::string key(lookup_.key());
   // The key of a variant already contains the selector.
-  const std::optional<std::string>& selector = facts_.site->selector;
-  if (selector && lookup_.variant() == facts_.key.spelled) key.append("\n\nselector ").append(*selector);
-  key.append("\n\nsite ").append(std::to_string(facts_.site->id));
+  const std::optional<std::string>& selector = request_state_.site->selector;
+  if (selector && lookup_.variant() == request_state_.key.spelled)
+    key.append("\n\nselector ").append(*selector);
+  key.append("\n\nsite ").append(std::to_string(request_state_.site->id));
   return key;
 }
 
-std::string FillFinder::shared_key() const {
-  std::string key = key_of_whole();
-  if (asks_for_range()) {
-    const http::FieldList& fields = facts_.head().fields;
+std::string RequestCollapser::make_collapse_key() const {
+  std::string key = full_body_collapse_key();
+  if (is_uncached_range_request()) {
+    const http::FieldList& fields = request_state_.head().fields;
     std::string joined;
-    key.append("\n\nrange ").append(fields.combined(http::FieldId::kRange, joined));
+    key.append("\n\nrange ").append(fields.combined_value(http::FieldId::kRange, joined));
     key.append("\n").append(fields.value(http::FieldId::kIfRange));
   }
   return key;
@@ -29,88 +30,96 @@ std::string FillFinder::shared_key() const {
 
 // A request with credentials or cookies waits only for kinds of URL that were shareable before. A script that
 // asks for data or events is often a poll, which is answered when something happens.
-bool FillFinder::expects_shared() const {
+bool RequestCollapser::expects_shareable_response() const {
   if (stored_) return true;
-  const AnswerKinds::Asker asker = facts_.asker();
-  switch (context_.fills().kinds().last(AnswerKinds::kind_of(facts_.key.text, asker))) {
-    case AnswerKinds::Last::kShared:
+  const CacheabilityPredictor::ClientType requester = request_state_.requester_kind();
+  switch (context_.fills().cacheability_predictor().predict(
+      CacheabilityPredictor::prediction_key(request_state_.key.text, requester))) {
+    case CacheabilityPredictor::Prediction::kShared:
       return true;
-    case AnswerKinds::Last::kAlone:
+    case CacheabilityPredictor::Prediction::kUnshared:
       return false;
-    case AnswerKinds::Last::kUnknown:
+    case CacheabilityPredictor::Prediction::kUnknown:
       break;
   }
-  const std::string_view accept = facts_.head().fields.value(http::FieldId::kAccept);
-  return asker == AnswerKinds::Asker::kStranger && !accept.starts_with("application/json") &&
-         !accept.starts_with("text/event-stream");
+  const std::string_view accept = request_state_.head().fields.value(http::FieldId::kAccept);
+  return requester == CacheabilityPredictor::ClientType::kAnonymous &&
+         !accept.starts_with("application/json") && !accept.starts_with("text/event-stream");
 }
 
-bool FillFinder::expects_personal() const {
-  return !stored_ && facts_.may_be_personal() &&
-         context_.fills().kinds().last(AnswerKinds::kind_of(facts_.key.text, AnswerKinds::Asker::kPerson)) ==
-             AnswerKinds::Last::kAlone;
+bool RequestCollapser::expects_private_response() const {
+  return !stored_ && request_state_.may_be_user_specific() &&
+         context_.fills().cacheability_predictor().predict(CacheabilityPredictor::prediction_key(
+             request_state_.key.text, CacheabilityPredictor::ClientType::kCredentialed)) ==
+             CacheabilityPredictor::Prediction::kUnshared;
 }
 
-void FillFinder::note_vain_wait() {
+void RequestCollapser::record_wait_timeout() {
   if (stored_) return;
-  context_.fills().kinds().note(AnswerKinds::kind_of(facts_.key.text, facts_.asker()),
-                                AnswerKinds::Last::kAlone);
+  context_.fills().cacheability_predictor().record_outcome(
+      CacheabilityPredictor::prediction_key(request_state_.key.text, request_state_.requester_kind()),
+      CacheabilityPredictor::Prediction::kUnshared);
 }
 
 // A request that expects a shared response replaces a pending fill that is probably private.
-std::shared_ptr<Fill> FillFinder::join_or_make(const std::string& key, bool expects_shared, bool& joined) {
+std::shared_ptr<Fill> RequestCollapser::join_or_create_fill(const std::string& key, bool expects_shared,
+                                                            bool& joined) {
   return context_.fills().join_or_start(
-      hash_of_key(key), key, facts_.hash, joined,
+      hash_of_key(key), key, request_state_.hash, joined,
       [&] {
-        std::shared_ptr<Fill> fill = make(key);
+        std::shared_ptr<Fill> fill = create_fill(key);
         if (!expects_shared) fill->hints().set_likely_private();
         return fill;
       },
       [&](const Fill& running) {
-        return !is_overtaken(running) &&
+        return !was_purged_meanwhile(running) &&
                !(expects_shared && running.hints().is_likely_private() && is_pending(running));
       });
 }
 
-std::shared_ptr<Fill> FillFinder::join_or_make_rest(std::string_view name, std::uint64_t from, bool& joined) {
-  std::string key = key_of_whole();
+std::shared_ptr<Fill> RequestCollapser::join_or_create_remainder_fill(std::string_view name,
+                                                                      std::uint64_t from, bool& joined) {
+  std::string key = full_body_collapse_key();
   key.append("\n\nrest ").append(name);
   return context_.fills().join_or_start(
-      hash_of_key(key), key, facts_.hash, joined, [&] { return make(key); },
-      [&](const Fill& running) { return !is_overtaken(running) && running.body().has_from(from); });
+      hash_of_key(key), key, request_state_.hash, joined, [&] { return create_fill(key); },
+      [&](const Fill& running) {
+        return !was_purged_meanwhile(running) && running.body().can_start_at(from);
+      });
 }
 
 // The fill records the last applied purge before the origin is asked.
-std::shared_ptr<Fill> FillFinder::make(std::string key) {
-  return std::make_shared<Fill>(std::move(key), context_.board(), context_.purges().applied_seq());
+std::shared_ptr<Fill> RequestCollapser::create_fill(std::string key) {
+  return std::make_shared<Fill>(std::move(key), context_.fill_dispatcher(), context_.purges().applied_seq());
 }
 
 // Returns true if a purge after the fill's start matches its response, or may match because the tags are not
 // known yet. Such a fill answers only the requests that came before the purge.
-bool FillFinder::is_overtaken(const Fill& fill) const {
+bool RequestCollapser::was_purged_meanwhile(const Fill& fill) const {
   const PurgeIndex& purges = context_.purges();
-  const std::uint64_t began = fill.began_seq();
-  if (purges.is_newest(began)) return false;
+  const std::uint64_t began = fill.start_purge_seq();
+  if (purges.is_newer_than_all_purges(began)) return false;
   // This process may not know of a purge that another process has acknowledged.
   const ControlThread* const control = context_.control();
-  if (control != nullptr ? control->is_guest() : purges.distrusts()) return true;
+  if (control != nullptr ? control->is_journal_locked_elsewhere() : purges.has_missing_purges()) return true;
   const bool is_known = fill.view().result == Fill::Result::kShared;
-  const TagWords tags = is_known ? fill.head().own.tag_words() : TagWords::unknown();
-  return purges.newest_match({facts_.key.text, facts_.hash, facts_.site->id, tags}, began) != 0;
+  const TagHashes tags = is_known ? fill.head().edge_fields.tag_words() : TagHashes::unknown();
+  return purges.newest_match({request_state_.key.text, request_state_.hash, request_state_.site->id, tags},
+                             began) != 0;
 }
 
-std::shared_ptr<Fill> FillFinder::find_shared() {
-  const std::string key = shared_key();
-  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, facts_.hash);
-  if (!fill || is_overtaken(*fill) || (fill->hints().is_likely_private() && is_pending(*fill)))
+std::shared_ptr<Fill> RequestCollapser::find_shared_fill() {
+  const std::string key = make_collapse_key();
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
+  if (!fill || was_purged_meanwhile(*fill) || (fill->hints().is_likely_private() && is_pending(*fill)))
     return nullptr;
   return fill;
 }
 
-std::shared_ptr<Fill> FillFinder::find_whole() {
-  const std::string key = key_of_whole();
-  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, facts_.hash);
-  if (!fill || is_overtaken(*fill)) return nullptr;
+std::shared_ptr<Fill> RequestCollapser::find_full_body_fill() {
+  const std::string key = full_body_collapse_key();
+  std::shared_ptr<Fill> fill = context_.fills().find(hash_of_key(key), key, request_state_.hash);
+  if (!fill || was_purged_meanwhile(*fill)) return nullptr;
   const Fill::Result result = fill->view().result;
   const bool may =
       result == Fill::Result::kPending || (result == Fill::Result::kShared && serves_range(*fill));
@@ -119,65 +128,66 @@ std::shared_ptr<Fill> FillFinder::find_whole() {
 
 // A single range of a body of known length is worth waiting for if it starts at most `range_ahead` after the
 // received bytes. A response other than 200 answers any range.
-bool FillFinder::serves_range(const Fill& fill) const {
+bool RequestCollapser::serves_range(const Fill& fill) const {
   const FillHead& fill_head = fill.head();
   if (fill_head.status != 200) return true;
   if (!fill_head.length) return false;
   std::string joined;
-  const http::RangeAnswer answer = http::answer_range(
-      facts_.head().fields.combined(http::FieldId::kRange, joined), *fill_head.length, facts_.range_limits());
+  const http::RangeSelection answer =
+      http::select_ranges(request_state_.head().fields.combined_value(http::FieldId::kRange, joined),
+                          *fill_head.length, request_state_.range_limits());
   switch (answer.kind) {
-    case http::RangeAnswer::Kind::kSingle:
-      return answer.single.first <= fill.body().size() + facts_.cache().range_ahead_bytes;
-    case http::RangeAnswer::Kind::kMultiple:
+    case http::RangeSelection::Kind::kSingle:
+      return answer.single.first <= fill.body().size() + request_state_.cache_config().range_ahead_bytes;
+    case http::RangeSelection::Kind::kMultiple:
       return false;
-    case http::RangeAnswer::Kind::kWhole:
-    case http::RangeAnswer::Kind::kUnsatisfiable:
+    case http::RangeSelection::Kind::kWhole:
+    case http::RangeSelection::Kind::kUnsatisfiable:
       break;
   }
   return true;
 }
 
-FetchPlan FillFinder::plan() const {
+FetchPlan RequestCollapser::make_fetch_plan() const {
   FetchPlan plan;
-  plan.key = facts_.key.text;
-  if (!facts_.key.spelled.empty()) plan.spelled = facts_.key.spelled;
-  plan.host_begin = facts_.key.host_begin;
-  plan.path_begin = facts_.key.path_begin;
-  plan.hash = facts_.hash;
+  plan.key = request_state_.key.text;
+  if (!request_state_.key.spelled.empty()) plan.spelled = request_state_.key.spelled;
+  plan.host_begin = request_state_.key.host_begin;
+  plan.path_begin = request_state_.key.path_begin;
+  plan.hash = request_state_.hash;
   if (!lookup_.variant().empty()) plan.variant = lookup_.variant();
   return plan;
 }
 
 // The validation of a sliced body asks for no more of a new version than the client does. A conditional
 // request needs the whole new version to evaluate its conditions.
-bool FillFinder::validates_range() const {
-  return stored_ && stored_.is_partial && facts_.wants_range() &&
-         !facts_.head().fields.present().intersects(http::kConditionalFields);
+bool RequestCollapser::revalidates_with_range() const {
+  return stored_ && stored_.is_partial && request_state_.wants_range() &&
+         !request_state_.head().fields.present_ids().intersects(http::kConditionalFields);
 }
 
-OriginFetch& FillFinder::make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill) {
-  return context_.fetches().run(std::make_unique<OriginFetch>(context_, facts_.view, facts_.site_index,
-                                                              std::move(plan), std::move(fill)));
+OriginFetch& RequestCollapser::make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill) {
+  return context_.fetches().take_ownership(std::make_unique<OriginFetch>(
+      context_, request_state_.view, request_state_.site_index, std::move(plan), std::move(fill)));
 }
 
-void FillFinder::refresh() {
-  std::string key = shared_key();
+void RequestCollapser::refresh_in_background() {
+  std::string key = make_collapse_key();
   bool joined = false;
-  std::shared_ptr<Fill> fill = join_or_make(key, expects_shared(), joined);
+  std::shared_ptr<Fill> fill = join_or_create_fill(key, expects_shareable_response(), joined);
   if (joined) return;
-  FetchPlan plan = this->plan();
+  FetchPlan plan = this->make_fetch_plan();
   plan.collapse_key = std::move(key);
   plan.may_store = true;
   plan.validate = true;
   plan.stale = stored_.object;
-  plan.validate_range = validates_range();
+  plan.validate_range = revalidates_with_range();
   plan.stale_if_error = stored_.allows_stale_if_error();
   make_fetch(std::move(plan), std::move(fill)).start(client_request(), nullptr);
 }
 
-ClientRequest FillFinder::client_request() {
-  ClientRequest request = caller_.for_fetch();
+ClientRequest RequestCollapser::client_request() {
+  ClientRequest request = caller_.make_client_request();
   request.skips_peers = skips_peers_;
   return request;
 }

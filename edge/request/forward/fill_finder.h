@@ -15,50 +15,51 @@
 namespace meridian::edge {
 
 // Finds the running fill that a request may share, and starts fetches where there is none.
-class FillFinder {
+class RequestCollapser {
  public:
-  FillFinder(LoopContext& context, const RequestFacts& facts, Caller& caller, const CacheLookup& lookup,
-             const StoredResponse& stored)
-      : context_(context), facts_(facts), caller_(caller), lookup_(lookup), stored_(stored) {}
+  RequestCollapser(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                   const CacheLookup& lookup, const StoredResponse& stored)
+      : context_(context), request_state_(request_state), caller_(caller), lookup_(lookup), stored_(stored) {}
 
   // Returns true if the request asks for a range of a response of which nothing is stored.
-  bool asks_for_range() const { return !stored_ && facts_.wants_range(); }
+  bool is_uncached_range_request() const { return !stored_ && request_state_.wants_range(); }
   // Returns the key under which requests find the fill that answers this one.
-  std::string shared_key() const;
+  std::string make_collapse_key() const;
   // Returns true if the response is probably shareable. Then this request may wait for the head of another
   // request's fetch, and others may wait for its own.
-  bool expects_shared() const;
+  bool expects_shareable_response() const;
   // Returns true if the app is known to give each visitor a personal response. Then no other edge has it, and
   // only the app can confirm the browser's copy.
-  bool expects_personal() const;
+  bool expects_private_response() const;
   // Returns the running fill with this key, or a new one. For a new one `joined` is false, and the caller
   // must start its fetch.
-  std::shared_ptr<Fill> join_or_make(const std::string& key, bool expects_shared, bool& joined);
+  std::shared_ptr<Fill> join_or_create_fill(const std::string& key, bool expects_shared, bool& joined);
   // The same for the rest of a response, which dropped readers share. `name` identifies the body and the
   // fetch's first byte. This reader begins at byte `from` of the fill.
-  std::shared_ptr<Fill> join_or_make_rest(std::string_view name, std::uint64_t from, bool& joined);
+  std::shared_ptr<Fill> join_or_create_remainder_fill(std::string_view name, std::uint64_t from,
+                                                      bool& joined);
   // Returns a new fill that no other request can find.
-  std::shared_ptr<Fill> make_alone() { return make(std::string()); }
+  std::shared_ptr<Fill> create_unshared_fill() { return create_fill(std::string()); }
   // Returns the running fill that answers this request, or nullptr.
-  std::shared_ptr<Fill> find_shared();
+  std::shared_ptr<Fill> find_shared_fill();
   // Returns a running fill of the whole response that will soon reach this request's range, or nullptr.
-  std::shared_ptr<Fill> find_whole();
+  std::shared_ptr<Fill> find_full_body_fill();
   // Returns true if the fill's response is known or expected to be shareable.
-  bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shared(); }
+  bool may_wait_for(const Fill& fill) const { return !is_pending(fill) || expects_shareable_response(); }
   // Records that this request's wait has timed out, so that similar requests do not wait.
-  void note_vain_wait();
+  void record_wait_timeout();
   // Returns true if waiting for this request's range is better than fetching it.
   bool serves_range(const Fill& fill) const;
 
   // Returns the part of a fetch's plan that follows from this request's key.
-  FetchPlan plan() const;
+  FetchPlan make_fetch_plan() const;
   // Returns true if a validation includes the client's Range.
-  bool validates_range() const;
+  bool revalidates_with_range() const;
   // Creates the fetch that produces `fill`. It does nothing before OriginFetch::start().
   OriginFetch& make_fetch(FetchPlan&& plan, std::shared_ptr<Fill> fill);
   // Validates the stored response without having the client wait (stale-while-revalidate, RFC 5861 section
   // 3), unless a fetch for it is running.
-  void refresh();
+  void refresh_in_background();
 
   // The response is known to be private, so this request's fetches go directly to the origin.
   void skip_peers() { skips_peers_ = true; }
@@ -67,14 +68,14 @@ class FillFinder {
   void reset() { skips_peers_ = false; }
 
  private:
-  std::string key_of_whole() const;
-  std::shared_ptr<Fill> make(std::string key);
-  bool is_overtaken(const Fill& fill) const;
+  std::string full_body_collapse_key() const;
+  std::shared_ptr<Fill> create_fill(std::string key);
+  bool was_purged_meanwhile(const Fill& fill) const;
   static bool is_pending(const Fill& fill) { return fill.view().result == Fill::Result::kPending; }
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Caller& caller_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
   const CacheLookup& lookup_;
   const StoredResponse& stored_;
   bool skips_peers_ = false;

@@ -24,23 +24,23 @@ namespace meridian::edge {
 
 // Gets the head of a response from the origin, by a fetch of its own or a shared one, and forwards the
 // request body.
-class Forwarding final : private FetchAsker {
+class RequestForwarder final : private FetchRequester {
  public:
-  struct Parts {
+  struct Dependencies {
     LoopContext& context;
-    const RequestFacts& facts;
+    const RequestState& request_state;
     const StoredResponse& stored;  // the response to validate, if any
     const CacheLookup& lookup;
-    Caller& caller;
+    RequestSender& caller;
     LimitCheck& limits;
-    HopService& hops;
-    FillFinder& finder;
+    PeerRequestService& peer_service;
+    RequestCollapser& finder;
     FillSubscription& fill;
     RequestOutcome& outcome;
-    Refusal& refusal;
+    Rejection& refusal;
     StepRunner& runner;
   };
-  explicit Forwarding(const Parts& parts);
+  explicit RequestForwarder(const Dependencies& deps);
 
   // The lookup has found a hit-for-miss marker, so the request neither waits for others nor asks peers.
   void expect_private();
@@ -57,53 +57,54 @@ class Forwarding final : private FetchAsker {
   // The origin's side of a tunnel, after a 101.
   struct Upgrade {
     std::unique_ptr<Stream> origin;
-    Slice early;        // bytes that followed the origin's head
+    SharedBytes early;  // bytes that followed the origin's head
     std::string block;  // field lines of the response
   };
   Upgrade take_upgrade() { return std::move(upgrade_); }
 
   // Call this when the whole response is queued.
   void on_finished() {
-    if (fill_.is_subscribed()) note_served();
+    if (fill_.is_subscribed()) mark_fill_served();
   }
-  void leave();
+  void leave_fill();
   // Call this when the exchange is over. The fetch continues if other requests need it.
   void on_closed();
   void reset();
 
  private:
   // FetchAsker
-  void on_informational(const http::ResponseHead& head) override { hints_.pass_on(head); }
-  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin, Slice early) override;
-  void on_request_writable() override { facts_.exchange->read_body(); }
-  void on_phases(const upstream::Phases& phases) override { outcome_.phases = phases; }
-  std::string trailers_for(const Error& error) override;
-  void on_fetch_gone() override { fetch_ = nullptr; }
+  void on_informational(const http::ResponseHead& head) override { hints_.forward_interim_response(head); }
+  void on_upgraded(const http::ResponseHead& head, std::unique_ptr<Stream> origin,
+                   SharedBytes early) override;
+  void on_request_writable() override { request_state_.exchange->read_body(); }
+  void on_phase_durations(const upstream::PhaseDurations& phases) override { outcome_.phases = phases; }
+  std::string trailers_for_error(const Error& error) override;
+  void on_fetch_finished() override { fetch_ = nullptr; }
 
   bool may_collapse() const;
-  Step start_shared();
-  Step start_alone(bool may_store);
+  Step start_collapsed_fetch();
+  Step start_unshared_fetch(bool may_store);
   std::optional<Step> check_limits();
-  bool follow(std::shared_ptr<Fill> fill);
-  Step lead(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
-  Step fetch_again();
-  Step use_stale(std::string_view reason, int origin_status = 0);
+  bool try_follow_fill(std::shared_ptr<Fill> fill);
+  Step start_fetch_as_leader(std::shared_ptr<Fill> fill, bool is_shared, bool may_store);
+  Step refetch_unshared();
+  Step serve_stale(std::string_view reason, int origin_status = 0);
   Step on_timeout();
-  void note_served();
+  void mark_fill_served();
 
   LoopContext& context_;
-  const RequestFacts& facts_;
+  const RequestState& request_state_;
   const StoredResponse& stored_;
   const CacheLookup& lookup_;
-  Caller& caller_;
+  RequestSender& caller_;
   LimitCheck& limits_;
-  HopService& hops_;
-  FillFinder& finder_;
+  PeerRequestService& peer_service_;
+  RequestCollapser& finder_;
   FillSubscription& fill_;
   RequestOutcome& outcome_;
-  Refusal& refusal_;
+  Rejection& rejection_;
   StepRunner& runner_;
-  EarlyHints hints_;
+  EarlyHintsSender hints_;
   Timer head_timer_;
   OriginFetch* fetch_ = nullptr;  // owned by its loop; set while the request body may flow to it
   std::uint64_t request_body_bytes_ = 0;

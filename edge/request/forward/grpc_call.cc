@@ -10,13 +10,13 @@ constexpr std::int64_t kLongestDeadlineMs = std::int64_t{365} * 86'400'000;
 
 }  // namespace
 
-std::optional<upstream::Call> begin_call(const RequestFacts& facts) {
+std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& facts) {
   if (!facts.site->config.grpc || !http::is_grpc_call(facts.head())) return std::nullopt;
   // Longer than the stream to the origin may be silent, which sees both directions and so ends the call
   // first.
   const std::int64_t idle_ms = facts.site->config.upstream.grpc_idle_timeout_ms;
-  facts.exchange->allow_body_pause(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
-  upstream::Call call;
+  facts.exchange->set_body_timeout(idle_ms == 0 ? kLongestDeadlineMs : 2 * idle_ms);
+  upstream::GrpcCall call;
   const http::Field* const timeout = facts.head().fields.find(http::kGrpcTimeoutField);
   const auto timeout_ms = timeout == nullptr ? std::nullopt : http::parse_grpc_timeout(timeout->value);
   if (timeout_ms && *timeout_ms <= kLongestDeadlineMs)
@@ -24,33 +24,35 @@ std::optional<upstream::Call> begin_call(const RequestFacts& facts) {
   return call;
 }
 
-void note_call_end(http::GrpcCode code, RequestOutcome& outcome, stats::Sheet& sheet) {
+void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters) {
   if (outcome.grpc) return;
   outcome.grpc = code;
-  sheet.add(stats::kGrpcCalls, code);
+  counters.add(stats::kGrpcCalls, code);
 }
 
-void note_call_end(const FillHead& response, RequestOutcome& outcome, stats::Sheet& sheet) {
+void record_grpc_status(const FillHead& response, RequestOutcome& outcome, stats::ThreadCounters& counters) {
   http::FieldList fields;
-  http::parse_block(response.no_body ? response.block : response.trailer_block, fields);
+  http::parse_header_block(response.no_body ? response.block : response.trailer_block, fields);
   const http::GrpcCode otherwise =
-      response.status == 200 ? http::GrpcCode::kUnknown : http::grpc_code_for(response.status);
-  note_call_end(http::grpc_code_in(fields).value_or(otherwise), outcome, sheet);
+      response.status == 200 ? http::GrpcCode::kUnknown : http::grpc_code_for_status(response.status);
+  record_grpc_status(http::parse_grpc_status(fields).value_or(otherwise), outcome, counters);
 }
 
-std::string fail_call(int status, const Error& error, RequestOutcome& outcome, stats::Sheet& sheet) {
+std::string fail_grpc_call(int status, const Error& error, RequestOutcome& outcome,
+                           stats::ThreadCounters& counters) {
   const bool is_timeout = error.code == ErrorCode::kTimeout;
   if (is_timeout && error.source == ErrorSource::kEdge)
-    sheet.add(stats::kLimits, stats::Limit::kGrpcIdleTimeout);
+    counters.add(stats::kLimits, stats::Limit::kGrpcIdleTimeout);
   const bool is_late = is_timeout && error.source == ErrorSource::kClient;
   // Clients repeat a call that is UNAVAILABLE, which is not what a rate limit wants.
   const http::GrpcCode code = is_late         ? http::GrpcCode::kDeadlineExceeded
                               : status == 429 ? http::GrpcCode::kResourceExhausted
-                                              : http::grpc_code_for(status);
-  note_call_end(code, outcome, sheet);
+                                              : http::grpc_code_for_status(status);
+  record_grpc_status(code, outcome, counters);
   const bool broke_off = outcome.has_response() && error.source == ErrorSource::kOrigin;
   std::string lines;
-  http::append_grpc_status(code, broke_off ? "the origin broke off its response" : message_of(error), lines);
+  http::append_grpc_status(
+      code, broke_off ? "the origin broke off its response" : client_error_message(error), lines);
   return lines;
 }
 

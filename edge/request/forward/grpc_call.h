@@ -18,13 +18,14 @@ namespace meridian::edge {
 // Allows long pauses in the client's request body, and returns the call's settings for the fetch. Returns
 // nullopt if the request is not a gRPC call or the site does not serve gRPC: the request then goes to the
 // origin like any other.
-std::optional<upstream::Call> begin_call(const RequestFacts& facts);
+std::optional<upstream::GrpcCall> begin_grpc_call(const RequestState& facts);
 
-void note_call_end(http::GrpcCode code, RequestOutcome& outcome, stats::Sheet& sheet);
+void record_grpc_status(http::GrpcCode code, RequestOutcome& outcome, stats::ThreadCounters& counters);
 // By the status that the origin has sent, in the trailers or in the head.
-void note_call_end(const FillHead& response, RequestOutcome& outcome, stats::Sheet& sheet);
+void record_grpc_status(const FillHead& response, RequestOutcome& outcome, stats::ThreadCounters& counters);
 // The edge ends the call for a failure that HTTP would tell by `status`. Returns the field lines that tell
 // the client.
-std::string fail_call(int status, const Error& error, RequestOutcome& outcome, stats::Sheet& sheet);
+std::string fail_grpc_call(int status, const Error& error, RequestOutcome& outcome,
+                           stats::ThreadCounters& counters);
 
 }  // namespace meridian::edge

@@ -6,9 +6,9 @@
 
 namespace meridian::edge {
 
-std::optional<Ref<const Object>> RestFetcher::find_stored() {
+std::optional<Ref<const Object>> RemainderFetcher::find_stored() {
   while (!lookup_.is_waiting()) {
-    Lookup found = lookup_.find();
+    CacheLookupResult found = lookup_.find();
     if (found.object || !lookup_.wants_cold_lookup(found)) {
       lookup_.release_objects();
       return std::move(found.object);
@@ -19,31 +19,31 @@ std::optional<Ref<const Object>> RestFetcher::find_stored() {
 }
 
 // A request with credentials fetches alone. So does one of another edge, which could otherwise deadlock.
-bool RestFetcher::may_share() const {
-  return facts_.cache().collapse && !facts_.says_no_store() && caller_.edge() == nullptr &&
-         !facts_.head().fields.has(http::FieldId::kAuthorization);
+bool RemainderFetcher::may_share_fetch() const {
+  return request_state_.cache_config().collapse && !request_state_.has_no_store() &&
+         caller_.peer_edge() == nullptr && !request_state_.head().fields.has(http::FieldId::kAuthorization);
 }
 
 // The fetch repeats the client's request, so that the origin selects the same representation.
-void RestFetcher::subscribe(const Fetch& fetch) {
+void RemainderFetcher::subscribe(const FetchParams& fetch) {
   const std::string begin = std::to_string(fetch.begin);
   bool joined = false;
-  std::shared_ptr<Fill> fill =
-      fetch.is_shared
-          ? finder_.join_or_make_rest(begin + " " + std::string(fetch.validator), fetch.skip, joined)
-          : finder_.make_alone();
-  if (joined && fill_.follow(fill, fetch.skip)) return;
-  if (joined) fill = finder_.make_alone();
-  FetchPlan plan = finder_.plan();
+  std::shared_ptr<Fill> fill = fetch.is_shared
+                                   ? finder_.join_or_create_remainder_fill(
+                                         begin + " " + std::string(fetch.validator), fetch.skip, joined)
+                                   : finder_.create_unshared_fill();
+  if (joined && fill_.join_as_follower(fill, fetch.skip)) return;
+  if (joined) fill = finder_.create_unshared_fill();
+  FetchPlan plan = finder_.make_fetch_plan();
   plan.collapse_key = fill->key();
   plan.validate = true;
-  plan.is_rest = true;
-  plan.own_range.emplace();
+  plan.is_remainder = true;
+  plan.range_override.emplace();
   if (fetch.is_range) {
-    http::append_field(*plan.own_range, "Range", "bytes=" + begin + "-");
-    http::append_field(*plan.own_range, "If-Range", fetch.validator);
+    http::append_field(*plan.range_override, "Range", "bytes=" + begin + "-");
+    http::append_field(*plan.range_override, "If-Range", fetch.validator);
   }
-  CHECK(fill_.lead(fill, fetch.skip));
+  CHECK(fill_.join_as_leader(fill, fetch.skip));
   finder_.make_fetch(std::move(plan), std::move(fill)).start(finder_.client_request(), nullptr);
 }
 

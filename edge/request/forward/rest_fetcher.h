@@ -12,24 +12,24 @@
 namespace meridian::edge {
 
 // Repeats a request's lookup and fetch to get the rest of a body that has lost its source.
-class RestFetcher final : public RestSupplier {
+class RemainderFetcher final : public RemainderSupplier {
  public:
-  RestFetcher(const RequestFacts& facts, const Caller& caller, CacheLookup& lookup, FillFinder& finder,
-              FillSubscription& fill)
-      : facts_(facts), caller_(caller), lookup_(lookup), finder_(finder), fill_(fill) {}
+  RemainderFetcher(const RequestState& request_state, const RequestSender& caller, CacheLookup& lookup,
+                   RequestCollapser& finder, FillSubscription& fill)
+      : request_state_(request_state), caller_(caller), lookup_(lookup), finder_(finder), fill_(fill) {}
 
-  const config::EdgeConfig& config() const override { return facts_.edge_config(); }
-  std::string entry_key() const override { return facts_.key.entry(); }
+  const config::EdgeConfig& config() const override { return request_state_.edge_config(); }
+  std::string entry_key() const override { return request_state_.key.storage_key(); }
   void restart_lookup() override { lookup_.allow_cold_lookups(); }
   std::optional<Ref<const Object>> find_stored() override;
-  bool may_share() const override;
-  void subscribe(const Fetch& fetch) override;
+  bool may_share_fetch() const override;
+  void subscribe(const FetchParams& fetch) override;
 
  private:
-  const RequestFacts& facts_;
-  const Caller& caller_;
+  const RequestState& request_state_;
+  const RequestSender& caller_;
   CacheLookup& lookup_;
-  FillFinder& finder_;
+  RequestCollapser& finder_;
   FillSubscription& fill_;
 };
 

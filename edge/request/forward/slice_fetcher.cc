@@ -11,80 +11,82 @@
 namespace meridian::edge {
 
 bool SliceFetcher::can_fetch(const Object& object) const {
-  if (facts_.cache().slice_bytes == 0 || object.meta().status != 200) return false;
+  if (request_state_.cache_config().slice_bytes == 0 || object.meta().status != 200) return false;
   if ((object.meta().flags & http::kStoredHasValidator) == 0) return false;
   // An object from before the SSD tier was open is fetched anew, so that it goes to the disk.
   if (context_.store().belongs_on_ssd(object)) return false;
   return !strong_validator(StoredFields(object, context_.name()).get(), context_.now_s()).empty();
 }
 
-SliceGrid SliceFetcher::grid(const Object& object) const {
-  return {object.body_size(), facts_.cache().slice_bytes, Store::large_of(object).chunk_bytes};
+SliceGrid SliceFetcher::slice_grid(const Object& object) const {
+  return {object.body_size(), request_state_.cache_config().slice_bytes,
+          Store::ssd_object_of(object).chunk_bytes};
 }
 
 // A request for the whole body stores no slices in RAM, because RAM could not hold them all.
-bool SliceFetcher::has_tier_for(const Object& object) const {
-  return Store::detached_body_of(object).on_ssd() || facts_.head().fields.has(http::FieldId::kRange);
+bool SliceFetcher::can_store_slices(const Object& object) const {
+  return Store::detached_body_of(object).on_ssd() || request_state_.head().fields.has(http::FieldId::kRange);
 }
 
 // See RFC 9111 sections 3.5 and 5.2.1.5.
 bool SliceFetcher::will_store(const Object& object) const {
-  if (!has_tier_for(object) || facts_.says_no_store()) return false;
-  if (!facts_.head().fields.has(http::FieldId::kAuthorization)) return true;
+  if (!can_store_slices(object) || request_state_.has_no_store()) return false;
+  if (!request_state_.head().fields.has(http::FieldId::kAuthorization)) return true;
   const StoredFields stored(object, context_.name());
   const http::CacheControl directives = http::response_directives(stored.get()).cache_control;
   return directives.is_public || directives.must_revalidate || directives.s_maxage_s.has_value();
 }
 
-bool SliceFetcher::may_share(const Object& object, const Span& slice) const {
-  return has_tier_for(object) && facts_.cache().collapse &&
-         !facts_.head().fields.has(http::FieldId::kAuthorization) && !facts_.says_no_store() &&
+bool SliceFetcher::may_share(const Object& object, const ByteSpan& slice) const {
+  return can_store_slices(object) && request_state_.cache_config().collapse &&
+         !request_state_.head().fields.has(http::FieldId::kAuthorization) && !request_state_.has_no_store() &&
          slice.begin != unshared_offset_;
 }
 
-void SliceFetcher::subscribe(const Ref<const Object>& object, const Span& wanted) {
-  subscribed_ = grid(*object).around(wanted.begin);
+void SliceFetcher::subscribe(const Ref<const Object>& object, const ByteSpan& wanted) {
+  subscribed_ = slice_grid(*object).slice_containing(wanted.begin);
   // If nothing is stored, each request for one byte would otherwise cost the origin a whole slice.
   if (!will_store(*object)) subscribed_ = {wanted.begin, std::min(subscribed_.end, wanted.end)};
   bool joined = false;
   const std::shared_ptr<Fill> fill = find_or_start(object, subscribed_, joined);
-  if (joined ? hops_.may_wait_for(*fill) && fill_.follow(fill) : fill_.lead(fill)) return;
+  if (joined ? peer_service_.may_wait_for(*fill) && fill_.join_as_follower(fill) : fill_.join_as_leader(fill))
+    return;
   // The running fetch has already discarded bytes, or waiting for it could deadlock two edges.
   unshared_offset_ = subscribed_.begin;
-  CHECK(fill_.lead(find_or_start(object, subscribed_, joined)));
+  CHECK(fill_.join_as_leader(find_or_start(object, subscribed_, joined)));
 }
 
-void SliceFetcher::leave_shared() {
+void SliceFetcher::leave_shared_fetch() {
   fill_.leave();
   unshared_offset_ = subscribed_.begin;
 }
 
-void SliceFetcher::prefetch(const Ref<const Object>& object, const Span& slice) {
+void SliceFetcher::prefetch(const Ref<const Object>& object, const ByteSpan& slice) {
   bool joined = false;
   if (may_share(*object, slice)) find_or_start(object, slice, joined);
 }
 
-std::shared_ptr<Fill> SliceFetcher::find_or_start(const Ref<const Object>& object, const Span& slice,
+std::shared_ptr<Fill> SliceFetcher::find_or_start(const Ref<const Object>& object, const ByteSpan& slice,
                                                   bool& joined) {
   std::string key;
   std::shared_ptr<Fill> fill;
   joined = false;
   if (may_share(*object, slice)) {
-    slice_key(object->key(), Store::large_of(*object).fill_id, slice.begin, key);
+    slice_key(object->key(), Store::ssd_object_of(*object).fill_id, slice.begin, key);
     key.append(" ").append(std::to_string(slice.size()));
-    fill = finder_.join_or_make(key, /*expects_shared=*/true, joined);
+    fill = finder_.join_or_create_fill(key, /*expects_shared=*/true, joined);
   } else {
-    fill = finder_.make_alone();
+    fill = finder_.create_unshared_fill();
   }
   if (joined) return fill;
-  FetchPlan plan = finder_.plan();
+  FetchPlan plan = finder_.make_fetch_plan();
   plan.collapse_key = std::move(key);
   plan.may_store = true;
   plan.validate = true;
   plan.stale = object;
   context_.fetches()
-      .run(std::make_unique<SliceFetch>(context_, facts_.view, facts_.site_index, std::move(plan), fill,
-                                        slice, will_store(*object)))
+      .take_ownership(std::make_unique<SliceFetch>(context_, request_state_.view, request_state_.site_index,
+                                                   std::move(plan), fill, slice, will_store(*object)))
       .start(finder_.client_request());
   return fill;
 }

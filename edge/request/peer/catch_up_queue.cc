@@ -6,46 +6,46 @@
 
 namespace meridian::edge {
 
-CatchUpQueue::CatchUpQueue(EventLoop& loop, PurgeIndex& purges)
-    : loop_(loop), purges_(purges), timer_(loop, [this] { look(); }) {
+PurgeWaitQueue::PurgeWaitQueue(EventLoop& loop, PurgeIndex& purges)
+    : loop_(loop), purges_(purges), timer_(loop, [this] { resume_due_requests(); }) {
   purges_.add_watcher(*this);
 }
 
-CatchUpQueue::~CatchUpQueue() {
+PurgeWaitQueue::~PurgeWaitQueue() {
   purges_.remove_watcher(*this);
   *self_ = nullptr;
 }
 
 // Whoever applies looks at has_any_ after it has said so, and this is the other way round: one of the two
 // sees the other.
-void CatchUpQueue::wait(Request& request, std::uint64_t seq, std::int64_t most_ms) {
-  waiting_.push_back({&request, seq, loop_.now_ms() + most_ms});
-  has_any_.store(true, std::memory_order_seq_cst);
+void PurgeWaitQueue::wait(Request& request, std::uint64_t seq, std::int64_t max_ms) {
+  waiting_.push_back({&request, seq, loop_.now_ms() + max_ms});
+  has_waiters_.store(true, std::memory_order_seq_cst);
   if (purges_.applied_seq() >= seq) {
     timer_.arm(0);
   } else if (!timer_.armed()) {
-    timer_.arm(most_ms);
+    timer_.arm(max_ms);
   }
 }
 
-void CatchUpQueue::forget(const Request& request) {
-  const auto is_it = [&](const Waiting& each) { return each.request == &request; };
+void PurgeWaitQueue::remove_request(const Request& request) {
+  const auto is_it = [&](const Waiter& each) { return each.request == &request; };
   std::erase_if(waiting_, is_it);
   std::erase_if(due_, is_it);
 }
 
-void CatchUpQueue::on_applied() {
-  if (!has_any_.exchange(false, std::memory_order_seq_cst)) return;
+void PurgeWaitQueue::on_applied() {
+  if (!has_waiters_.exchange(false, std::memory_order_seq_cst)) return;
   loop_.post([self = self_] {
-    if (*self != nullptr) (*self)->look();
+    if (*self != nullptr) (*self)->resume_due_requests();
   });
 }
 
-void CatchUpQueue::look() {
+void PurgeWaitQueue::resume_due_requests() {
   const std::int64_t now_ms = loop_.now_ms();
   // Before looking who is due, for the same reason as in wait().
-  has_any_.store(true, std::memory_order_seq_cst);
-  const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiting& each) {
+  has_waiters_.store(true, std::memory_order_seq_cst);
+  const auto first_due = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiter& each) {
     return each.seq > purges_.applied_seq() && each.until_ms > now_ms;
   });
   due_.insert(due_.end(), first_due, waiting_.end());
@@ -53,13 +53,13 @@ void CatchUpQueue::look() {
   if (!waiting_.empty()) {
     timer_.arm(std::max<std::int64_t>(waiting_.front().until_ms - now_ms, 1));
   } else {
-    has_any_.store(false, std::memory_order_seq_cst);
+    has_waiters_.store(false, std::memory_order_seq_cst);
   }
   // Being told, a request may bring others to wait, or to leave.
   while (!due_.empty()) {
     Request& request = *due_.front().request;
     due_.pop_front();
-    request.on_caught_up();
+    request.on_purges_caught_up();
   }
 }
 

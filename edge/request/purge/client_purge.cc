@@ -17,8 +17,10 @@ namespace meridian::edge {
 namespace {
 
 // The control plane knows an edge's keys as that edge's: here they become each client's own, and each site's.
-std::string key_of_wish(const std::string& key, const std::string& client, const std::string& site) {
-  if (key.empty()) return "edge-" + wire::chain_text(random_u64()) + wire::chain_text(random_u64());
+std::string scoped_idempotency_key(const std::string& key, const std::string& client,
+                                   const std::string& site) {
+  if (key.empty())
+    return "edge-" + wire::format_chain_checksum(random_u64()) + wire::format_chain_checksum(random_u64());
   return "client-" + sha256_hex(site + "\n" + client + "\n" + key);
 }
 
@@ -31,8 +33,8 @@ struct PurgeOutcome {
   stats::ClientPurge result;
   std::string_view word;
 };
-PurgeOutcome outcome_of(PurgeForwarder::Answer::Kind kind) {
-  using Kind = PurgeForwarder::Answer::Kind;
+PurgeOutcome outcome_of(PurgeForwarder::PurgeResult::Kind kind) {
+  using Kind = PurgeForwarder::PurgeResult::Kind;
   switch (kind) {
     case Kind::kApplied:
       return {200, stats::ClientPurge::kApplied, "applied"};
@@ -52,8 +54,8 @@ PurgeOutcome outcome_of(PurgeForwarder::Answer::Kind kind) {
 
 // Both what the site asks for, where it asks for it: an address, and a token. Compared as digests, so that
 // how long it takes tells nothing.
-bool ClientPurge::is_allowed(const std::string& token_digest) const {
-  const config::PurgeAccessConfig& access = *facts_.site->config.purge;
+bool PurgeRequestHandler::is_allowed(const std::string& token_digest) const {
+  const config::PurgeAccessConfig& access = *request_state_.site->config.purge;
   if (!access.networks.empty()) {
     const SocketAddress client = caller_.client();
     const bool is_in = std::any_of(access.networks.begin(), access.networks.end(),
@@ -64,72 +66,77 @@ bool ClientPurge::is_allowed(const std::string& token_digest) const {
          std::find(access.tokens.begin(), access.tokens.end(), token_digest) != access.tokens.end();
 }
 
-Step ClientPurge::refuse(stats::ClientPurge result, int status, std::string sentence) {
-  context_.sheet().add(stats::kClientPurges, result);
+Step PurgeRequestHandler::refuse(stats::ClientPurge result, int status, std::string sentence) {
+  context_.counters().add(stats::kClientPurges, result);
   const ErrorCode code = status == 400 ? ErrorCode::kInvalid : ErrorCode::kRefused;
-  return refusal_.refuse(status, {code, ErrorSource::kClient, false, std::move(sentence)});
+  return rejection_.reject(status, {code, ErrorSource::kClient, false, std::move(sentence)});
 }
 
-Result<wire::Purge> ClientPurge::read() {
+Result<wire::Purge> PurgeRequestHandler::parse_purge() {
   const auto is_of_site = [this](std::string_view authority) {
-    const std::size_t site = context_.sites().find(authority, *facts_.view);
-    return site < SiteTable::kRegionHost && facts_.view->sites[site]->site->id == facts_.site->id;
+    const std::size_t site = context_.sites().find(authority, *request_state_.view);
+    return site < SiteTable::kRegionHost &&
+           request_state_.view->sites[site]->site->id == request_state_.site->id;
   };
-  return read_purge_request({facts_.head(), caller_.authority(), facts_.site->config, is_of_site});
+  return parse_purge_request(
+      {request_state_.head(), caller_.authority(), request_state_.site->config, is_of_site});
 }
 
-Step ClientPurge::begin() {
-  if (!facts_.site->config.purge || caller_.edge() != nullptr) {
+Step PurgeRequestHandler::begin() {
+  if (!request_state_.site->config.purge || caller_.peer_edge() != nullptr) {
     return refuse(stats::ClientPurge::kForbidden, 405,
-                  "the site does not accept " + std::string(facts_.head().method_name) + " requests");
+                  "the site does not accept " + std::string(request_state_.head().method_name) + " requests");
   }
-  const http::FieldList& fields = facts_.head().fields;
-  const std::string token = facts_.site->config.purge->tokens.empty()
+  const http::FieldList& fields = request_state_.head().fields;
+  const std::string token = request_state_.site->config.purge->tokens.empty()
                                 ? std::string()
                                 : sha256_hex(http::bearer_token(fields.value(http::FieldId::kAuthorization)));
   if (!is_allowed(token))
     return refuse(stats::ClientPurge::kForbidden, 403, "this client is not allowed to purge this site");
   std::string joined;
-  const auto key = http::parse_idempotency_key(fields.combined("Idempotency-Key", joined));
+  const auto key = http::parse_idempotency_key(fields.combined_value("Idempotency-Key", joined));
   if (!key) return refuse(stats::ClientPurge::kMalformed, 400, key.error().context);
-  Result<wire::Purge> purge = read();
+  Result<wire::Purge> purge = parse_purge();
   if (!purge) return refuse(stats::ClientPurge::kMalformed, 400, purge.error().context);
-  if (context_.control() != nullptr) return pass_on(*std::move(purge), *key, token);
-  if (facts_.edge_config().control) {
-    return answer({PurgeForwarder::Answer::Kind::kUnknown, 0, 0,
-                   "restart this edge: the new setting `control` takes effect only at a start"});
+  if (context_.control() != nullptr) return forward_to_control_plane(*std::move(purge), *key, token);
+  if (request_state_.edge_config().control) {
+    return send_result({PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0,
+                        "restart this edge: the new setting `control` takes effect only at a start"});
   }
   const std::uint64_t seq = context_.local_purges().apply(*purge, context_.now_s());
-  if (seq != 0) return answer({PurgeForwarder::Answer::Kind::kApplied, seq, 0, {}});
-  return answer({PurgeForwarder::Answer::Kind::kUnknown, 0, 0, "this edge is being upgraded: try again"});
+  if (seq != 0) return send_result({PurgeForwarder::PurgeResult::Kind::kApplied, seq, 0, {}});
+  return send_result(
+      {PurgeForwarder::PurgeResult::Kind::kUnknown, 0, 0, "this edge is being upgraded: try again"});
 }
 
 // To the control plane, which answers once the purge is in its log and applied here.
-Step ClientPurge::pass_on(wire::Purge purge, const std::string& key, const std::string& token) {
+Step PurgeRequestHandler::forward_to_control_plane(wire::Purge purge, const std::string& key,
+                                                   const std::string& token) {
   const std::string client = caller_.client_address();
-  ForwardedPurge wish{std::move(purge),
-                      key_of_wish(key, token.empty() ? client : token, facts_.site->config.name), client};
-  if (!token.empty()) wish.client += " token " + token.substr(0, kDigestShown);
-  ticket_ = std::make_shared<ClientPurge*>(this);
-  context_.control()->purge(std::move(wish), context_.loop(),
-                            [ticket = std::weak_ptr(ticket_)](const PurgeForwarder::Answer& answer) {
+  ForwardedPurge forwarded{
+      std::move(purge),
+      scoped_idempotency_key(key, token.empty() ? client : token, request_state_.site->config.name), client};
+  if (!token.empty()) forwarded.client += " token " + token.substr(0, kDigestShown);
+  ticket_ = std::make_shared<PurgeRequestHandler*>(this);
+  context_.control()->purge(std::move(forwarded), context_.loop(),
+                            [ticket = std::weak_ptr(ticket_)](const PurgeForwarder::PurgeResult& answer) {
                               if (const auto held = ticket.lock())
-                                (*held)->runner_.resume((*held)->answer(answer));
+                                (*held)->runner_.resume((*held)->send_result(answer));
                             });
   return Step::kWait;
 }
 
-Step ClientPurge::answer(const PurgeForwarder::Answer& answer) {
+Step PurgeRequestHandler::send_result(const PurgeForwarder::PurgeResult& answer) {
   ticket_.reset();
   PurgeOutcome outcome = outcome_of(answer.kind);
   // The client's own key stands for another purge.
   if (answer.status == 422) outcome.status = 422;
-  context_.sheet().add(stats::kClientPurges, outcome.result);
+  context_.counters().add(stats::kClientPurges, outcome.result);
   std::string body;
   wire::JsonWriter writer(body);
   writer.begin_object().key("status").string(outcome.word);
   if (answer.seq != 0) writer.key("seq").number(answer.seq);
-  if (answer.repeated) writer.key("repeated").flag(true);
+  if (answer.repeated) writer.key("repeated").boolean(true);
   if (!answer.why.empty()) writer.key("detail").string(answer.why);
   writer.end_object();
   return response_.send_text(outcome.status, "application/json", body + "\n");

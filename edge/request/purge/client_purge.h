@@ -16,13 +16,13 @@
 namespace meridian::edge {
 
 // Answers a client's PURGE, which applies to the fleet, or without a control plane to this edge alone.
-class ClientPurge {
+class PurgeRequestHandler {
  public:
-  ClientPurge(LoopContext& context, const RequestFacts& facts, Refusal& refusal, Caller& caller,
-              Response& response, StepRunner& runner)
+  PurgeRequestHandler(LoopContext& context, const RequestState& request_state, Rejection& refusal,
+                      RequestSender& caller, ResponseSender& response, StepRunner& runner)
       : context_(context),
-        facts_(facts),
-        refusal_(refusal),
+        request_state_(request_state),
+        rejection_(refusal),
         caller_(caller),
         response_(response),
         runner_(runner) {}
@@ -33,18 +33,18 @@ class ClientPurge {
 
  private:
   bool is_allowed(const std::string& token_digest) const;
-  Result<wire::Purge> read();
-  Step pass_on(wire::Purge purge, const std::string& key, const std::string& token);
+  Result<wire::Purge> parse_purge();
+  Step forward_to_control_plane(wire::Purge purge, const std::string& key, const std::string& token);
   Step refuse(stats::ClientPurge result, int status, std::string sentence);
-  Step answer(const PurgeForwarder::Answer& answer);
+  Step send_result(const PurgeForwarder::PurgeResult& answer);
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Refusal& refusal_;
-  Caller& caller_;
-  Response& response_;
+  const RequestState& request_state_;
+  Rejection& rejection_;
+  RequestSender& caller_;
+  ResponseSender& response_;
   StepRunner& runner_;
-  std::shared_ptr<ClientPurge*> ticket_;  // held while the control thread owes an answer
+  std::shared_ptr<PurgeRequestHandler*> ticket_;  // held while the control thread owes an answer
 };
 
 }  // namespace meridian::edge

@@ -31,7 +31,7 @@ constexpr std::string_view kHostExpressions[] = {"X-Ban-Host", "X-Purge-Host", "
 constexpr std::string_view kTypeExpressions[] = {"X-Ban-Content-Type", "X-Purge-Content-Type",
                                                  "X-Content-Type"};
 // What else may stand beside them.
-constexpr std::string_view kWithoutMeaning[] = {"X-Ban-Method", "X-Ban-Token", "X-Ban-Key",
+constexpr std::string_view kIgnoredHeaders[] = {"X-Ban-Method", "X-Ban-Token", "X-Ban-Key",
                                                 "Varnish-Ban-TYPO3-Sitename"};
 // Fields that select by something that an edge does not keep: of any name that begins so, or has it.
 constexpr std::string_view kUnknownFamilies[] = {"X-Ban-", "Varnish-Ban-", "X-Varnish-Ban-"};
@@ -61,28 +61,28 @@ bool is_soft(const http::FieldList& fields) {
   return fields.find("xkey-softpurge") != nullptr && fields.find("xkey-purge") == nullptr;
 }
 
-class PurgeReader {
+class PurgeRequestParser {
  public:
-  explicit PurgeReader(const PurgeRequest& request)
+  explicit PurgeRequestParser(const PurgeRequest& request)
       : request_(request), fields_(request.head.fields), is_ban_(request.head.method_name == "BAN") {}
 
   Result<wire::Purge> read() {
     if (is_soft(fields_)) purge_.mode = wire::PurgeMode::kSoft;
     const bool is_read = refuse_unknown() && read_tags() && (names_tags_ || whole_site_ || read_paths());
     if (is_read && whole_site_) purge_.targets = {{PurgeScope::kSite, request_.site.name, {}}};
-    if (is_read && serialize(purge_).size() > wire::kMostPurgeBytes)
-      wrong("the request names too many URLs or tags for one purge; send several purges");
+    if (is_read && serialize(purge_).size() > wire::kMaxPurgeBytes)
+      set_error("the request names too many URLs or tags for one purge; send several purges");
     if (!problem_.empty()) return fail(ErrorCode::kInvalid, ErrorSource::kClient, std::move(problem_));
     return std::move(purge_);
   }
 
  private:
-  bool wrong(std::string sentence) {
+  bool set_error(std::string sentence) {
     problem_ = std::move(sentence);
     return false;
   }
-  bool wrong(std::string_view field, std::string_view sentence, std::string_view remedy) {
-    return wrong(std::string(field).append(sentence).append(remedy));
+  bool set_error(std::string_view field, std::string_view sentence, std::string_view remedy) {
+    return set_error(std::string(field).append(sentence).append(remedy));
   }
 
   bool refuse_unknown() {
@@ -92,14 +92,14 @@ class PurgeReader {
                       [&](std::string_view family) { return begins_with(field.name, family); });
       const bool is_known =
           is_one_of(kPathExpressions, field.name) || is_one_of(kHostExpressions, field.name) ||
-          is_one_of(kTypeExpressions, field.name) || is_one_of(kWithoutMeaning, field.name) ||
+          is_one_of(kTypeExpressions, field.name) || is_one_of(kIgnoredHeaders, field.name) ||
           http::equals_ignoring_case(field.name, kWholeSite[0].first);
       if ((is_of_family && !is_known) || is_one_of(kUnknownSelectors, field.name))
-        return wrong(field.name, " is a selector that the edge does not support", kSendTags);
+        return set_error(field.name, " is a selector that the edge does not support", kSendTags);
     }
     const std::optional<std::string> type = expression_of(kTypeExpressions);
-    const std::optional<SelectedNames> types = select_hosts(type.value_or(".*"));
-    return (types && types->all) || wrong("a purge cannot select by content type; send .* as the type");
+    const std::optional<SelectedNames> types = parse_host_expression(type.value_or(".*"));
+    return (types && types->all) || set_error("a purge cannot select by content type; send .* as the type");
   }
 
   // The value of the first field that is there.
@@ -109,14 +109,14 @@ class PurgeReader {
       if (&name == std::end(names) - 1 && !is_ban_) continue;
       if (fields_.find(name) == nullptr) continue;
       std::string scratch;
-      return std::string(fields_.combined(name, scratch));
+      return std::string(fields_.combined_value(name, scratch));
     }
     return std::nullopt;
   }
 
   bool add_tag(std::string_view tag) {
     if (!wire::is_purge_tag(tag))
-      return wrong("malformed tag: a tag is visible ASCII without spaces and commas");
+      return set_error("malformed tag: a tag is visible ASCII without spaces and commas");
     names_tags_ = true;
     purge_.targets.push_back({PurgeScope::kTag, std::string(tag), request_.site.name});
     return true;
@@ -134,16 +134,16 @@ class PurgeReader {
 
   bool read_tags() {
     std::string scratch;
-    http::for_each_member(fields_.combined("Cache-Tag", scratch),
+    http::for_each_member(fields_.combined_value("Cache-Tag", scratch),
                           [&](std::string_view tag) { return add_tag(tag); });
     if (!problem_.empty()) return false;
     for (const std::string_view name : kTagLists) {
-      if (!add_tag_list(fields_.combined(name, scratch))) return false;
+      if (!add_tag_list(fields_.combined_value(name, scratch))) return false;
       if (!names_tags_ && name != kTagLists[0] && fields_.find(name) != nullptr)
-        return wrong(name, " names no tag", kSendTags);
+        return set_error(name, " names no tag", kSendTags);
     }
     // The name is common: only the form that is known for it counts.
-    if (request_.head.path == "/" && !add_tag_list(fields_.combined("key", scratch))) return false;
+    if (request_.head.path == "/" && !add_tag_list(fields_.combined_value("key", scratch))) return false;
     for (const std::string_view name : kTagExpressions) {
       if (fields_.find(name) != nullptr && !add_tag_expression(name)) return false;
     }
@@ -151,34 +151,34 @@ class PurgeReader {
       const http::Field* const field = fields_.find(name);
       whole_site_ = whole_site_ || (field != nullptr && http::equals_ignoring_case(field->value, value));
     }
-    if (names_tags_ || whole_site_) return name_each_once() && refuse_paths_beside_tags();
+    if (names_tags_ || whole_site_) return deduplicate_tags() && refuse_paths_beside_tags();
     const bool needs_tags = request_.head.method_name == "PURGEKEYS" || method_is("tags");
-    return !needs_tags || wrong("the request names no tag; send tags as \"xkey-purge: TAG TAG\"");
+    return !needs_tags || set_error("the request names no tag; send tags as \"xkey-purge: TAG TAG\"");
   }
 
   bool add_tag_expression(std::string_view name) {
     std::string scratch;
-    const std::optional<SelectedNames> tags = select_tags(fields_.combined(name, scratch));
-    if (!tags) return wrong(name, " selects something other than whole tags", kSendTags);
+    const std::optional<SelectedNames> tags = parse_tag_expression(fields_.combined_value(name, scratch));
+    if (!tags) return set_error(name, " selects something other than whole tags", kSendTags);
     whole_site_ = whole_site_ || tags->all;
     return std::all_of(tags->names.begin(), tags->names.end(),
                        [this](const std::string& tag) { return add_tag(tag); });
   }
 
-  bool name_each_once() {
+  bool deduplicate_tags() {
     std::vector<wire::PurgeTarget>& tags = purge_.targets;
     std::sort(tags.begin(), tags.end(), [](const auto& a, const auto& b) { return a.value < b.value; });
     tags.erase(std::unique(tags.begin(), tags.end()), tags.end());
-    return tags.size() <= wire::kMostPurgeTargets ||
-           wrong("too many tags for one purge; send several purges");
+    return tags.size() <= wire::kMaxPurgeTargets ||
+           set_error("too many tags for one purge; send several purges");
   }
 
   bool refuse_paths_beside_tags() {
     const std::optional<std::string> expression = expression_of(kPathExpressions);
     if (!expression) return true;
-    const auto paths = select_paths(*expression);
+    const auto paths = parse_path_expression(*expression);
     return (paths && is_everything(*paths)) ||
-           wrong("a purge selects by tags or by paths, not by both; send two purges");
+           set_error("a purge selects by tags or by paths, not by both; send two purges");
   }
 
   static bool is_everything(const std::vector<SelectedPath>& paths) {
@@ -197,10 +197,10 @@ class PurgeReader {
   std::optional<std::vector<SelectedPath>> selected_paths() {
     std::string_view path = request_.head.path;
     if (const std::optional<std::string> expression = expression_of(kPathExpressions))
-      return select_paths(*expression);
+      return parse_path_expression(*expression);
     // A URL has no backslash: this is an expression of which nothing else says so.
     const bool is_expression = method_is("regex") || method_is("ban-regex") || path.find('\\') != path.npos;
-    if (is_ban_ || is_expression) return select_paths(path);
+    if (is_ban_ || is_expression) return parse_path_expression(path);
     if (!method_is("") || !path.ends_with('*')) return std::vector<SelectedPath>();
     path.remove_suffix(path.ends_with(".*") ? 2 : 1);
     return std::vector<SelectedPath>{{std::string(path), true}};
@@ -210,14 +210,15 @@ class PurgeReader {
     const bool is_known_method = method_is("") || method_is("default") || method_is("exact") ||
                                  method_is("regex") || method_is("ban-regex");
     if (!is_known_method && !expression_of(kPathExpressions))
-      return wrong("X-Purge-Method must be default, exact or regex");
+      return set_error("X-Purge-Method must be default, exact or regex");
     std::optional<std::vector<SelectedPath>> paths = selected_paths();
     if (!paths)
-      return wrong("the expression selects something other than URLs and their beginnings", "", kSendPaths);
+      return set_error("the expression selects something other than URLs and their beginnings", "",
+                       kSendPaths);
     const std::optional<std::string> hosts = expression_of(kHostExpressions);
-    const std::optional<SelectedNames> names = select_hosts(hosts.value_or(".*"));
+    const std::optional<SelectedNames> names = parse_host_expression(hosts.value_or(".*"));
     if (!names)
-      return wrong("the expression for hosts selects something other than whole names; send host names");
+      return set_error("the expression for hosts selects something other than whole names; send host names");
     // A BAN without a host is often sent to the edge's own name.
     whole_site_ = (hosts || is_ban_) && names->all && is_everything(*paths);
     if (whole_site_) return true;
@@ -230,7 +231,7 @@ class PurgeReader {
     std::vector<std::string> names;
     for (const config::HostPattern& host : request_.site.hosts) {
       if (host.kind != config::HostPattern::Kind::kExact)
-        return wrong("this site has wildcard hosts, so the purge must name each host");
+        return set_error("this site has wildcard hosts, so the purge must name each host");
       names.push_back(host.name);
     }
     return add_hosts(names, paths);
@@ -243,8 +244,8 @@ class PurgeReader {
         colon != std::string_view::npos && request_.authority.find(']', colon) == std::string_view::npos;
     for (const std::string& name : names) {
       if (!request_.is_of_site(name))
-        return wrong(name, " does not belong to the site of the request's Host",
-                     "; send the purge to that host");
+        return set_error(name, " does not belong to the site of the request's Host",
+                         "; send the purge to that host");
       if (!add_paths(name, paths)) return false;
       const bool lacks_port = has_port && name.find(':') == std::string::npos;
       if (lacks_port && !add_paths(name + std::string(request_.authority.substr(colon)), paths)) return false;
@@ -255,7 +256,7 @@ class PurgeReader {
   bool add_paths(std::string_view authority, const std::vector<SelectedPath>& paths) {
     if (paths.empty()) return add(PurgeScope::kUrl, authority, request_.head.path);
     return std::all_of(paths.begin(), paths.end(), [&](const SelectedPath& path) {
-      return add(path.is_beginning ? PurgeScope::kPrefix : PurgeScope::kUrl, authority, path.text);
+      return add(path.is_prefix ? PurgeScope::kPrefix : PurgeScope::kUrl, authority, path.text);
     });
   }
 
@@ -263,11 +264,11 @@ class PurgeReader {
   bool add(PurgeScope scope, std::string_view authority, std::string_view path) {
     for (const std::string_view scheme : {"http", "https"}) {
       http::TargetKey key;
-      const http::UriError error = http::make_key(scheme, authority, path, {}, key);
-      if (error != http::UriError::kNone || key.text.size() > wire::kMostPurgeUrlBytes)
-        return wrong("the target is not a valid URL, or too long to be purged by URL");
-      if (purge_.targets.size() >= wire::kMostPurgeTargets)
-        return wrong("too many URLs for one purge; send several purges");
+      const http::UriError error = http::make_cache_key(scheme, authority, path, {}, key);
+      if (error != http::UriError::kNone || key.text.size() > wire::kMaxPurgeUrlBytes)
+        return set_error("the target is not a valid URL, or too long to be purged by URL");
+      if (purge_.targets.size() >= wire::kMaxPurgeTargets)
+        return set_error("too many URLs for one purge; send several purges");
       purge_.targets.push_back({scope, key.text, {}});
     }
     return true;
@@ -284,6 +285,8 @@ class PurgeReader {
 
 }  // namespace
 
-Result<wire::Purge> read_purge_request(const PurgeRequest& request) { return PurgeReader(request).read(); }
+Result<wire::Purge> parse_purge_request(const PurgeRequest& request) {
+  return PurgeRequestParser(request).read();
+}
 
 }  // namespace meridian::edge

@@ -19,8 +19,8 @@ struct PurgeRequest {
 };
 
 // Reads the purge that the sender means. Plugins of web applications speak to Varnish, nginx or Fastly, each
-// in its own way; docs/serve/purging.md lists what they send. A purge may cover more than was meant, never less: a
-// request for which there is no such purge fails with a sentence that says what to send in its place.
-[[nodiscard]] Result<wire::Purge> read_purge_request(const PurgeRequest& request);
+// in its own way; docs/serve/purging.md lists what they send. A purge may cover more than was meant, never
+// less: a request for which there is no such purge fails with a sentence that says what to send in its place.
+[[nodiscard]] Result<wire::Purge> parse_purge_request(const PurgeRequest& request);
 
 }  // namespace meridian::edge

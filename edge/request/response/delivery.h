@@ -15,20 +15,22 @@ namespace meridian::edge {
 
 // Pairs the head of a response with the source of its body, and runs the body writer. Every stored or
 // fetched body leaves the edge through this class.
-class Delivery final : private BodyListener {
+class ResponseDelivery final : private BodyListener {
  public:
-  Delivery(LoopContext& context, const RequestFacts& facts, Response& response, FillSubscription& fill,
-           SliceSupplier& slices, RestSupplier& rest, RequestOutcome& outcome, StepRunner& runner);
+  ResponseDelivery(LoopContext& context, const RequestState& request_state, ResponseSender& response,
+                   FillSubscription& fill, SliceSupplier& slices, RemainderSupplier& rest,
+                   RequestOutcome& outcome, StepRunner& runner);
 
   // These send the head, and return kBody, or kFinish if no body follows.
-  Step send_object(const Response::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
-  Step send_part(const Response::Head& head, const PartMatch& match, Ref<const Object> part);
+  Step send_object(const ResponseSender::Head& head, Ref<const Object>&& object, ResumingSource::Kind kind);
+  Step send_cached_range(const ResponseSender::Head& head, const CachedRangeMatch& match,
+                         Ref<const Object> part);
   // The body comes from the subscribed fill.
-  Step send_fill(const Response::Head& head);
-  Step send_encoded_fill(const Response::Head& head, std::shared_ptr<StreamedForm> form);
+  Step send_fill(const ResponseSender::Head& head);
+  Step send_encoded_fill(const ResponseSender::Head& head, std::shared_ptr<StreamingVariant> variant);
 
   // Step::kBody
-  Step write();
+  Step write_body();
   // Step::kFinish, also for responses that the edge has made itself.
   void finish();
   bool is_finished() const { return is_finished_; }
@@ -43,8 +45,8 @@ class Delivery final : private BodyListener {
   void on_aborted();
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Response& response_;
+  const RequestState& request_state_;
+  ResponseSender& response_;
   RequestOutcome& outcome_;
   StepRunner& runner_;
   ResumingSource source_;

@@ -16,48 +16,48 @@ namespace {
 using coding::Coding;
 
 // A response that lives shorter, and cannot be revalidated, is not worth the best level.
-constexpr std::uint32_t kWorthBestS = 60;
+constexpr std::uint32_t kMinTtlForBestEffortS = 60;
 
 // Returns nullopt if the request has no If-Range, or one with a date.
-std::optional<coding::FormTag> tag_of_range(const http::FieldList& request) {
-  return coding::parse_form_tag(request.value(http::FieldId::kIfRange));
+std::optional<coding::VariantEtag> tag_of_range(const http::FieldList& request) {
+  return coding::parse_variant_etag(request.value(http::FieldId::kIfRange));
 }
 
-bool names_compressed_form(std::string_view etag) {
-  return coding::parse_form_tag(etag).value_or(coding::FormTag()).coding != Coding::kPlain;
+bool is_compressed_variant_etag(std::string_view etag) {
+  return coding::parse_variant_etag(etag).value_or(coding::VariantEtag()).coding != Coding::kPlain;
 }
 
 // Some clients resume a download by If-Match. The origin gets its own tag, and has plain ranges only.
-bool resumes_form_at_origin(const RequestFacts& facts) {
-  const http::FieldList& fields = facts.head().fields;
-  if (!facts.wants_range() || !fields.has(http::FieldId::kIfMatch)) return false;
+bool resumes_variant_by_if_match(const RequestState& request_state) {
+  const http::FieldList& fields = request_state.head().fields;
+  if (!request_state.wants_range() || !fields.has(http::FieldId::kIfMatch)) return false;
   bool is_form = false;
   std::string joined;
-  http::for_each_member(fields.combined(http::FieldId::kIfMatch, joined), [&](std::string_view tag) {
-    is_form = names_compressed_form(tag);
+  http::for_each_member(fields.combined_value(http::FieldId::kIfMatch, joined), [&](std::string_view tag) {
+    is_form = is_compressed_variant_etag(tag);
     return !is_form;
   });
   return is_form;
 }
 
-bool needs_plain_form(const RequestFacts& facts) {
-  const http::FieldList& fields = facts.head().fields;
-  if (http::list_has(fields.value(http::FieldId::kCacheControl), "no-transform")) return true;
-  if (!facts.wants_range()) return false;
-  const std::optional<coding::FormTag> tag = tag_of_range(fields);
+bool needs_uncompressed_body(const RequestState& request_state) {
+  const http::FieldList& fields = request_state.head().fields;
+  if (http::list_contains(fields.value(http::FieldId::kCacheControl), "no-transform")) return true;
+  if (!request_state.wants_range()) return false;
+  const std::optional<coding::VariantEtag> tag = tag_of_range(fields);
   return tag ? tag->coding == Coding::kPlain : !fields.has(http::FieldId::kIfRange);
 }
 
-std::string_view allowed_origin(const RequestFacts& facts, const http::FieldList& response) {
-  for (const config::HeaderValue& edit : facts.site->config.response_headers) {
-    if (http::equals_ignoring_case(edit.name, kPermissionField)) return edit.value;
+std::string_view allowed_origin(const RequestState& request_state, const http::FieldList& response) {
+  for (const config::HeaderValue& edit : request_state.site->config.response_headers) {
+    if (http::equals_ignoring_case(edit.name, kAllowOriginHeader)) return edit.value;
   }
-  const http::Field* const field = response.find(kPermissionField);
+  const http::Field* const field = response.find(kAllowOriginHeader);
   return field == nullptr ? std::string_view() : field->value;
 }
 
 // The cache keeps a response for each visitor, although the origin's Vary does not say so.
-bool is_keyed_by_person(const config::CachePolicyConfig& cache) {
+bool is_keyed_by_credentials(const config::CachePolicyConfig& cache) {
   return std::any_of(cache.key_headers.begin(), cache.key_headers.end(), [](const std::string& name) {
     const http::FieldId id = http::field_id(name);
     return id == http::FieldId::kCookie || id == http::FieldId::kAuthorization;
@@ -66,57 +66,62 @@ bool is_keyed_by_person(const config::CachePolicyConfig& cache) {
 
 // The readers of a fill that is being stored share one form, if its length is known and there is room for it.
 // Returns nullptr if all encoders are in use.
-std::shared_ptr<StreamedForm> streamed_form(LoopContext& context, const config::EdgeConfig& config,
-                                            const Fill& fill, Coding coding) {
-  SharedForms& shared = context.shared_forms();
+std::shared_ptr<StreamingVariant> get_streaming_variant(LoopContext& context,
+                                                        const config::EdgeConfig& config, const Fill& fill,
+                                                        Coding coding) {
+  SharedVariantMap& shared = context.shared_variants();
   if (const auto found = shared.find({&fill, coding}); found != shared.end())
     return found->second->shared_from_this();
-  EncoderPool::Encoder encoder = context.encoders().take(coding, config.compression.streams);
+  EncoderPool::Encoder encoder = context.encoders().acquire(coding, config.compression.streams);
   if (!encoder) return nullptr;
-  auto form = std::make_shared<StreamedForm>(context.encoders(), coding, std::move(encoder));
+  auto variant = std::make_shared<StreamingVariant>(context.encoders(), coding, std::move(encoder));
   if (fill.head().stored && fill.head().length) {
     auto budget = std::make_unique<SlowReaderBudget>(context.fill_bytes(),
                                                      config.cache.fill_bytes / SlowReaderBudget::kShare);
-    budget->hold(*fill.head().length);
-    if (!budget->is_exhausted()) form->share(shared, fill, std::move(budget));
+    budget->set_held_bytes(*fill.head().length);
+    if (!budget->is_exhausted()) variant->enable_sharing(shared, fill, std::move(budget));
   }
-  return form;
+  return variant;
 }
 
 }  // namespace
 
-void prepare_for_compression(RequestFacts& facts) {
-  if (resumes_form_at_origin(facts)) facts.remove_field(http::field_name(http::FieldId::kRange));
-  if (facts.head().fields.has(http::FieldId::kAcceptEncoding) && needs_plain_form(facts))
-    facts.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
-  if (!facts.site->config.deltas.empty() && !coding::may_get_delta(facts.head().fields, "*"))
-    facts.remove_field(coding::kAvailableDictionary);
+void prepare_for_compression(RequestState& request_state) {
+  if (resumes_variant_by_if_match(request_state))
+    request_state.remove_field(http::field_name(http::FieldId::kRange));
+  if (request_state.head().fields.has(http::FieldId::kAcceptEncoding) &&
+      needs_uncompressed_body(request_state))
+    request_state.remove_field(http::field_name(http::FieldId::kAcceptEncoding));
+  if (!request_state.site->config.deltas.empty() &&
+      !coding::may_serve_delta(request_state.head().fields, "*"))
+    request_state.remove_field(coding::kAvailableDictionary);
 }
 
-EncodingSelector::EncodingSelector(LoopContext& context, const RequestFacts& facts, Caller& caller,
-                                   Response& response, Delivery& delivery, FillSubscription& fill,
+EncodingSelector::EncodingSelector(LoopContext& context, const RequestState& request_state,
+                                   RequestSender& caller, ResponseSender& response,
+                                   ResponseDelivery& delivery, FillSubscription& fill,
                                    RequestOutcome& outcome, StepRunner& runner)
     : context_(context),
-      facts_(facts),
+      request_state_(request_state),
       caller_(caller),
       response_(response),
       delivery_(delivery),
       subscription_(fill),
       outcome_(outcome),
       runner_(runner),
-      timer_(context.loop(), [this] { runner_.resume(after_event(stop_waiting())); }) {}
+      timer_(context.loop(), [this] { runner_.resume(clear_unless_waiting(on_wait_timeout())); }) {}
 
-Step EncodingSelector::use_object(const Response::Head& head, Ref<const Object> object,
-                                  ResumingSource::Kind kind) {
+Step EncodingSelector::set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
+                                         ResumingSource::Kind kind) {
   source_ = head;
-  source_.length = plain_size(*object);
+  source_.length = original_body_size(*object);
   object_ = std::move(object);
   kind_ = kind;
   phase_ = Phase::kStart;
   return Step::kEncode;
 }
 
-Step EncodingSelector::use_fill(const Response::Head& head) {
+Step EncodingSelector::set_fill_source(const ResponseSender::Head& head) {
   source_ = head;
   fill_ = subscription_.fill().shared_from_this();
   kind_ = ResumingSource::Kind::kComplete;
@@ -125,11 +130,13 @@ Step EncodingSelector::use_fill(const Response::Head& head) {
 }
 
 Step EncodingSelector::run() {
-  return after_event(phase_ == Phase::kStart ? begin() : phase_ == Phase::kBody ? await_body() : Step::kWait);
+  return clear_unless_waiting(phase_ == Phase::kStart  ? begin()
+                              : phase_ == Phase::kBody ? await_body()
+                                                       : Step::kWait);
 }
 
 // Once the head is sent, only the body's source may keep memory alive, so that a stall can release it.
-Step EncodingSelector::after_event(Step next) {
+Step EncodingSelector::clear_unless_waiting(Step next) {
   if (next != Step::kWait) clear();
   return next;
 }
@@ -139,23 +146,24 @@ Step EncodingSelector::after_event(Step next) {
 Step EncodingSelector::begin() {
   phase_ = Phase::kSelected;
   changes_ = {};
-  name_ = {};
+  variant_id_ = {};
   accepted_ = {};
-  head_.read(source_.block);
+  head_.parse(source_.block);
   // Other regions, and new owners of the key, get the plain form: they store it and make their own forms.
   const bool takes_part =
-      facts_.site->compresses && (caller_.edge() == nullptr || caller_.edge()->role == wire::HopRole::kPeer);
-  if (!takes_part) return object_ ? begin_stored() : send_plain();
+      request_state_.site->compresses &&
+      (caller_.peer_edge() == nullptr || caller_.peer_edge()->role == wire::PeerRequestRole::kPeer);
+  if (!takes_part) return object_ ? select_stored_variant() : send_uncompressed();
   inspect_head();
 
-  if (is_known_to_client()) return response_.send_not_modified(head_.write(changes_), source_.age_s);
-  name_.coding = choose_coding();
-  if (object_) return begin_stored();
-  if (name_.coding == Coding::kPlain) return send_plain();
-  if (!fill_->head().stored) return stream();
+  if (matches_if_none_match()) return response_.send_not_modified(head_.serialize(changes_), source_.age_s);
+  variant_id_.coding = choose_coding();
+  if (object_) return select_stored_variant();
+  if (variant_id_.coding == Coding::kPlain) return send_uncompressed();
+  if (!fill_->head().stored) return stream_compressed();
   if (source_.length.value_or(0) > limits().max_body_bytes) {
-    skip(stats::Limit::kCompressionMaxBody);
-    return send_plain();
+    record_skip_reason(stats::Limit::kCompressionMaxBody);
+    return send_uncompressed();
   }
   phase_ = Phase::kBody;
   timer_.arm(!source_.length && subscription_.is_leader() ? limits().flush_wait_ms : limits().wait_ms);
@@ -163,41 +171,44 @@ Step EncodingSelector::begin() {
 }
 
 void EncodingSelector::inspect_head() {
-  const http::FieldList& request = facts_.head().fields;
+  const http::FieldList& request = request_state_.head().fields;
   const http::FieldList& fields = head_.fields();
   const int status = source_.status;
-  accepted_ = coding::Accepted(request);
-  const bool is_large = status == 206 || source_.length.value_or(UINT64_MAX) >= coding::kLeastBytes;
+  accepted_ = coding::AcceptedCodings(request);
+  const bool is_large = status == 206 || source_.length.value_or(UINT64_MAX) >= coding::kMinCompressibleBytes;
   // A 304 has no type. Without a Vary of its own it leaves the client's as it is.
   changes_.varies = status == 304 ? fields.has(http::FieldId::kVary)
                                   : status != 204 && status != 205 && is_large && head_.is_compressible();
   // A date does not identify the coding of the bytes that the client already has.
   source_.ignores_range = request.has(http::FieldId::kIfRange) && !tag_of_range(request) &&
-                          accepted_.has_compression() &&
+                          accepted_.accepts_compression() &&
                           source_.length.value_or(0) <= limits().max_body_bytes &&
                           (changes_.varies || fields.has(http::FieldId::kContentEncoding));
-  const std::string& pattern = facts_.site->config.deltas;
-  if (pattern.empty() || !changes_.varies || status != 200 || !facts_.has_key() || facts_.bypasses_cache() ||
-      (!object_ && !fill_->head().may_keep) || head_.varies_by_person())
+  const std::string& pattern = request_state_.site->config.deltas;
+  if (pattern.empty() || !changes_.varies || status != 200 || !request_state_.has_key() ||
+      request_state_.bypasses_cache() || (!object_ && !fill_->head().is_cacheable) ||
+      head_.varies_by_credentials())
     return;
-  const std::string_view path = facts_.key.path();
+  const std::string_view path = request_state_.key.path();
   if (!http::matches_pattern(pattern, path.substr(0, path.find('?')))) return;
   changes_.deltas = pattern;
-  changes_.target = facts_.key.target();
+  changes_.target = request_state_.key.origin_target();
 }
 
 // The client gets its own tag back, whichever form that names: its copy is as good as any other.
-bool EncodingSelector::is_known_to_client() {
-  const http::FieldList& request = facts_.head().fields;
+bool EncodingSelector::matches_if_none_match() {
+  const http::FieldList& request = request_state_.head().fields;
   if (!request.has(http::FieldId::kIfNoneMatch) || (source_.status != 200 && source_.status != 304) ||
-      (facts_.head().method != http::Method::kGet && facts_.head().method != http::Method::kHead))
+      (request_state_.head().method != http::Method::kGet &&
+       request_state_.head().method != http::Method::kHead))
     return false;
   const std::string_view etag = head_.fields().value(http::FieldId::kEtag);
-  const std::string_view tag = coding::find_known_form(request.combined(http::FieldId::kIfNoneMatch, text_),
-                                                       etag, accepted_, accepted_.for_stored());
+  const std::string_view tag =
+      coding::find_matching_variant_etag(request.combined_value(http::FieldId::kIfNoneMatch, text_), etag,
+                                         accepted_, accepted_.best_for_storage());
   if (tag.empty()) return false;
   // Between plain forms the response's own tag stays, weak or strong.
-  if (names_compressed_form(tag) || names_compressed_form(etag)) {
+  if (is_compressed_variant_etag(tag) || is_compressed_variant_etag(etag)) {
     changes_.known_tag = tag;
     changes_.varies = true;
   }
@@ -205,26 +216,26 @@ bool EncodingSelector::is_known_to_client() {
 }
 
 Coding EncodingSelector::choose_coding() {
-  if (!changes_.varies || source_.status == 206 || source_.status == 304 || !accepted_.has_compression())
+  if (!changes_.varies || source_.status == 206 || source_.status == 304 || !accepted_.accepts_compression())
     return Coding::kPlain;
-  const http::FieldList& request = facts_.head().fields;
-  const bool is_personal = (!object_ && !fill_->head().may_keep) || head_.varies_by_person() ||
+  const http::FieldList& request = request_state_.head().fields;
+  const bool is_personal = (!object_ && !fill_->head().is_cacheable) || head_.varies_by_credentials() ||
                            head_.fields().has(http::FieldId::kSetCookie) ||
-                           is_keyed_by_person(facts_.cache());
+                           is_keyed_by_credentials(request_state_.cache_config());
   // The edge that asks would give its compressed copy to every page. It compresses this one itself.
-  if (is_personal && caller_.edge() != nullptr) return Coding::kPlain;
+  if (is_personal && caller_.peer_edge() != nullptr) return Coding::kPlain;
   if (is_personal && coding::is_cross_site_subrequest(request, caller_.authority())) {
-    skip(stats::Uncompressed::kCrossSite);
+    record_skip_reason(stats::Uncompressed::kCrossSite);
     return Coding::kPlain;
   }
-  if (facts_.wants_range()) {
-    const std::optional<coding::FormTag> tag = tag_of_range(request);
-    if (tag && tag->coding != Coding::kDelta && accepted_.has(tag->coding)) return tag->coding;
+  if (request_state_.wants_range()) {
+    const std::optional<coding::VariantEtag> tag = tag_of_range(request);
+    if (tag && tag->coding != Coding::kDelta && accepted_.accepts(tag->coding)) return tag->coding;
   }
-  const bool takes_delta = !changes_.deltas.empty() && !is_personal && accepted_.has(Coding::kDelta) &&
+  const bool takes_delta = !changes_.deltas.empty() && !is_personal && accepted_.accepts(Coding::kDelta) &&
                            request.find(coding::kAvailableDictionary) != nullptr &&
-                           coding::may_get_delta(request, allowed_origin(facts_, head_.fields()));
-  return takes_delta ? Coding::kDelta : accepted_.for_stored();
+                           coding::may_serve_delta(request, allowed_origin(request_state_, head_.fields()));
+  return takes_delta ? Coding::kDelta : accepted_.best_for_storage();
 }
 
 // --- from a fill
@@ -237,198 +248,208 @@ Step EncodingSelector::await_body() {
     return Step::kWait;
   end_wait();
   Ref<const Object> object = body == BodyState::kComplete ? fill_->stored_object() : Ref<const Object>();
-  if (!object || !fill_->head().trailer_block.empty()) return stream();
+  if (!object || !fill_->head().trailer_block.empty()) return stream_compressed();
   subscription_.leave();
   source_.length = object->body_size();
   source_.is_sequential = false;
   object_ = std::move(object);
-  if (*source_.length < coding::kLeastBytes) name_ = {};
-  return begin_stored();
+  if (*source_.length < coding::kMinCompressibleBytes) variant_id_ = {};
+  return select_stored_variant();
 }
 
-Step EncodingSelector::stream() {
-  const Coding coding = accepted_.for_stream();
-  std::shared_ptr<StreamedForm> form;
-  if (facts_.head().method != http::Method::kHead) {
-    if (source_.no_body) return send_plain();
-    form = streamed_form(context_, facts_.edge_config(), *fill_, coding);
-    if (!form) {
-      skip(stats::Limit::kCompressionStreams);
-      return send_plain();
+Step EncodingSelector::stream_compressed() {
+  const Coding coding = accepted_.best_for_streaming();
+  std::shared_ptr<StreamingVariant> variant;
+  if (request_state_.head().method != http::Method::kHead) {
+    if (source_.no_body) return send_uncompressed();
+    variant = get_streaming_variant(context_, request_state_.edge_config(), *fill_, coding);
+    if (!variant) {
+      record_skip_reason(stats::Limit::kCompressionStreams);
+      return send_uncompressed();
     }
   }
   changes_.coding = coding;
-  source_.block = head_.write(changes_);
+  source_.block = head_.serialize(changes_);
   source_.length.reset();
-  const Step next = delivery_.send_encoded_fill(source_, std::move(form));
+  const Step next = delivery_.send_encoded_fill(source_, std::move(variant));
   if (next == Step::kBody)
-    context_.sheet().add(stats::kCompressed, static_cast<stats::Coding>(coding), stats::FormKind::kStreamed);
+    context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(coding),
+                            stats::FormKind::kStreamed);
   return next;
 }
 
 // --- from an object
 
-Step EncodingSelector::begin_stored() {
+Step EncodingSelector::select_stored_variant() {
   const Object& object = *object_;
-  if (!is_packed(object.meta())) {
-    if (name_.coding == Coding::kPlain || context_.form_maker() == nullptr) return send_plain();
+  if (!is_stored_compressed(object.meta())) {
+    if (variant_id_.coding == Coding::kPlain || context_.variant_encoder() == nullptr)
+      return send_uncompressed();
     if (object.body_size() > limits().max_body_bytes) {
-      skip(stats::Limit::kCompressionMaxBody);
-      return send_plain();
+      record_skip_reason(stats::Limit::kCompressionMaxBody);
+      return send_uncompressed();
     }
-    if (object.detached_body() != nullptr || body_note(object)) {
+    if (object.detached_body() != nullptr || body_encoding_info(object)) {
       const bool is_detached = object.detached_body() != nullptr;
-      skip(is_detached ? stats::Uncompressed::kOnDisk : stats::Uncompressed::kNoGain);
-      return send_plain();
+      record_skip_reason(is_detached ? stats::Uncompressed::kOnDisk : stats::Uncompressed::kNoGain);
+      return send_uncompressed();
     }
   }
-  if (name_.coding != Coding::kDelta) return find_or_order();
-  const std::optional<coding::OfferedDictionary> offered = coding::offered_dictionary(facts_.head().fields);
-  if (!offered) return without_delta();
-  name_.dictionary = offered->digest;
-  dictionary_ = std::make_unique<DictionaryLookup>(context_, facts_);
+  if (variant_id_.coding != Coding::kDelta) return find_or_request_variant();
+  const std::optional<coding::OfferedDictionary> offered =
+      coding::offered_dictionary(request_state_.head().fields);
+  if (!offered) return fall_back_from_delta();
+  variant_id_.dictionary = offered->digest;
+  dictionary_ = std::make_unique<DictionaryLookup>(context_, request_state_);
   const auto on_found = [this] {
     if (phase_ != Phase::kDictionary) return;
     end_wait();
-    runner_.resume(after_event(find_or_order()));
+    runner_.resume(clear_unless_waiting(find_or_request_variant()));
   };
-  if (dictionary_->search(offered->target, on_found)) return find_or_order();
+  if (dictionary_->search(offered->target, on_found)) return find_or_request_variant();
   phase_ = Phase::kDictionary;
   timer_.arm(limits().wait_ms);
   return Step::kWait;
 }
 
-Step EncodingSelector::find_or_order() {
-  FormOrder order{object_, name_};
-  if (name_.coding == Coding::kDelta) {
-    order.old_copy = dictionary_->found();
-    const std::optional<BodyNote> note = order.old_copy ? body_note(*order.old_copy) : std::nullopt;
-    if (!order.old_copy || (note && note->digest != name_.dictionary)) return without_delta();
+Step EncodingSelector::find_or_request_variant() {
+  EncodingJob job{object_, variant_id_};
+  if (variant_id_.coding == Coding::kDelta) {
+    job.dictionary_source = dictionary_->found();
+    const std::optional<BodyEncodingInfo> note =
+        job.dictionary_source ? body_encoding_info(*job.dictionary_source) : std::nullopt;
+    if (!job.dictionary_source || (note && note->digest != variant_id_.dictionary))
+      return fall_back_from_delta();
   }
-  if (Ref<const Object> form = find(name_)) return send_form(std::move(form));
-  if (context_.form_maker() == nullptr) return take_made({});
-  order_ = std::make_shared<bool>(true);
-  const auto on_made = [this, here = std::weak_ptr<bool>(order_)](Ref<const Object> form) {
-    if (!here.expired()) runner_.resume(after_event(take_made(std::move(form))));
+  if (Ref<const Object> variant = find_variant(variant_id_)) return send_variant(std::move(variant));
+  if (context_.variant_encoder() == nullptr) return on_variant_created({});
+  job_token_ = std::make_shared<bool>(true);
+  const auto on_made = [this, here = std::weak_ptr<bool>(job_token_)](Ref<const Object> variant) {
+    if (!here.expired()) runner_.resume(clear_unless_waiting(on_variant_created(std::move(variant))));
   };
-  if (!context_.form_maker()->order(std::move(order), facts_.edge_config(), context_.loop(), on_made)) {
-    skip(stats::Limit::kCompressionQueue);
+  if (!context_.variant_encoder()->submit(std::move(job), request_state_.edge_config(), context_.loop(),
+                                          on_made)) {
+    record_skip_reason(stats::Limit::kCompressionQueue);
     end_wait();
-    return send_any();
+    return send_available_variant();
   }
-  phase_ = Phase::kForm;
-  if (name_.coding != Coding::kPlain) timer_.arm(limits().wait_ms);
+  phase_ = Phase::kVariant;
+  if (variant_id_.coding != Coding::kPlain) timer_.arm(limits().wait_ms);
   return Step::kWait;
 }
 
-Ref<const Object> EncodingSelector::find(const FormName& name) {
-  const std::optional<BodyNote> note = body_note(*object_);
+Ref<const Object> EncodingSelector::find_variant(const EncodedVariantId& name) {
+  const std::optional<BodyEncodingInfo> note = body_encoding_info(*object_);
   if (!note) return {};
   if (note->coding == name.coding) return object_;
-  form_key(*object_, note->digest, name, text_);
+  encoded_variant_key(*object_, note->digest, name, text_);
   return context_.store().find(hash_of_key(text_), text_);
 }
 
-Step EncodingSelector::take_made(Ref<const Object> form) {
+Step EncodingSelector::on_variant_created(Ref<const Object> variant) {
   end_wait();
-  if (form) return send_form(std::move(form));
-  if (name_.coding == Coding::kDelta) return without_delta();
-  if (name_.coding != Coding::kPlain) return send_any();
+  if (variant) return send_variant(std::move(variant));
+  if (variant_id_.coding == Coding::kDelta) return fall_back_from_delta();
+  if (variant_id_.coding != Coding::kPlain) return send_available_variant();
   // The stored body cannot be decompressed: it counts as a miss.
-  context_.store().remove_if(*object_);
-  outcome_.cache.miss(http::MissReason::kUriMiss);
+  context_.store().remove_if_current(*object_);
+  outcome_.cache.record_miss(http::MissReason::kUriMiss);
   return Step::kDiscard;
 }
 
-Step EncodingSelector::without_delta() {
-  skip(stats::Uncompressed::kNoDictionary);
-  name_ = {accepted_.for_stored()};
-  return find_or_order();
+Step EncodingSelector::fall_back_from_delta() {
+  record_skip_reason(stats::Uncompressed::kNoDictionary);
+  variant_id_ = {accepted_.best_for_storage()};
+  return find_or_request_variant();
 }
 
 // The preferred coding is not available now.
-Step EncodingSelector::send_any() {
-  if (!is_packed(object_->meta())) return send_plain();
+Step EncodingSelector::send_available_variant() {
+  if (!is_stored_compressed(object_->meta())) return send_uncompressed();
   for (const Coding coding : {Coding::kBrotli, Coding::kZstd, Coding::kGzip}) {
-    name_ = {coding};
-    if (Ref<const Object> form = accepted_.has(coding) ? find(name_) : Ref<const Object>())
-      return send_form(std::move(form));
+    variant_id_ = {coding};
+    if (Ref<const Object> variant =
+            accepted_.accepts(coding) ? find_variant(variant_id_) : Ref<const Object>())
+      return send_variant(std::move(variant));
   }
-  name_ = {};
-  return find_or_order();
+  variant_id_ = {};
+  return find_or_request_variant();
 }
 
 // The coding is taken from the variant's own metadata, not from the request.
-Step EncodingSelector::send_form(Ref<const Object> form) {
-  const std::optional<BodyNote> note = body_note(*form);
+Step EncodingSelector::send_variant(Ref<const Object> variant) {
+  const std::optional<BodyEncodingInfo> note = body_encoding_info(*variant);
   CHECK(note.has_value());
   changes_.coding = note->coding;
-  changes_.mark = note->mark;
-  source_.block = head_.write(changes_);
-  source_.length = form->body_size();
+  changes_.mark = note->stored_hash;
+  source_.block = head_.serialize(changes_);
+  source_.length = variant->body_size();
   const bool is_coded = note->coding != Coding::kPlain;
   // Content-Encoding would describe a multipart body as a whole.
-  if (is_coded && facts_.head().fields.value(http::FieldId::kRange).find(',') != std::string_view::npos)
+  if (is_coded &&
+      request_state_.head().fields.value(http::FieldId::kRange).find(',') != std::string_view::npos)
     source_.ignores_range = true;
-  const std::uint64_t coded_bytes = form->body_size();
-  const Step next = delivery_.send_object(source_, std::move(form), ResumingSource::Kind::kEdgeMade);
+  const std::uint64_t coded_bytes = variant->body_size();
+  const Step next = delivery_.send_object(source_, std::move(variant), ResumingSource::Kind::kEdgeMade);
   if (is_coded && next == Step::kBody) count_hit(*note);
   if (is_coded && next == Step::kBody && outcome_.status != 206) {
-    context_.sheet().add_n(stats::kCompressionSaved,
-                           note->plain_bytes - std::min<std::uint64_t>(note->plain_bytes, coded_bytes));
+    context_.counters().add_n(stats::kCompressionSaved,
+                              note->plain_bytes - std::min<std::uint64_t>(note->plain_bytes, coded_bytes));
   }
   return next;
 }
 
-Step EncodingSelector::send_plain() {
-  CHECK(!object_ || !is_packed(object_->meta()));
-  if (changes_.varies) source_.block = head_.write(changes_);
+Step EncodingSelector::send_uncompressed() {
+  CHECK(!object_ || !is_stored_compressed(object_->meta()));
+  if (changes_.varies) source_.block = head_.serialize(changes_);
   return object_ ? delivery_.send_object(source_, std::move(object_), kind_) : delivery_.send_fill(source_);
 }
 
-void EncodingSelector::count_hit(const BodyNote& note) {
-  context_.sheet().add(stats::kCompressed, static_cast<stats::Coding>(note.coding), stats::FormKind::kStored);
+void EncodingSelector::count_hit(const BodyEncodingInfo& note) {
+  context_.counters().add(stats::kCompressed, static_cast<stats::Coding>(note.coding),
+                          stats::FormKind::kStored);
   const ObjectMeta& meta = object_->meta();
-  const bool lasts = meta.lifetime_s >= kWorthBestS || (meta.flags & http::kStoredHasValidator) != 0;
-  if (note.effort == coding::Effort::kBest || limits().hot_after == 0 || !lasts || !is_packed(meta) ||
-      !context_.hot_forms().count_hit(note.mark, limits().hot_after))
+  const bool lasts =
+      meta.lifetime_s >= kMinTtlForBestEffortS || (meta.flags & http::kStoredHasValidator) != 0;
+  if (note.effort == coding::CompressionEffort::kBest || limits().hot_after == 0 || !lasts ||
+      !is_stored_compressed(meta) || !context_.hot_variants().count_hit(note.stored_hash, limits().hot_after))
     return;
-  FormOrder order{object_, name_, coding::Effort::kBest};
-  if (name_.coding == Coding::kDelta) order.old_copy = dictionary_->found();
+  EncodingJob job{object_, variant_id_, coding::CompressionEffort::kBest};
+  if (variant_id_.coding == Coding::kDelta) job.dictionary_source = dictionary_->found();
   // An order that finds no room is given again after as many hits.
-  if (FormMaker* const maker = context_.form_maker())
-    static_cast<void>(maker->order(std::move(order), facts_.edge_config(), context_.loop(), {}));
+  if (VariantEncoder* const maker = context_.variant_encoder())
+    static_cast<void>(maker->submit(std::move(job), request_state_.edge_config(), context_.loop(), {}));
 }
 
-void EncodingSelector::skip(stats::Uncompressed reason) {
-  context_.sheet().add(stats::kUncompressed, reason);
+void EncodingSelector::record_skip_reason(stats::Uncompressed reason) {
+  context_.counters().add(stats::kUncompressed, reason);
   outcome_.compression_skipped = reason;
 }
 
-void EncodingSelector::skip(stats::Limit limit) {
-  context_.sheet().add(stats::kLimits, limit);
+void EncodingSelector::record_skip_reason(stats::Limit limit) {
+  context_.counters().add(stats::kLimits, limit);
   outcome_.compression_limit = limit;
 }
 
 // --- waiting
 
-Step EncodingSelector::stop_waiting() {
+Step EncodingSelector::on_wait_timeout() {
   const Phase phase = phase_;
   end_wait();
   if (phase != Phase::kBody) {
-    skip(stats::Limit::kCompressionWait);
-    return phase == Phase::kDictionary ? without_delta() : send_any();
+    record_skip_reason(stats::Limit::kCompressionWait);
+    return phase == Phase::kDictionary ? fall_back_from_delta() : send_available_variant();
   }
   // An origin that streams a page is normal, and does not count as a reached limit.
   if (source_.length || !subscription_.is_leader())
-    context_.sheet().add(stats::kLimits, stats::Limit::kCompressionWait);
-  return stream();
+    context_.counters().add(stats::kLimits, stats::Limit::kCompressionWait);
+  return stream_compressed();
 }
 
 void EncodingSelector::end_wait() {
   phase_ = Phase::kSelected;
   timer_.cancel();
-  order_.reset();
+  job_token_.reset();
 }
 
 void EncodingSelector::clear() {

@@ -19,19 +19,21 @@ namespace meridian::edge {
 
 // Call this before the lookup. A request that needs the plain body loses its Accept-Encoding, so that hot
 // copies and other edges give it that body too.
-void prepare_for_compression(RequestFacts& facts);
+void prepare_for_compression(RequestState& request_state);
 
 // Selects the content coding of a response, waits for that encoded variant (a "form" in edge/forms), and
-// starts its delivery; see docs/serve/compression.md. It is used if the site compresses, and for every response
-// that is stored compressed.
+// starts its delivery; see docs/serve/compression.md. It is used if the site compresses, and for every
+// response that is stored compressed.
 class EncodingSelector {
  public:
-  EncodingSelector(LoopContext& context, const RequestFacts& facts, Caller& caller, Response& response,
-                   Delivery& delivery, FillSubscription& fill, RequestOutcome& outcome, StepRunner& runner);
+  EncodingSelector(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                   ResponseSender& response, ResponseDelivery& delivery, FillSubscription& fill,
+                   RequestOutcome& outcome, StepRunner& runner);
 
   // These set the response to encode, and return Step::kEncode.
-  Step use_object(const Response::Head& head, Ref<const Object> object, ResumingSource::Kind kind);
-  Step use_fill(const Response::Head& head);
+  Step set_cached_source(const ResponseSender::Head& head, Ref<const Object> object,
+                         ResumingSource::Kind kind);
+  Step set_fill_source(const ResponseSender::Head& head);
   // Step::kEncode
   Step run();
   void reset() {
@@ -44,52 +46,52 @@ class EncodingSelector {
     kStart,
     kBody,        // waits for the end of a fill that is being stored
     kDictionary,  // waits for the lookup of a delta's dictionary
-    kForm,        // waits for the form maker
+    kVariant,     // waits for the form maker
     kSelected,
   };
-  const config::CompressionConfig& limits() const { return facts_.edge_config().compression; }
+  const config::CompressionConfig& limits() const { return request_state_.edge_config().compression; }
   Step begin();
   void inspect_head();
-  bool is_known_to_client();
+  bool matches_if_none_match();
   coding::Coding choose_coding();
   Step await_body();
-  Step stream();
-  Step begin_stored();
-  Step find_or_order();
-  Ref<const Object> find(const FormName& name);
-  Step take_made(Ref<const Object> form);
-  Step without_delta();
-  Step send_any();
-  Step send_form(Ref<const Object> form);
-  Step send_plain();
-  void count_hit(const BodyNote& note);
+  Step stream_compressed();
+  Step select_stored_variant();
+  Step find_or_request_variant();
+  Ref<const Object> find_variant(const EncodedVariantId& name);
+  Step on_variant_created(Ref<const Object> variant);
+  Step fall_back_from_delta();
+  Step send_available_variant();
+  Step send_variant(Ref<const Object> variant);
+  Step send_uncompressed();
+  void count_hit(const BodyEncodingInfo& note);
   // Records why the client does not get the best coding that it accepts.
-  void skip(stats::Uncompressed reason);
-  void skip(stats::Limit limit);
-  Step stop_waiting();
+  void record_skip_reason(stats::Uncompressed reason);
+  void record_skip_reason(stats::Limit limit);
+  Step on_wait_timeout();
   void end_wait();
   void clear();
-  Step after_event(Step next);
+  Step clear_unless_waiting(Step next);
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Caller& caller_;
-  Response& response_;
-  Delivery& delivery_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
+  ResponseSender& response_;
+  ResponseDelivery& delivery_;
   FillSubscription& subscription_;
   RequestOutcome& outcome_;
   StepRunner& runner_;
   Phase phase_ = Phase::kIdle;
-  Response::Head source_;
+  ResponseSender::Head source_;
   Ref<const Object> object_;  // has the body; empty while the fill has it
   ResumingSource::Kind kind_ = ResumingSource::Kind::kComplete;
   std::shared_ptr<Fill> fill_;  // source_ views its head
-  FormHead head_;
-  FormHead::Changes changes_;
-  coding::Accepted accepted_;
-  FormName name_;  // of the form that is wanted
+  VariantHeaders head_;
+  VariantHeaders::Changes changes_;
+  coding::AcceptedCodings accepted_;
+  EncodedVariantId variant_id_;  // of the form that is wanted
   std::unique_ptr<DictionaryLookup> dictionary_;
-  std::shared_ptr<bool> order_;  // lives while the request waits for the form maker
+  std::shared_ptr<bool> job_token_;  // lives while the request waits for the form maker
   Timer timer_;
   std::string text_;  // scratch
 };

@@ -71,14 +71,14 @@ std::string filled(std::string_view page, const Values& values) {
 }
 
 // Sentences begin with a capital.
-std::string sentence(std::string text) {
+std::string capitalized(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - ('a' - 'A'));
   return text;
 }
 
 }  // namespace
 
-std::string message_of(const Error& error) {
+std::string client_error_message(const Error& error) {
   if (error.source != ErrorSource::kOrigin) return error.context;
   switch (error.code) {
     case ErrorCode::kTimeout:
@@ -105,9 +105,10 @@ std::string message_of(const Error& error) {
 ErrorPage make_error_page(int status, const Error& error, const std::string& request_id,
                           const http::FieldList& request, const Site* site) {
   std::string accept;
-  const bool html = http::list_has(request.combined(http::FieldId::kAccept, accept), "text/html") ||
-                    request.value(http::FieldId::kAccept).find("text/html") != std::string_view::npos;
-  const std::string message = sentence(message_of(error));
+  const bool html =
+      http::list_contains(request.combined_value(http::FieldId::kAccept, accept), "text/html") ||
+      request.value(http::FieldId::kAccept).find("text/html") != std::string_view::npos;
+  const std::string message = capitalized(client_error_message(error));
   const Values values = {{{"{status}", std::to_string(status)},
                           {"{reason}", std::string(http::reason_phrase(status))},
                           {"{side}", std::string(name_of(error.source))},
@@ -142,7 +143,7 @@ std::string allowed_methods(const Site* site) {
   return list;
 }
 
-stats::Side side_of(ErrorSource source) {
+stats::Side fault_side(ErrorSource source) {
   switch (source) {
     case ErrorSource::kClient:
       return stats::Side::kClient;
@@ -157,7 +158,7 @@ stats::Side side_of(ErrorSource source) {
 
 // RFC 9110 section 15.6: 502 for an origin that fails, 504 for one that is slow, 503 when we will not ask it
 // now.
-int status_for(const Error& error) {
+int http_status_for_error(const Error& error) {
   switch (error.code) {
     case ErrorCode::kTimeout:
       return 504;

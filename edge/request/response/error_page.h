@@ -22,14 +22,14 @@ ErrorPage make_error_page(int status, const Error& error, const std::string& req
                           const http::FieldList& request, const Site* site);
 
 // The message for the client. Addresses and other particulars of an origin are for the log alone.
-std::string message_of(const Error& error);
+std::string client_error_message(const Error& error);
 
 // The value of Allow for a 405.
 std::string allowed_methods(const Site* site);
 
-stats::Side side_of(ErrorSource source);
+stats::Side fault_side(ErrorSource source);
 
 // The status of the answer that tells a client of this failure.
-int status_for(const Error& error);
+int http_status_for_error(const Error& error);
 
 }  // namespace meridian::edge

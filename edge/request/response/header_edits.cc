@@ -41,8 +41,8 @@ void append_browser_directives(std::string_view value, std::string& to) {
 
 }  // namespace
 
-void append_unedited(std::string_view block, const config::HeaderValues::Value& edits, int status,
-                     std::string& to) {
+void append_unedited_headers(std::string_view block, const config::HeaderValues::Value& edits, int status,
+                             std::string& to) {
   std::size_t kept = 0;  // the first line that is neither copied nor left out
   for (std::size_t line = 0; line < block.size();) {
     const std::string_view name = block.substr(line, block.find(':', line) - line);
@@ -58,14 +58,14 @@ void append_unedited(std::string_view block, const config::HeaderValues::Value& 
   to.append(block.substr(kept));
 }
 
-void append_edits(const config::HeaderValues::Value& edits, int status, std::string& to) {
+void append_configured_headers(const config::HeaderValues::Value& edits, int status, std::string& to) {
   for (const config::HeaderValue& edit : edits) {
     if (!edit.value.empty() && applies(edit, status)) http::append_field(to, edit.name, edit.value);
   }
 }
 
 // Each Cache-Control line gets a `private` of its own: some caches read only one of them.
-void write_private(std::string_view block, std::string& to) {
+void make_headers_private(std::string_view block, std::string& to) {
   constexpr std::string_view kName = "Cache-Control";
   constexpr std::string_view kPrivate = "Cache-Control: private";
   to.clear();

@@ -10,13 +10,13 @@
 namespace meridian::edge {
 
 // Appends the lines of `block` without the headers that are replaced or removed.
-void append_unedited(std::string_view block, const config::HeaderValues::Value& edits, int status,
-                     std::string& to);
+void append_unedited_headers(std::string_view block, const config::HeaderValues::Value& edits, int status,
+                             std::string& to);
 // Appends the headers that are set.
-void append_edits(const config::HeaderValues::Value& edits, int status, std::string& to);
+void append_configured_headers(const config::HeaderValues::Value& edits, int status, std::string& to);
 
 // Sets `to` to the lines of `block`, changed so that no cache between the edge and the client stores the
 // response.
-void write_private(std::string_view block, std::string& to);
+void make_headers_private(std::string_view block, std::string& to);
 
 }  // namespace meridian::edge

@@ -8,12 +8,12 @@
 
 namespace meridian::edge {
 
-std::string location_of(const Site& site, const http::TargetKey& request) {
+std::string redirect_location(const Site& site, const http::TargetKey& request) {
   const std::string_view target = request.path();
   const std::string_view path = target.substr(0, target.find('?'));
   std::vector<std::string_view> stars;
   for (const std::string& pattern : site.redirect_paths) {
-    if (http::match_pattern(pattern, path, stars)) break;
+    if (http::match_pattern_with_captures(pattern, path, stars)) break;
   }
   std::string location;
   std::string_view rest = site.config.redirect->to;

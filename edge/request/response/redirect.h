@@ -8,6 +8,6 @@
 namespace meridian::edge {
 
 // The value of Location by the site's `redirect`. `request`: its whole target.
-std::string location_of(const Site& site, const http::TargetKey& request);
+std::string redirect_location(const Site& site, const http::TargetKey& request);
 
 }  // namespace meridian::edge

@@ -23,17 +23,18 @@ namespace meridian::edge {
 // Sends the head of a response: for the whole body, a range, a 304, or an answer of the edge's own. Every
 // function that sends a head returns the next step: kBody, or kFinish if no body follows. A redirect that
 // is impossible returns kRefuse.
-class Response {
+class ResponseSender {
  public:
-  Response(LoopContext& context, const RequestFacts& facts, Caller& caller, const LimitCheck& limits,
-           HopService& hops, RequestOutcome& outcome, Refusal& refusal)
+  ResponseSender(LoopContext& context, const RequestState& request_state, RequestSender& caller,
+                 const LimitCheck& limits, PeerRequestService& peer_service, RequestOutcome& outcome,
+                 Rejection& refusal)
       : context_(context),
-        facts_(facts),
+        request_state_(request_state),
         caller_(caller),
         limits_(limits),
-        hops_(hops),
+        peer_service_(peer_service),
         outcome_(outcome),
-        refusal_(refusal) {}
+        rejection_(refusal) {}
 
   // The head of a stored or fetched response.
   struct Head {
@@ -48,10 +49,10 @@ class Response {
     bool ignores_range = false;
   };
   // The result is valid until the next call, and while the object lives.
-  Head describe(const Object& object, const Judged& judged);
+  Head head_from_object(const Object& object, const PurgeCheckResult& judged);
   // These select the requested ranges in `plan`.
-  Step begin(const Head& head, BodyPlan& plan);
-  Step begin_part(const PartMatch& part, std::int64_t age_s, BodyPlan& plan);
+  Step send_response_head(const Head& head, BodyRangeCursor& plan);
+  Step send_cached_range_head(const CachedRangeMatch& part, std::int64_t age_s, BodyRangeCursor& plan);
   // Sends a 304 for a response with these field lines.
   Step send_not_modified(std::string_view block, std::int64_t age_s);
 
@@ -60,35 +61,35 @@ class Response {
   Step send_redirect();
   Step send_redirect(int status, std::string_view location);
   // Redirects the client to its own region.
-  Step send_to_region();
+  Step send_region_redirect();
   // Answers an OPTIONS that must go no further than this edge (RFC 9110 section 7.6.2).
   Step send_options();
   Step send_text(int status, std::string_view type, std::string_view body);
   // The field lines of a 101, with the site's `response_headers` and HSTS.
-  std::string edit_upgrade(std::string block) const;
+  std::string edit_upgrade_headers(std::string block) const;
 
  private:
-  std::optional<Step> begin_selected(const Head& head, BodyPlan& plan);
-  std::optional<Step> begin_range(const Head& head, const http::FieldList& fields, BodyPlan& plan);
+  std::optional<Step> try_conditional_or_range(const Head& head, BodyRangeCursor& plan);
+  std::optional<Step> send_range_head(const Head& head, const http::FieldList& fields, BodyRangeCursor& plan);
   Step send_not_modified(const http::FieldList& fields, std::int64_t age_s);
   void send(int status, std::string_view block, std::optional<std::uint64_t> length, std::int64_t age_s,
             std::string_view phrase = {});
-  Step send_call_error();
-  void begin_own(int status);
-  void send_own(std::optional<std::uint64_t> length);
-  void edit_own(const config::HeaderValues::Value& edits);
-  void start_own(std::optional<std::uint64_t> length);
+  Step send_grpc_error();
+  void start_head(int status);
+  void send_generated_head(std::optional<std::uint64_t> length);
+  void edit_generated_headers(const config::HeaderValues::Value& edits);
+  void write_generated_head(std::optional<std::uint64_t> length);
   void append_cache_status();
   bool edits_headers() const;
   const config::HeaderValues::Value& header_edits() const;
 
   LoopContext& context_;
-  const RequestFacts& facts_;
-  Caller& caller_;
+  const RequestState& request_state_;
+  RequestSender& caller_;
   const LimitCheck& limits_;
-  HopService& hops_;
+  PeerRequestService& peer_service_;
   RequestOutcome& outcome_;
-  Refusal& refusal_;
+  Rejection& rejection_;
   std::string lines_;      // that the edge adds, or sends of its own
   std::string head_text_;  // of the object, made whole
   std::string edited_;     // the head as the site's `response_headers` make it
@@ -96,7 +97,7 @@ class Response {
 };
 
 // Returns the bytes of a stored body with these fields that Response::begin() will select.
-std::vector<Span> requested_spans(const RequestFacts& facts, const Object& object,
-                                  const http::FieldList& fields, std::int64_t now_s);
+std::vector<ByteSpan> requested_spans(const RequestState& request_state, const Object& object,
+                                      const http::FieldList& fields, std::int64_t now_s);
 
 }  // namespace meridian::edge

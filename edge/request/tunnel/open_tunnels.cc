@@ -5,13 +5,13 @@
 
 namespace meridian::edge {
 
-OpenTunnels::OpenTunnels(EventLoop& loop, stats::Sheet& sheet, std::atomic<std::uint64_t>& connections,
-                         std::function<void()> ended)
-    : loop_(loop), sheet_(sheet), connections_(connections), on_ended_(std::move(ended)) {}
+OpenTunnels::OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters,
+                         std::atomic<std::uint64_t>& connections, std::function<void()> ended)
+    : loop_(loop), counters_(counters), connections_(connections), on_ended_(std::move(ended)) {}
 
-void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, Slice from_client,
-                      std::unique_ptr<Stream> origin, Slice to_client) {
-  sheet_.change(stats::kTunnels, +1);
+void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
+                      std::unique_ptr<Stream> origin, SharedBytes to_client) {
+  counters_.change(stats::kTunnels, +1);
   // A stream of HTTP/2 has no socket: its connection is counted already.
   const std::uint64_t sockets = client->fd() >= 0 ? 1 : 0;
   connections_.fetch_add(sockets, std::memory_order_relaxed);
@@ -20,10 +20,10 @@ void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> clie
   auto tunnel = std::make_unique<Tunnel>(
       loop_, options, std::move(client), std::move(from_client), std::move(origin), std::move(to_client),
       [this, sockets](Tunnel& ended, std::uint64_t up, std::uint64_t down) {
-        sheet_.change(stats::kTunnels, -1);
+        counters_.change(stats::kTunnels, -1);
         connections_.fetch_sub(sockets, std::memory_order_relaxed);
-        sheet_.add_n(stats::kBytesIn, up);
-        sheet_.add_n(stats::kBytesOut, down);
+        counters_.add_n(stats::kBytesIn, up);
+        counters_.add_n(stats::kBytesOut, down);
         tunnels_.erase(&ended);
         on_ended_();
       });
@@ -31,10 +31,10 @@ void OpenTunnels::add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> clie
   tunnels_.emplace(key, std::move(tunnel));
 }
 
-void OpenTunnels::cut() {
+void OpenTunnels::abort_all() {
   std::vector<Tunnel*> open;
   for (const auto& [tunnel, owned] : tunnels_) open.push_back(tunnel);
-  for (Tunnel* tunnel : open) tunnel->cut();
+  for (Tunnel* tunnel : open) tunnel->abort();
 }
 
 }  // namespace meridian::edge

@@ -15,22 +15,22 @@ namespace meridian::edge {
 class OpenTunnels {
  public:
   // `connections`: open now, in all workers, tunnels included. `ended` is called when a tunnel has ended.
-  OpenTunnels(EventLoop& loop, stats::Sheet& sheet, std::atomic<std::uint64_t>& connections,
+  OpenTunnels(EventLoop& loop, stats::ThreadCounters& counters, std::atomic<std::uint64_t>& connections,
               std::function<void()> ended);
   OpenTunnels(const OpenTunnels&) = delete;
   OpenTunnels& operator=(const OpenTunnels&) = delete;
 
   // `from_client` and `to_client`: bytes that are on their way already.
-  void add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, Slice from_client,
-           std::unique_ptr<Stream> origin, Slice to_client);
+  void add(std::int64_t idle_timeout_ms, std::unique_ptr<Stream> client, SharedBytes from_client,
+           std::unique_ptr<Stream> origin, SharedBytes to_client);
   bool empty() const { return tunnels_.empty(); }
-  void cut();
+  void abort_all();
   // Ends all at once; with the loop stopped.
   void clear() { tunnels_.clear(); }
 
  private:
   EventLoop& loop_;
-  stats::Sheet& sheet_;
+  stats::ThreadCounters& counters_;
   std::atomic<std::uint64_t>& connections_;
   std::function<void()> on_ended_;
   std::unordered_map<Tunnel*, std::unique_ptr<Tunnel>> tunnels_;

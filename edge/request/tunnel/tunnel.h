@@ -23,20 +23,20 @@ class Tunnel {
   };
   // `ended` is called once, at the end of a turn, and may destroy the tunnel.
   using Ended = std::function<void(Tunnel&, std::uint64_t bytes_up, std::uint64_t bytes_down)>;
-  Tunnel(EventLoop& loop, const Options& options, std::unique_ptr<Stream> client, Slice from_client,
-         std::unique_ptr<Stream> origin, Slice from_origin, Ended ended);
+  Tunnel(EventLoop& loop, const Options& options, std::unique_ptr<Stream> client, SharedBytes from_client,
+         std::unique_ptr<Stream> origin, SharedBytes from_origin, Ended ended);
   ~Tunnel();
   Tunnel(const Tunnel&) = delete;
   Tunnel& operator=(const Tunnel&) = delete;
   // Cuts both sides.
-  void cut();
+  void abort();
 
  private:
   // One direction.
-  struct Way {
+  struct Direction {
     Stream* from = nullptr;
     Stream* to = nullptr;
-    Slice waiting;  // was read from `from` and not yet taken by `to`
+    SharedBytes waiting;  // was read from `from` and not yet taken by `to`
     bool eof = false;
     bool shut = false;
     bool read_failed = false;
@@ -45,23 +45,23 @@ class Tunnel {
   };
   class Side;
   void pump();
-  enum class Moved : std::uint8_t { kAll, kPart, kFailed };
-  void move(Way& way);
-  void drain(Way& last, Way& dead);
-  Moved send(Way& way, std::string_view bytes);
-  void arrange(Stream& stream, const Way& out, const Way& in);
+  enum class WriteResult : std::uint8_t { kAll, kPart, kFailed };
+  void forward_data(Direction& direction);
+  void drain(Direction& last, Direction& dead);
+  WriteResult send(Direction& direction, std::string_view bytes);
+  void update_poll_events(Stream& stream, const Direction& out, const Direction& in);
   void end();
 
   EventLoop& loop_;
   Options options_;
   std::unique_ptr<Side> client_side_, origin_side_;
   std::unique_ptr<Stream> client_, origin_;
-  Way up_, down_;
+  Direction up_, down_;
   Timer idle_;
   Timer drain_poll_;
   std::optional<std::uint64_t> delivered_bytes_;  // by the last call of drain()
   Ended ended_;
-  bool over_ = false;
+  bool has_ended_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -14,10 +14,10 @@ namespace meridian::memcached {
 // displaced by objects that are requested once. The table may err, because two threads may write one place at
 // once, or two objects may have the same fingerprint. Then an object is written once too often, or one hit
 // later. Shared by all workers.
-class HotObjects {
+class HotObjectTracker {
  public:
   // `after_hits` 0: every small object, as soon as it is stored.
-  HotObjects(std::uint64_t max_object_bytes, unsigned after_hits);
+  HotObjectTracker(std::uint64_t max_object_bytes, unsigned after_hits);
 
   // Whether to write an object at once that was just stored here.
   bool on_store(std::uint64_t hash, std::uint64_t content_bytes);
@@ -25,34 +25,34 @@ class HotObjects {
   // the object is stored again.
   bool on_hit(std::uint64_t hash, std::uint64_t content_bytes);
   // Whether the object was written to memcached or came from there, as far as this edge knows.
-  bool is_shared(std::uint64_t hash, std::uint64_t content_bytes) const;
+  bool is_in_memcached(std::uint64_t hash, std::uint64_t content_bytes) const;
   // Call this for an object that came from memcached, so that it is not written there again.
-  void on_found(std::uint64_t hash);
+  void on_memcached_hit(std::uint64_t hash);
 
-  static constexpr std::size_t kPlaces = 64 * 1024;
+  static constexpr std::size_t kSlots = 64 * 1024;
 
  private:
-  struct Place {
-    std::uint16_t print = 0;
-    std::uint8_t worth = 0;  // hits, reduced by those of other objects; 0: the place is free
+  struct Slot {
+    std::uint16_t fingerprint = 0;
+    std::uint8_t hit_count = 0;  // hits, reduced by those of other objects; 0: the place is free
     bool is_written = false;
   };
-  static constexpr std::uint8_t kMostWorth = 255;
+  static constexpr std::uint8_t kMaxHitCount = 255;
 
   using Cell = std::atomic<std::uint32_t>;
-  static Place unpack(std::uint32_t bits) {
+  static Slot unpack(std::uint32_t bits) {
     return {static_cast<std::uint16_t>(bits >> 16U), static_cast<std::uint8_t>(bits >> 8U), (bits & 1U) != 0};
   }
-  static std::uint32_t pack(Place place) {
-    return std::uint32_t{place.print} << 16U | std::uint32_t{place.worth} << 8U |
+  static std::uint32_t pack(Slot place) {
+    return std::uint32_t{place.fingerprint} << 16U | std::uint32_t{place.hit_count} << 8U |
            (place.is_written ? 1U : 0U);
   }
-  Cell& cell_of(std::uint64_t hash) const { return (*cells_)[hash & (kPlaces - 1)]; }
-  static std::uint16_t print_of(std::uint64_t hash) { return static_cast<std::uint16_t>(hash >> 48U); }
+  Cell& cell_of(std::uint64_t hash) const { return (*cells_)[hash & (kSlots - 1)]; }
+  static std::uint16_t fingerprint_of(std::uint64_t hash) { return static_cast<std::uint16_t>(hash >> 48U); }
 
   const std::uint64_t max_object_bytes_;
   const unsigned after_hits_;
-  const std::unique_ptr<std::array<Cell, kPlaces>> cells_;
+  const std::unique_ptr<std::array<Cell, kSlots>> cells_;
 };
 
 }  // namespace meridian::memcached

@@ -8,11 +8,12 @@ namespace meridian::memcached {
 namespace {
 
 // Parts of one write; more wait for the next one.
-constexpr std::size_t kMostParts = 64;
+constexpr std::size_t kMaxParts = 64;
 
 }  // namespace
 
-Line::Line(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server)
+MemcachedConnection::MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool,
+                                         Server& server)
     : loop_(loop),
       resolver_(resolver),
       pool_(pool),
@@ -22,50 +23,52 @@ Line::Line(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server
       flush_soon_(loop, [this] { flush(); }),
       fail_soon_(loop, [this] { fail_all(); }) {}
 
-Line::~Line() {
+MemcachedConnection::~MemcachedConnection() {
   // One of those who are being told destroys the line: the others may be gone a moment later.
   if (failing_ != nullptr) {
-    for (Question& question : *failing_) {
-      if (question.lookup != nullptr) question.lookup->forget();
+    for (PendingRequest& request : *failing_) {
+      if (request.lookup != nullptr) request.lookup->detach_from_request();
     }
   }
-  for (Question& question : questions_) {
-    if (question.lookup != nullptr) question.lookup->forget();
-    if (!question.is_judged) server_.breaker.abandoned(question.pass);
+  for (PendingRequest& request : pending_) {
+    if (request.lookup != nullptr) request.lookup->detach_from_request();
+    if (!request.is_reported) server_.breaker.record_abandoned(request.pass);
   }
-  server_.waiting.fetch_sub(questions_.size(), std::memory_order_relaxed);
+  server_.waiting.fetch_sub(pending_.size(), std::memory_order_relaxed);
   server_.waiting_bytes.fetch_sub(write_bytes_, std::memory_order_relaxed);
 }
 
-Question& Line::ask(Question::Kind kind, const WireKey& key, Breaker::Pass pass) {
+PendingRequest& MemcachedConnection::enqueue_request(PendingRequest::Kind kind, const WireKey& key,
+                                                     CircuitBreaker::Admission pass) {
   server_.waiting.fetch_add(1, std::memory_order_relaxed);
-  questions_.push_back({.kind = kind, .key = key, .pass = pass, .asked_ms = loop_.now_ms()});
-  if (questions_.size() == 1) set_deadline();
+  pending_.push_back({.kind = kind, .key = key, .pass = pass, .sent_ms = loop_.now_ms()});
+  if (pending_.size() == 1) set_deadline();
   if (state_ == State::kIdle) open();
   flush_soon_.schedule();
-  return questions_.back();
+  return pending_.back();
 }
 
-std::unique_ptr<Lookup> Line::get(const WireKey& wire_key, std::string_view key, Lookup::Done done) {
-  if (is_full()) return server_.count(GetEnd::kShed), nullptr;
-  const Breaker::Pass pass = enter();
-  if (pass == Breaker::Pass::kRefused) return server_.count(GetEnd::kRefused), nullptr;
-  auto lookup = std::make_unique<Lookup>(loop_, *this, key, std::move(done));
-  Question& question = ask(Question::Kind::kGet, wire_key, pass);
-  question.lookup = lookup.get();
-  lookup->begin(question, pool_.options().get_budget_ms);
+std::unique_ptr<GetOperation> MemcachedConnection::get(const WireKey& wire_key, std::string_view key,
+                                                       GetOperation::Done done) {
+  if (is_full()) return server_.count(GetResult::kShed), nullptr;
+  const CircuitBreaker::Admission pass = check_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(GetResult::kRefused), nullptr;
+  auto lookup = std::make_unique<GetOperation>(loop_, *this, key, std::move(done));
+  PendingRequest& request = enqueue_request(PendingRequest::Kind::kGet, wire_key, pass);
+  request.lookup = lookup.get();
+  lookup->begin(request, pool_.options().get_budget_ms);
   send(std::string("get ").append(wire_key.view()).append("\r\n"));
   return lookup;
 }
 
-void Line::set(const WireKey& key, const Object& object, std::uint32_t keep_s) {
+void MemcachedConnection::set(const WireKey& key, const Object& object, std::uint32_t keep_s) {
   const std::uint64_t bytes = content_bytes(object) + kFixedBytes;
   if (is_full() || write_bytes_ + bytes > pool_.options().write_queue_bytes)
-    return server_.count(WriteEnd::kShed);
-  const Breaker::Pass pass = enter();
-  if (pass == Breaker::Pass::kRefused) return server_.count(WriteEnd::kRefused);
+    return server_.count(WriteResult::kShed);
+  const CircuitBreaker::Admission pass = check_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(WriteResult::kRefused);
   EncodedValue value = encode(object);
-  ask(Question::Kind::kSet, key, pass).write_bytes = bytes;
+  enqueue_request(PendingRequest::Kind::kSet, key, pass).write_bytes = bytes;
   write_bytes_ += bytes;
   server_.waiting_bytes.fetch_add(bytes, std::memory_order_relaxed);
   send(std::string("set ").append(key.view()).append(" 0 ") + std::to_string(keep_s) + " " +
@@ -74,39 +77,39 @@ void Line::set(const WireKey& key, const Object& object, std::uint32_t keep_s) {
   send(std::string(value.checksum.data(), value.checksum.size()) + "\r\n");
 }
 
-void Line::remove(const WireKey& key) {
-  const Breaker::Pass pass = is_full() ? Breaker::Pass::kRefused : enter();
-  if (pass == Breaker::Pass::kRefused) return server_.count(RemovalEnd::kFailed);
-  ask(Question::Kind::kDelete, key, pass);
+void MemcachedConnection::remove(const WireKey& key) {
+  const CircuitBreaker::Admission pass = is_full() ? CircuitBreaker::Admission::kRefused : check_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return server_.count(RemovalResult::kFailed);
+  enqueue_request(PendingRequest::Kind::kDelete, key, pass);
   send(std::string("delete ").append(key.view()).append("\r\n"));
 }
 
-void Line::ask_stats() {
-  const Breaker::Pass pass = is_full() ? Breaker::Pass::kRefused : enter();
-  if (pass == Breaker::Pass::kRefused) return;
-  ask(Question::Kind::kStats, WireKey({}), pass);
+void MemcachedConnection::request_stats() {
+  const CircuitBreaker::Admission pass = is_full() ? CircuitBreaker::Admission::kRefused : check_breaker();
+  if (pass == CircuitBreaker::Admission::kRefused) return;
+  enqueue_request(PendingRequest::Kind::kStats, WireKey({}), pass);
   send("stats\r\n");
 }
 
-void Line::leave(Question& question, GetEnd why) {
+void MemcachedConnection::abandon_get(PendingRequest& request, GetResult why) {
   server_.count(why);
-  question.lookup = nullptr;
-  question.left = why;
-  if (why == GetEnd::kLate) judge(question, false);
+  request.lookup = nullptr;
+  request.abandon_reason = why;
+  if (why == GetResult::kLate) report_to_breaker(request, false);
 }
 
-void Line::judge(Question& question, bool is_well) {
-  if (std::exchange(question.is_judged, true)) return;
-  if (is_well) {
-    server_.breaker.succeeded(question.pass);
+void MemcachedConnection::report_to_breaker(PendingRequest& request, bool is_success) {
+  if (std::exchange(request.is_reported, true)) return;
+  if (is_success) {
+    server_.breaker.record_success(request.pass);
   } else {
-    server_.breaker.failed(question.pass, loop_.now_ms());
+    server_.breaker.record_failure(request.pass, loop_.now_ms());
   }
 }
 
 // --- the connection ---
 
-void Line::open() {
+void MemcachedConnection::open() {
   state_ = State::kConnecting;
   const ServerAddress& address = server_.address;
   auto running = resolver_.resolve(
@@ -116,7 +119,7 @@ void Line::open() {
   if (running) opening_ = std::move(running);
 }
 
-void Line::connect_to(const std::vector<SocketAddress>& addresses) {
+void MemcachedConnection::connect_to(const std::vector<SocketAddress>& addresses) {
   // Never inside the call that asked.
   if (addresses.empty()) return fail_soon_.schedule();
   server_.connects.fetch_add(1, std::memory_order_relaxed);
@@ -126,7 +129,7 @@ void Line::connect_to(const std::vector<SocketAddress>& addresses) {
               [this](Result<std::unique_ptr<Stream>> stream) { on_connected(std::move(stream)); });
 }
 
-void Line::on_connected(Result<std::unique_ptr<Stream>> stream) {
+void MemcachedConnection::on_connected(Result<std::unique_ptr<Stream>> stream) {
   const std::unique_ptr<Operation> done = std::move(opening_);
   if (!stream) return fail_all();
   attempts_ = 0;
@@ -137,7 +140,7 @@ void Line::on_connected(Result<std::unique_ptr<Stream>> stream) {
   flush();
 }
 
-void Line::close() {
+void MemcachedConnection::close() {
   state_ = State::kIdle;
   opening_.reset();
   stream_.reset();
@@ -147,32 +150,32 @@ void Line::close() {
   fail_soon_.cancel();
 }
 
-void Line::fail_all() {
+void MemcachedConnection::fail_all() {
   close();
-  server_.waiting.fetch_sub(questions_.size(), std::memory_order_relaxed);
+  server_.waiting.fetch_sub(pending_.size(), std::memory_order_relaxed);
   server_.waiting_bytes.fetch_sub(std::exchange(write_bytes_, 0), std::memory_order_relaxed);
   // Their addresses stay, for the lookups; what is asked meanwhile belongs to another connection.
-  std::deque<Question> failed = std::exchange(questions_, {});
-  for (Question& question : failed) judge(question, false);
-  const Lifeline::Scope scope(lifeline_);
+  std::deque<PendingRequest> failed = std::exchange(pending_, {});
+  for (PendingRequest& request : failed) report_to_breaker(request, false);
+  const DestructionGuard::Scope scope(lifeline_);
   failing_ = &failed;
-  for (Question& question : failed) {
-    end(question, Outcome::kFailed);
+  for (PendingRequest& request : failed) {
+    complete_request(request, Outcome::kFailed);
     if (!scope.alive()) return;
   }
   failing_ = nullptr;
 }
 
-void Line::set_deadline() {
-  if (questions_.empty()) return deadline_.cancel();
-  const std::int64_t waited_ms = loop_.now_ms() - questions_.front().asked_ms;
+void MemcachedConnection::set_deadline() {
+  if (pending_.empty()) return deadline_.cancel();
+  const std::int64_t waited_ms = loop_.now_ms() - pending_.front().sent_ms;
   deadline_.arm(std::max<std::int64_t>(pool_.options().timeout_ms - waited_ms, 0));
 }
 
-void Line::flush() {
+void MemcachedConnection::flush() {
   if (state_ != State::kOpen) return;
   while (!unsent_.empty()) {
-    std::array<iovec, kMostParts> parts;
+    std::array<iovec, kMaxParts> parts;
     const std::size_t count = std::min(unsent_.size(), parts.size());
     for (std::size_t i = 0; i < count; ++i) parts[i] = {const_cast<char*>(unsent_[i].data), unsent_[i].size};
     const IoResult result = stream_->write(parts.data(), static_cast<int>(count));
@@ -183,76 +186,77 @@ void Line::flush() {
       sent -= unsent_.front().size;
       unsent_.pop_front();
     }
-    if (sent != 0) unsent_.front() = unsent_.front().sub(sent, unsent_.front().size - sent);
+    if (sent != 0) unsent_.front() = unsent_.front().subrange(sent, unsent_.front().size - sent);
   }
-  stream_->want(true, !unsent_.empty());
+  stream_->set_interest(true, !unsent_.empty());
 }
 
-void Line::on_readable() {
+void MemcachedConnection::on_readable() {
   for (;;) {
-    const std::span<char> room = reader_.room();
+    const std::span<char> room = reader_.receive_buffer();
     const IoResult result = stream_->read(room.data(), room.size());
     if (result.kind == IoResult::Kind::kWouldBlock) return;
     if (result.kind != IoResult::Kind::kOk) return fail_all();
     reader_.commit(result.bytes);
-    if (!take_replies() || result.bytes < room.size()) return;
+    if (!process_replies() || result.bytes < room.size()) return;
   }
 }
 
 // --- replies ---
 
-bool Line::take_replies() {
+bool MemcachedConnection::process_replies() {
   for (;;) {
     Reply reply = reader_.next();
-    if (reply.kind == Reply::Kind::kMore) return true;
-    if (!take(std::move(reply))) return false;
+    if (reply.kind == Reply::Kind::kNeedMoreData) return true;
+    if (!handle_reply(std::move(reply))) return false;
   }
 }
 
-bool Line::break_off() {
+bool MemcachedConnection::abort_connection() {
   fail_all();
   return false;
 }
 
-bool Line::take(Reply reply) {
+bool MemcachedConnection::handle_reply(Reply reply) {
   using Kind = Reply::Kind;
-  if (reply.kind == Kind::kTurnedAway) pool_.note_turned_away(server_, loop_.now_ms());
-  if (reply.kind == Kind::kTurnedAway || questions_.empty() || reply.kind == Kind::kBroken)
-    return break_off();
-  if (reply.kind == Kind::kServerError) return finish(Outcome::kDeclined);
-  switch (questions_.front().kind) {
-    case Question::Kind::kGet:
-      return take_for_get(std::move(reply));
-    case Question::Kind::kSet:
-      if (reply.kind == Kind::kStored) return finish(Outcome::kDone);
-      return reply.kind == Kind::kNotStored ? finish(Outcome::kDeclined) : break_off();
-    case Question::Kind::kDelete:
-      return reply.kind == Kind::kDeleted || reply.kind == Kind::kNotFound ? finish(Outcome::kDone)
-                                                                           : break_off();
-    case Question::Kind::kStats:
-      return take_for_stats(reply);
+  if (reply.kind == Kind::kTooManyConnections) pool_.record_refused_connection(server_, loop_.now_ms());
+  if (reply.kind == Kind::kTooManyConnections || pending_.empty() || reply.kind == Kind::kProtocolError)
+    return abort_connection();
+  if (reply.kind == Kind::kServerError) return finish_oldest_request(Outcome::kDeclined);
+  switch (pending_.front().kind) {
+    case PendingRequest::Kind::kGet:
+      return handle_get_reply(std::move(reply));
+    case PendingRequest::Kind::kSet:
+      if (reply.kind == Kind::kStored) return finish_oldest_request(Outcome::kDone);
+      return reply.kind == Kind::kNotStored ? finish_oldest_request(Outcome::kDeclined) : abort_connection();
+    case PendingRequest::Kind::kDelete:
+      return reply.kind == Kind::kDeleted || reply.kind == Kind::kNotFound
+                 ? finish_oldest_request(Outcome::kDone)
+                 : abort_connection();
+    case PendingRequest::Kind::kStats:
+      return handle_stats_reply(reply);
   }
-  return break_off();
+  return abort_connection();
 }
 
-bool Line::take_for_get(Reply reply) {
-  Question& question = questions_.front();
-  if (reply.kind == Reply::Kind::kEnd) return finish(Outcome::kDone);
-  const bool is_first = question.value.data == nullptr && question.reject == Reject::kNone;
-  if (!is_first) return break_off();
+bool MemcachedConnection::handle_get_reply(Reply reply) {
+  PendingRequest& request = pending_.front();
+  if (reply.kind == Reply::Kind::kEnd) return finish_oldest_request(Outcome::kDone);
+  const bool is_first = request.value.data == nullptr && request.reject == RejectReason::kNone;
+  if (!is_first) return abort_connection();
   if (reply.kind == Reply::Kind::kTooLarge) {
-    question.reject = Reject::kTooLarge;
-  } else if (reply.kind == Reply::Kind::kValue && reply.name == question.key.view()) {
-    question.value = std::move(reply.value);
+    request.reject = RejectReason::kTooLarge;
+  } else if (reply.kind == Reply::Kind::kValue && reply.name == request.key.view()) {
+    request.value = std::move(reply.value);
   } else {
-    return break_off();
+    return abort_connection();
   }
   return true;
 }
 
-bool Line::take_for_stats(const Reply& reply) {
-  if (reply.kind == Reply::Kind::kEnd) return finish(Outcome::kDone);
-  if (reply.kind != Reply::Kind::kStat) return break_off();
+bool MemcachedConnection::handle_stats_reply(const Reply& reply) {
+  if (reply.kind == Reply::Kind::kEnd) return finish_oldest_request(Outcome::kDone);
+  if (reply.kind != Reply::Kind::kStat) return abort_connection();
   const std::array<std::pair<std::string_view, Count*>, 4> wanted = {
       {{"curr_items", &server_.objects},
        {"bytes", &server_.bytes},
@@ -264,57 +268,59 @@ bool Line::take_for_stats(const Reply& reply) {
   return true;
 }
 
-bool Line::finish(Outcome outcome) {
-  Question question = std::move(questions_.front());
-  questions_.pop_front();
+bool MemcachedConnection::finish_oldest_request(Outcome outcome) {
+  PendingRequest request = std::move(pending_.front());
+  pending_.pop_front();
   server_.waiting.fetch_sub(1, std::memory_order_relaxed);
-  write_bytes_ -= question.write_bytes;
-  server_.waiting_bytes.fetch_sub(question.write_bytes, std::memory_order_relaxed);
+  write_bytes_ -= request.write_bytes;
+  server_.waiting_bytes.fetch_sub(request.write_bytes, std::memory_order_relaxed);
   set_deadline();
-  const Lifeline::Scope scope(lifeline_);
-  end(question, outcome);
+  const DestructionGuard::Scope scope(lifeline_);
+  complete_request(request, outcome);
   return scope.alive();
 }
 
-void Line::end(Question& question, Outcome outcome) {
+void MemcachedConnection::complete_request(PendingRequest& request, Outcome outcome) {
   const bool is_done = outcome == Outcome::kDone;
-  switch (question.kind) {
-    case Question::Kind::kGet:
-      return end_get(question, outcome);
-    case Question::Kind::kSet:
-      server_.count(is_done ? WriteEnd::kStored : WriteEnd::kFailed);
+  switch (request.kind) {
+    case PendingRequest::Kind::kGet:
+      return complete_get(request, outcome);
+    case PendingRequest::Kind::kSet:
+      server_.count(is_done ? WriteResult::kStored : WriteResult::kFailed);
       break;
-    case Question::Kind::kDelete:
-      server_.count(is_done ? RemovalEnd::kDone : RemovalEnd::kFailed);
+    case PendingRequest::Kind::kDelete:
+      server_.count(is_done ? RemovalResult::kDone : RemovalResult::kFailed);
       break;
-    case Question::Kind::kStats:
+    case PendingRequest::Kind::kStats:
       break;
   }
-  judge(question, outcome != Outcome::kFailed);
+  report_to_breaker(request, outcome != Outcome::kFailed);
 }
 
-void Line::end_get(Question& question, Outcome outcome) {
-  if (question.lookup == nullptr) {
-    if (outcome == Outcome::kDone && question.left == GetEnd::kLate) {
+void MemcachedConnection::complete_get(PendingRequest& request, Outcome outcome) {
+  if (request.lookup == nullptr) {
+    if (outcome == Outcome::kDone && request.abandon_reason == GetResult::kLate) {
       server_.late_answers.fetch_add(1, std::memory_order_relaxed);
     }
-    return judge(question, outcome != Outcome::kFailed);
+    return report_to_breaker(request, outcome != Outcome::kFailed);
   }
-  Decoded decoded{.object = {}, .reject = question.reject};
-  GetEnd how = GetEnd::kFailed;
+  DecodeResult decoded{.object = {}, .reject = request.reject};
+  GetResult how = GetResult::kFailed;
   if (outcome == Outcome::kDone) {
-    if (question.value.data != nullptr) decoded = decode(question.value, question.lookup->key());
-    how = decoded.object ? GetEnd::kHit : decoded.reject == Reject::kNone ? GetEnd::kMiss : GetEnd::kRejected;
+    if (request.value.data != nullptr) decoded = decode(request.value, request.lookup->key());
+    how = decoded.object                          ? GetResult::kHit
+          : decoded.reject == RejectReason::kNone ? GetResult::kMiss
+                                                  : GetResult::kRejected;
   }
-  if (how == GetEnd::kRejected) {
+  if (how == GetResult::kRejected) {
     server_.rejects[static_cast<std::size_t>(decoded.reject)].fetch_add(1, std::memory_order_relaxed);
   }
   server_.count(how);
   // A server that returns values which no edge has written counts as failed, like one that does not answer.
-  const bool is_lying = decoded.reject != Reject::kNone && decoded.reject != Reject::kTooLarge;
-  judge(question, outcome != Outcome::kFailed && !is_lying);
+  const bool is_lying = decoded.reject != RejectReason::kNone && decoded.reject != RejectReason::kTooLarge;
+  report_to_breaker(request, outcome != Outcome::kFailed && !is_lying);
   // The answer may destroy the lookup, and the line.
-  std::exchange(question.lookup, nullptr)->answer(std::move(decoded.object));
+  std::exchange(request.lookup, nullptr)->complete(std::move(decoded.object));
 }
 
 }  // namespace meridian::memcached

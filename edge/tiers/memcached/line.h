@@ -16,18 +16,18 @@
 namespace meridian::memcached {
 
 // A request to a server that is not answered yet.
-struct Question {
+struct PendingRequest {
   enum class Kind : std::uint8_t { kGet, kSet, kDelete, kStats };
   Kind kind;
   WireKey key;
-  Breaker::Pass pass;
-  std::int64_t asked_ms;
-  std::uint64_t write_bytes = 0;  // of a set
-  Lookup* lookup = nullptr;       // the get that waits for the answer; nullptr when it no longer waits
-  GetEnd left = GetEnd::kHit;     // why the get no longer waits
-  bool is_judged = false;         // the outcome was reported to the breaker
-  Slice value = {};               // of a get, until its END
-  Reject reject = Reject::kNone;
+  CircuitBreaker::Admission pass;
+  std::int64_t sent_ms;
+  std::uint64_t write_bytes = 0;   // of a set
+  GetOperation* lookup = nullptr;  // the get that waits for the answer; nullptr when it no longer waits
+  GetResult abandon_reason = GetResult::kHit;  // why the get no longer waits
+  bool is_reported = false;                    // the outcome was reported to the breaker
+  SharedBytes value = {};                      // of a get, until its END
+  RejectReason reject = RejectReason::kNone;
 };
 
 // One worker's connection to one server. The connection is opened when it is needed. Requests are sent
@@ -35,22 +35,22 @@ struct Question {
 // connection, so that a frozen server delays only its own keys. When the oldest request has waited for
 // `timeout`, the connection is closed and all its requests fail. Lives on its worker's loop; nothing blocks.
 // Owned by the worker's tier.
-class Line final : private StreamHandler {
+class MemcachedConnection final : private StreamHandler {
  public:
-  Line(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server);
-  ~Line();
-  Line(const Line&) = delete;
-  Line& operator=(const Line&) = delete;
+  MemcachedConnection(EventLoop& loop, Resolver& resolver, ServerPool& pool, Server& server);
+  ~MemcachedConnection();
+  MemcachedConnection(const MemcachedConnection&) = delete;
+  MemcachedConnection& operator=(const MemcachedConnection&) = delete;
 
   // Returns nullptr if the request was refused, which is counted; `done` is then not called.
-  std::unique_ptr<Lookup> get(const WireKey& wire_key, std::string_view key, Lookup::Done done);
+  std::unique_ptr<GetOperation> get(const WireKey& wire_key, std::string_view key, GetOperation::Done done);
   void set(const WireKey& key, const Object& object, std::uint32_t keep_s);
   void remove(const WireKey& key);
-  void ask_stats();
-  bool idle() const { return questions_.empty(); }
+  void request_stats();
+  bool idle() const { return pending_.empty(); }
 
   // Call this when a get no longer waits for its answer.
-  void leave(Question& question, GetEnd why);
+  void abandon_get(PendingRequest& request, GetResult why);
 
  private:
   enum class State : std::uint8_t { kIdle, kConnecting, kOpen };
@@ -62,10 +62,11 @@ class Line final : private StreamHandler {
     kFailed,
   };
 
-  bool is_full() const { return questions_.size() >= pool_.options().queue; }
-  Breaker::Pass enter() { return server_.breaker.enter(loop_.now_ms()); }
-  Question& ask(Question::Kind kind, const WireKey& key, Breaker::Pass pass);
-  void send(std::string_view text) { unsent_.push_back(Slice::copy_of(text)); }
+  bool is_full() const { return pending_.size() >= pool_.options().queue; }
+  CircuitBreaker::Admission check_breaker() { return server_.breaker.try_admit(loop_.now_ms()); }
+  PendingRequest& enqueue_request(PendingRequest::Kind kind, const WireKey& key,
+                                  CircuitBreaker::Admission pass);
+  void send(std::string_view text) { unsent_.push_back(SharedBytes::copy_of(text)); }
 
   void open();
   void connect_to(const std::vector<SocketAddress>& addresses);
@@ -79,16 +80,16 @@ class Line final : private StreamHandler {
   void on_writable() override { flush(); }
 
   // These return whether the line still exists, because replies lead to callbacks that may destroy it.
-  bool take_replies();
-  bool take(Reply reply);
-  bool take_for_get(Reply reply);
-  bool take_for_stats(const Reply& reply);
-  bool break_off();
-  bool finish(Outcome outcome);
+  bool process_replies();
+  bool handle_reply(Reply reply);
+  bool handle_get_reply(Reply reply);
+  bool handle_stats_reply(const Reply& reply);
+  bool abort_connection();
+  bool finish_oldest_request(Outcome outcome);
 
-  void end(Question& question, Outcome outcome);
-  void end_get(Question& question, Outcome outcome);
-  void judge(Question& question, bool is_well);
+  void complete_request(PendingRequest& request, Outcome outcome);
+  void complete_get(PendingRequest& request, Outcome outcome);
+  void report_to_breaker(PendingRequest& request, bool is_success);
 
   EventLoop& loop_;
   Resolver& resolver_;
@@ -99,14 +100,14 @@ class Line final : private StreamHandler {
   std::unique_ptr<Stream> stream_;
   std::size_t attempts_ = 0;  // which of the server's addresses is next
   ReplyReader reader_;
-  std::deque<Question> questions_;
-  std::deque<Question>* failing_ = nullptr;  // while their callbacks run
-  std::deque<Slice> unsent_;
+  std::deque<PendingRequest> pending_;
+  std::deque<PendingRequest>* failing_ = nullptr;  // while their callbacks run
+  std::deque<SharedBytes> unsent_;
   std::uint64_t write_bytes_ = 0;
   Timer deadline_;
-  Soon flush_soon_;
-  Soon fail_soon_;
-  Lifeline lifeline_;
+  DeferredCall flush_soon_;
+  DeferredCall fail_soon_;
+  DestructionGuard lifeline_;
 };
 
 }  // namespace meridian::memcached

@@ -6,25 +6,25 @@
 
 namespace meridian::memcached {
 
-Lookup::Lookup(EventLoop& loop, Line& line, std::string_view key, Done done)
-    : line_(line), key_(key), done_(std::move(done)), budget_(loop, [this] { run_out(); }) {}
+GetOperation::GetOperation(EventLoop& loop, MemcachedConnection& connection, std::string_view key, Done done)
+    : connection_(connection), key_(key), done_(std::move(done)), budget_(loop, [this] { on_timeout(); }) {}
 
-Lookup::~Lookup() {
-  if (question_ != nullptr) line_.leave(*question_, GetEnd::kCancelled);
+GetOperation::~GetOperation() {
+  if (request_ != nullptr) connection_.abandon_get(*request_, GetResult::kCancelled);
 }
 
-void Lookup::begin(Question& question, std::int64_t budget_ms) {
-  question_ = &question;
+void GetOperation::begin(PendingRequest& request, std::int64_t budget_ms) {
+  request_ = &request;
   budget_.arm(budget_ms);
 }
 
-void Lookup::run_out() {
-  line_.leave(*question_, GetEnd::kLate);
-  answer({});
+void GetOperation::on_timeout() {
+  connection_.abandon_get(*request_, GetResult::kLate);
+  complete({});
 }
 
-void Lookup::answer(Ref<const Object> object) {
-  question_ = nullptr;
+void GetOperation::complete(Ref<const Object> object) {
+  request_ = nullptr;
   budget_.cancel();
   const Done done = std::move(done_);
   done(std::move(object));

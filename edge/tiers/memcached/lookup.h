@@ -9,35 +9,35 @@
 
 namespace meridian::memcached {
 
-class Line;
-struct Question;
+class MemcachedConnection;
+struct PendingRequest;
 
 // One get with a waiting caller. Calls back once, on its loop, within the budget counted from the request. A
 // later answer of the server is dropped. Owned by the caller; destroying it cancels.
-class Lookup final : public Operation {
+class GetOperation final : public Operation {
  public:
   using Done = std::function<void(Ref<const Object>)>;
-  Lookup(EventLoop& loop, Line& line, std::string_view key, Done done);
-  ~Lookup() override;
+  GetOperation(EventLoop& loop, MemcachedConnection& connection, std::string_view key, Done done);
+  ~GetOperation() override;
 
   const std::string& key() const { return key_; }
   // --- for the line ---
-  void begin(Question& question, std::int64_t budget_ms);
+  void begin(PendingRequest& request, std::int64_t budget_ms);
   // Ends the lookup with a result; the request no longer refers to it. May destroy the lookup.
-  void answer(Ref<const Object> object);
+  void complete(Ref<const Object> object);
   // Call this when the line is destroyed; there will be no answer.
-  void forget() {
-    question_ = nullptr;
+  void detach_from_request() {
+    request_ = nullptr;
     budget_.cancel();
   }
 
  private:
-  void run_out();
+  void on_timeout();
 
-  Line& line_;
+  MemcachedConnection& connection_;
   const std::string key_;
   Done done_;
-  Question* question_ = nullptr;  // while it waits
+  PendingRequest* request_ = nullptr;  // while it waits
   Timer budget_;
 };
 

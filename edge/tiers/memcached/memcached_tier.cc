@@ -8,28 +8,29 @@ namespace meridian {
 using memcached::WireKey;
 
 MemcachedTier::MemcachedTier(EventLoop& loop, Resolver& resolver, memcached::ServerPool& pool)
-    : loop_(loop), pool_(pool), stats_timer_(loop, [this] { look_after(); }) {
+    : loop_(loop), pool_(pool), stats_timer_(loop, [this] { on_stats_timer(); }) {
   for (std::size_t i = 0; i < pool.size(); ++i) {
-    lines_.push_back(std::make_unique<memcached::Line>(loop, resolver, pool, pool.server(i)));
+    connections_.push_back(
+        std::make_unique<memcached::MemcachedConnection>(loop, resolver, pool, pool.server(i)));
   }
   stats_timer_.arm(pool.options().stats_interval_ms);
 }
 
 std::unique_ptr<Operation> MemcachedTier::find(std::string_view key, Done done) {
   const WireKey wire_key(key);
-  return line_of(wire_key).get(wire_key, key, std::move(done));
+  return connection_for(wire_key).get(wire_key, key, std::move(done));
 }
 
 bool MemcachedTier::idle() const {
-  return std::all_of(lines_.begin(), lines_.end(), [](const auto& line) { return line->idle(); });
+  return std::all_of(connections_.begin(), connections_.end(), [](const auto& line) { return line->idle(); });
 }
 
-void MemcachedTier::refresh() {
-  for (const auto& line : lines_) line->ask_stats();
+void MemcachedTier::refresh_server_stats() {
+  for (const auto& line : connections_) line->request_stats();
 }
 
-void MemcachedTier::look_after() {
-  if (pool_.take_turn_to_ask(loop_.now_ms())) refresh();
+void MemcachedTier::on_stats_timer() {
+  if (pool_.try_claim_stats_poll(loop_.now_ms())) refresh_server_stats();
   stats_timer_.arm(pool_.options().stats_interval_ms);
 }
 
@@ -47,18 +48,18 @@ void MemcachedTier::get(std::string_view key, Done done) {
 
 void MemcachedTier::put(Ref<const Object> object) {
   const std::uint32_t keep_s =
-      memcached::keep_for_s(object->meta(), loop_.wall_ms() / 1000, pool_.options().keep_stale_s);
+      memcached::memcached_ttl_s(object->meta(), loop_.wall_ms() / 1000, pool_.options().keep_stale_s);
   if (keep_s == 0 || memcached::content_bytes(*object) > pool_.options().max_object_bytes) {
     pool_.count_refused_object();
     return remove(object->key());
   }
   const WireKey key(object->key());
-  line_of(key).set(key, *object, keep_s);
+  connection_for(key).set(key, *object, keep_s);
 }
 
 void MemcachedTier::remove(std::string_view key) {
   const WireKey wire_key(key);
-  line_of(wire_key).remove(wire_key);
+  connection_for(wire_key).remove(wire_key);
 }
 
 }  // namespace meridian

@@ -30,7 +30,7 @@ class MemcachedTier final : public Tier {
   bool idle() const;
   // Requests the statistics of all servers. stats() has them when idle() is true again. This also happens
   // regularly.
-  void refresh();
+  void refresh_server_stats();
 
   std::string_view name() const override { return "memcached"; }
   void get(std::string_view key, Done done) override;
@@ -42,12 +42,14 @@ class MemcachedTier final : public Tier {
   TierStats stats() const override { return pool_.stats(); }
 
  private:
-  memcached::Line& line_of(const memcached::WireKey& key) { return *lines_[pool_.server_of(key)]; }
-  void look_after();
+  memcached::MemcachedConnection& connection_for(const memcached::WireKey& key) {
+    return *connections_[pool_.server_of(key)];
+  }
+  void on_stats_timer();
 
   EventLoop& loop_;
   memcached::ServerPool& pool_;
-  std::vector<std::unique_ptr<memcached::Line>> lines_;
+  std::vector<std::unique_ptr<memcached::MemcachedConnection>> connections_;
   // The operations of get(), whose caller holds no operation.
   std::unordered_map<std::uint64_t, std::unique_ptr<Operation>> gets_;
   std::uint64_t next_get_ = 0;

@@ -9,10 +9,10 @@ std::string ServerAddress::name() const {
   return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-Result<std::unique_ptr<Placement>> Placement::create(std::span<const ServerAddress> servers) {
+Result<std::unique_ptr<KetamaRing>> KetamaRing::create(std::span<const ServerAddress> servers) {
   if (servers.empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "no memcached server is configured");
-  std::unique_ptr<Placement> placement(new Placement(memcached_create(nullptr)));
+  std::unique_ptr<KetamaRing> placement(new KetamaRing(memcached_create(nullptr)));
   memcached_st* handle = placement->handle_;
   bool is_well = handle != nullptr &&
                  memcached_behavior_set(handle, MEMCACHED_BEHAVIOR_KETAMA_WEIGHTED, 1) == MEMCACHED_SUCCESS;
@@ -26,11 +26,11 @@ Result<std::unique_ptr<Placement>> Placement::create(std::span<const ServerAddre
   return placement;
 }
 
-Placement::~Placement() {
+KetamaRing::~KetamaRing() {
   if (handle_ != nullptr) memcached_free(handle_);
 }
 
-std::size_t Placement::server_of(std::string_view wire_key) const {
+std::size_t KetamaRing::server_of(std::string_view wire_key) const {
   return memcached_generate_hash(handle_, wire_key.data(), wire_key.size());
 }
 

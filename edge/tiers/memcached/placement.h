@@ -28,18 +28,18 @@ struct ServerAddress {
 // is frozen, and it never skips such a server. The library's parser (1.1.4) also trusts the lengths that a
 // server sends: "VALUE k 0 18446744073709551614" crashes the process, and so does a long key. The edge has
 // its own parser (reply.h), for which a faulty server only causes a miss.
-class Placement {
+class KetamaRing {
  public:
-  [[nodiscard]] static Result<std::unique_ptr<Placement>> create(std::span<const ServerAddress> servers);
-  ~Placement();
-  Placement(const Placement&) = delete;
-  Placement& operator=(const Placement&) = delete;
+  [[nodiscard]] static Result<std::unique_ptr<KetamaRing>> create(std::span<const ServerAddress> servers);
+  ~KetamaRing();
+  KetamaRing(const KetamaRing&) = delete;
+  KetamaRing& operator=(const KetamaRing&) = delete;
 
   // An index into the servers.
   std::size_t server_of(std::string_view wire_key) const;
 
  private:
-  explicit Placement(memcached_st* handle) : handle_(handle) {}
+  explicit KetamaRing(memcached_st* handle) : handle_(handle) {}
   memcached_st* handle_;
 };
 

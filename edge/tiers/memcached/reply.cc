@@ -32,7 +32,7 @@ bool begins(std::string_view line, std::string_view word) {
 
 }  // namespace
 
-std::span<char> ReplyReader::room() {
+std::span<char> ReplyReader::receive_buffer() {
   if (state_ == State::kValue) {
     return {value_->data() + value_filled_, value_size_ + kLineEnd.size() - value_filled_};
   }
@@ -61,23 +61,23 @@ Reply ReplyReader::next() {
     case State::kValue:
       return finish_value();
     case State::kSkip:
-      return skip();
+      return skip_value();
     case State::kBroken:
       break;
   }
-  return {.kind = Reply::Kind::kBroken};
+  return {.kind = Reply::Kind::kProtocolError};
 }
 
-Reply ReplyReader::broken() {
+Reply ReplyReader::protocol_error() {
   state_ = State::kBroken;
-  return {.kind = Reply::Kind::kBroken};
+  return {.kind = Reply::Kind::kProtocolError};
 }
 
 Reply ReplyReader::read_line() {
-  const std::string_view bytes = unread().substr(0, kMaxLine);
+  const std::string_view bytes = unparsed_bytes().substr(0, kMaxLine);
   const std::size_t end = bytes.find('\n');
-  if (end == std::string_view::npos) return bytes.size() == kMaxLine ? broken() : Reply{};
-  if (end == 0 || bytes[end - 1] != '\r') return broken();
+  if (end == std::string_view::npos) return bytes.size() == kMaxLine ? protocol_error() : Reply{};
+  if (end == 0 || bytes[end - 1] != '\r') return protocol_error();
   begin_ += end + 1;
   return parse_line(bytes.substr(0, end - 1));
 }
@@ -96,8 +96,8 @@ Reply ReplyReader::parse_line(std::string_view line) {
   if (line == "DELETED") return {.kind = Kind::kDeleted};
   if (line == "NOT_FOUND") return {.kind = Kind::kNotFound};
   if (begins(line, "SERVER_ERROR")) return {.kind = Kind::kServerError};
-  if (line == "ERROR Too many open connections") return {.kind = Kind::kTurnedAway};
-  return broken();
+  if (line == "ERROR Too many open connections") return {.kind = Kind::kTooManyConnections};
+  return protocol_error();
 }
 
 // "<key> <flags> <bytes>", and a fourth word that only "gets" brings.
@@ -105,17 +105,18 @@ Reply ReplyReader::begin_value(std::string_view rest) {
   const std::string_view name = take_word(rest);
   const auto flags = number_of(take_word(rest));
   const auto size = number_of(rest);
-  if (name.empty() || name.size() > sizeof name_ || !flags || !size || *size > kMostSkipped) return broken();
+  if (name.empty() || name.size() > sizeof name_ || !flags || !size || *size > kMaxSkipped)
+    return protocol_error();
   name_size_ = name.copy(name_, sizeof name_);
   if (*size > max_value_) {
     state_ = State::kSkip;
     left_to_skip_ = *size + kLineEnd.size();
-    return skip();
+    return skip_value();
   }
   state_ = State::kValue;
   value_size_ = static_cast<std::size_t>(*size);
   value_ = Block::allocate(value_size_ + kLineEnd.size());
-  value_filled_ = unread().copy(value_->data(), value_size_ + kLineEnd.size());
+  value_filled_ = unparsed_bytes().copy(value_->data(), value_size_ + kLineEnd.size());
   begin_ += value_filled_;
   return finish_value();
 }
@@ -123,14 +124,14 @@ Reply ReplyReader::begin_value(std::string_view rest) {
 Reply ReplyReader::finish_value() {
   if (value_filled_ < value_size_ + kLineEnd.size()) return {};
   const char* data = value_->data();
-  if (std::string_view(data + value_size_, kLineEnd.size()) != kLineEnd) return broken();
+  if (std::string_view(data + value_size_, kLineEnd.size()) != kLineEnd) return protocol_error();
   state_ = State::kLine;
   return {.kind = Reply::Kind::kValue,
           .name = {name_, name_size_},
           .value = {std::move(value_), data, value_size_}};
 }
 
-Reply ReplyReader::skip() {
+Reply ReplyReader::skip_value() {
   const std::uint64_t now = std::min<std::uint64_t>(left_to_skip_, end_ - begin_);
   begin_ += static_cast<std::size_t>(now);
   left_to_skip_ -= now;

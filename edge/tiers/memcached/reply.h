@@ -12,22 +12,22 @@ namespace meridian::memcached {
 // One answer of a server, or one line of a longer answer.
 struct Reply {
   enum class Kind : std::uint8_t {
-    kMore,         // bytes are missing
-    kValue,        // key and value
-    kTooLarge,     // a value longer than allowed; its bytes are skipped
-    kStat,         // name and number (0 when the server gave no number)
-    kEnd,          // of values or stats
-    kStored,       //
-    kNotStored,    //
-    kDeleted,      //
-    kNotFound,     //
-    kServerError,  // the server reported an error; the connection can still be used
-    kTurnedAway,   // the server has reached its connection limit, and closes this one
-    kBroken,       // a violation of the protocol; further data cannot be trusted
+    kNeedMoreData,        // bytes are missing
+    kValue,               // key and value
+    kTooLarge,            // a value longer than allowed; its bytes are skipped
+    kStat,                // name and number (0 when the server gave no number)
+    kEnd,                 // of values or stats
+    kStored,              //
+    kNotStored,           //
+    kDeleted,             //
+    kNotFound,            //
+    kServerError,         // the server reported an error; the connection can still be used
+    kTooManyConnections,  // the server has reached its connection limit, and closes this one
+    kProtocolError,       // a violation of the protocol; further data cannot be trusted
   };
-  Kind kind = Kind::kMore;
+  Kind kind = Kind::kNeedMoreData;
   std::string_view name = {};  // of a value or a stat; until the reader is called again
-  Slice value = {};
+  SharedBytes value = {};
   std::uint64_t number = 0;
 };
 
@@ -39,7 +39,7 @@ class ReplyReader {
   explicit ReplyReader(std::size_t max_value) : max_value_(max_value) {}
 
   // Where the next bytes go: at least one; straight into the value while one is being read.
-  std::span<char> room();
+  std::span<char> receive_buffer();
   void commit(std::size_t bytes);
   Reply next();
   // Resets the parser for another connection.
@@ -48,7 +48,7 @@ class ReplyReader {
   static constexpr std::size_t kBufferBytes = 16 * 1024;
   static constexpr std::size_t kMaxLine = 1024;
   // The longest value that is skipped; beyond it the connection is closed.
-  static constexpr std::uint64_t kMostSkipped = 1ULL << 30U;
+  static constexpr std::uint64_t kMaxSkipped = 1ULL << 30U;
 
  private:
   enum class State : std::uint8_t { kLine, kValue, kSkip, kBroken };
@@ -57,9 +57,9 @@ class ReplyReader {
   Reply parse_line(std::string_view line);
   Reply begin_value(std::string_view rest);
   Reply finish_value();
-  Reply skip();
-  Reply broken();
-  std::string_view unread() const { return {buffer_.get() + begin_, end_ - begin_}; }
+  Reply skip_value();
+  Reply protocol_error();
+  std::string_view unparsed_bytes() const { return {buffer_.get() + begin_, end_ - begin_}; }
 
   const std::size_t max_value_;
   State state_ = State::kLine;

@@ -3,25 +3,25 @@
 namespace meridian::memcached {
 namespace {
 
-constexpr std::int64_t kTellForMs = 60'000;
+constexpr std::int64_t kWarningPeriodMs = 60'000;
 
 std::uint64_t get(const Count& count) { return count.load(std::memory_order_relaxed); }
 
 template <class End, std::size_t kEnds>
-void report_ends(stats::Scrape& scrape, stats::Sourced metric, std::string_view server,
+void report_ends(stats::MetricSink& scrape, stats::SourcedMetric metric, std::string_view server,
                  const std::array<Count, kEnds>& counts) {
   for (std::size_t i = 0; i < kEnds; ++i) {
     scrape.set(metric, static_cast<double>(get(counts[i])), {server, name_of(static_cast<End>(i))});
   }
 }
 
-void report_breaker(stats::Scrape& scrape, const Server& server, std::int64_t now_ms) {
-  using State = Breaker::State;
+void report_breaker(stats::MetricSink& scrape, const Server& server, std::int64_t now_ms) {
+  using State = CircuitBreaker::State;
   constexpr std::array<std::pair<State, std::string_view>, 3> kStates = {
       {{State::kClosed, "closed"}, {State::kOpen, "open"}, {State::kHalfOpen, "half-open"}}};
   const State now = server.breaker.state(now_ms);
   for (const auto& [state, name] : kStates) {
-    scrape.set(stats::Sourced::kMemcachedBreaker, state == now ? 1 : 0, {server.name, name});
+    scrape.set(stats::SourcedMetric::kMemcachedBreaker, state == now ? 1 : 0, {server.name, name});
   }
 }
 
@@ -32,47 +32,48 @@ std::string sentence_about_connections(const Server& server) {
 
 }  // namespace
 
-std::string_view name_of(GetEnd end) {
-  constexpr std::array<std::string_view, kGetEnds> kNames = {"hit",    "miss",    "rejected", "late",
-                                                             "failed", "refused", "shed",     "cancelled"};
+std::string_view name_of(GetResult end) {
+  constexpr std::array<std::string_view, kGetResultCount> kNames = {
+      "hit", "miss", "rejected", "late", "failed", "refused", "shed", "cancelled"};
   return kNames[static_cast<std::size_t>(end)];
 }
-std::string_view name_of(WriteEnd end) {
-  constexpr std::array<std::string_view, kWriteEnds> kNames = {"stored", "failed", "refused", "shed"};
+std::string_view name_of(WriteResult end) {
+  constexpr std::array<std::string_view, kWriteResultCount> kNames = {"stored", "failed", "refused", "shed"};
   return kNames[static_cast<std::size_t>(end)];
 }
-std::string_view name_of(RemovalEnd end) { return end == RemovalEnd::kDone ? "done" : "failed"; }
+std::string_view name_of(RemovalResult end) { return end == RemovalResult::kDone ? "done" : "failed"; }
 
 Result<std::unique_ptr<ServerPool>> ServerPool::create(Options options) {
-  auto placement = Placement::create(options.servers);
+  auto placement = KetamaRing::create(options.servers);
   if (!placement) return Failure(placement.error());
   return std::unique_ptr<ServerPool>(new ServerPool(std::move(options), std::move(*placement)));
 }
 
-ServerPool::ServerPool(Options options, std::unique_ptr<Placement> placement)
+ServerPool::ServerPool(Options options, std::unique_ptr<KetamaRing> placement)
     : options_(std::move(options)), placement_(std::move(placement)) {
   for (const ServerAddress& address : options_.servers) {
     servers_.push_back(std::make_unique<Server>(address, options_));
   }
 }
 
-bool ServerPool::take_turn_to_ask(std::int64_t now_ms) {
-  std::int64_t due = next_ask_ms_.load(std::memory_order_relaxed);
-  return now_ms >= due && next_ask_ms_.compare_exchange_strong(due, now_ms + options_.stats_interval_ms);
+bool ServerPool::try_claim_stats_poll(std::int64_t now_ms) {
+  std::int64_t due = next_stats_poll_ms_.load(std::memory_order_relaxed);
+  return now_ms >= due &&
+         next_stats_poll_ms_.compare_exchange_strong(due, now_ms + options_.stats_interval_ms);
 }
 
-void ServerPool::note_turned_away(Server& server, std::int64_t now_ms) const {
-  server.turned_away.fetch_add(1, std::memory_order_relaxed);
-  server.turned_away_ms.store(now_ms, std::memory_order_relaxed);
-  if (options_.say && server.pacer.may_tell(now_ms))
+void ServerPool::record_refused_connection(Server& server, std::int64_t now_ms) const {
+  server.refused_connections.fetch_add(1, std::memory_order_relaxed);
+  server.last_refused_ms.store(now_ms, std::memory_order_relaxed);
+  if (options_.say && server.pacer.should_log(now_ms))
     options_.say("cache.memcached: " + sentence_about_connections(server));
 }
 
-std::string ServerPool::trouble(std::int64_t now_ms) const {
+std::string ServerPool::connection_limit_warnings(std::int64_t now_ms) const {
   std::string sentences;
   for (const auto& server : servers_) {
-    const std::int64_t last_ms = server->turned_away_ms.load(std::memory_order_relaxed);
-    if (last_ms == 0 || now_ms - last_ms > kTellForMs) continue;
+    const std::int64_t last_ms = server->last_refused_ms.load(std::memory_order_relaxed);
+    if (last_ms == 0 || now_ms - last_ms > kWarningPeriodMs) continue;
     sentences += (sentences.empty() ? "" : "; ") + sentence_about_connections(*server);
   }
   return sentences;
@@ -86,30 +87,32 @@ TierStats ServerPool::stats() const {
     sum.bytes += get(server->bytes);
     sum.capacity_bytes += get(server->capacity_bytes);
     sum.evictions += get(server->evictions);
-    sum.inserts += get(server->writes[static_cast<std::size_t>(WriteEnd::kStored)]);
-    for (std::size_t i = 0; i < kGetEnds; ++i) {
-      (static_cast<GetEnd>(i) == GetEnd::kHit ? sum.hits : sum.misses) += get(server->gets[i]);
+    sum.inserts += get(server->writes[static_cast<std::size_t>(WriteResult::kStored)]);
+    for (std::size_t i = 0; i < kGetResultCount; ++i) {
+      (static_cast<GetResult>(i) == GetResult::kHit ? sum.hits : sum.misses) += get(server->gets[i]);
     }
   }
   return sum;
 }
 
-void ServerPool::report(stats::Scrape& scrape, std::int64_t now_ms) const {
-  using stats::Sourced;
+void ServerPool::report(stats::MetricSink& scrape, std::int64_t now_ms) const {
+  using stats::SourcedMetric;
   for (const auto& server : servers_) {
     const std::string_view name = server->name;
-    report_ends<GetEnd>(scrape, Sourced::kMemcachedGets, name, server->gets);
-    report_ends<WriteEnd>(scrape, Sourced::kMemcachedWrites, name, server->writes);
-    report_ends<RemovalEnd>(scrape, Sourced::kMemcachedRemovals, name, server->removals);
+    report_ends<GetResult>(scrape, SourcedMetric::kMemcachedGets, name, server->gets);
+    report_ends<WriteResult>(scrape, SourcedMetric::kMemcachedWrites, name, server->writes);
+    report_ends<RemovalResult>(scrape, SourcedMetric::kMemcachedRemovals, name, server->removals);
     for (std::size_t i = 1; i < kRejects; ++i) {
-      scrape.set(Sourced::kMemcachedRejected, static_cast<double>(get(server->rejects[i])),
-                 {name, name_of(static_cast<Reject>(i))});
+      scrape.set(SourcedMetric::kMemcachedRejected, static_cast<double>(get(server->rejects[i])),
+                 {name, name_of(static_cast<RejectReason>(i))});
     }
-    scrape.set(Sourced::kMemcachedLateAnswers, static_cast<double>(get(server->late_answers)), {name});
-    scrape.set(Sourced::kMemcachedConnects, static_cast<double>(get(server->connects)), {name});
-    scrape.set(Sourced::kMemcachedTurnedAway, static_cast<double>(get(server->turned_away)), {name});
-    scrape.set(Sourced::kMemcachedWaiting, static_cast<double>(get(server->waiting)), {name});
-    scrape.set(Sourced::kMemcachedWaitingBytes, static_cast<double>(get(server->waiting_bytes)), {name});
+    scrape.set(SourcedMetric::kMemcachedLateAnswers, static_cast<double>(get(server->late_answers)), {name});
+    scrape.set(SourcedMetric::kMemcachedConnects, static_cast<double>(get(server->connects)), {name});
+    scrape.set(SourcedMetric::kMemcachedTurnedAway, static_cast<double>(get(server->refused_connections)),
+               {name});
+    scrape.set(SourcedMetric::kMemcachedWaiting, static_cast<double>(get(server->waiting)), {name});
+    scrape.set(SourcedMetric::kMemcachedWaitingBytes, static_cast<double>(get(server->waiting_bytes)),
+               {name});
     report_breaker(scrape, *server, now_ms);
   }
 }

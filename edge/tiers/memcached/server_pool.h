@@ -33,7 +33,7 @@ struct Options {
 };
 
 // The results of a get, a write and a removal. Metrics use these names.
-enum class GetEnd : std::uint8_t {
+enum class GetResult : std::uint8_t {
   kHit,
   kMiss,
   kRejected,   // the value is damaged or belongs to another key
@@ -43,14 +43,14 @@ enum class GetEnd : std::uint8_t {
   kShed,       // too much waits for the server
   kCancelled,  // the client left
 };
-inline constexpr std::size_t kGetEnds = 8;
-enum class WriteEnd : std::uint8_t { kStored, kFailed, kRefused, kShed };
-inline constexpr std::size_t kWriteEnds = 4;
-enum class RemovalEnd : std::uint8_t { kDone, kFailed };
-inline constexpr std::size_t kRemovalEnds = 2;
-std::string_view name_of(GetEnd end);
-std::string_view name_of(WriteEnd end);
-std::string_view name_of(RemovalEnd end);
+inline constexpr std::size_t kGetResultCount = 8;
+enum class WriteResult : std::uint8_t { kStored, kFailed, kRefused, kShed };
+inline constexpr std::size_t kWriteResultCount = 4;
+enum class RemovalResult : std::uint8_t { kDone, kFailed };
+inline constexpr std::size_t kRemovalResultCount = 2;
+std::string_view name_of(GetResult end);
+std::string_view name_of(WriteResult end);
+std::string_view name_of(RemovalResult end);
 
 using Count = std::atomic<std::uint64_t>;
 
@@ -60,26 +60,28 @@ struct Server {
       : address(std::move(where)),
         name(address.name()),
         breaker(options.breaker_failures, 0, options.breaker_open_ms) {}
-  void count(GetEnd end) { gets[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed); }
-  void count(WriteEnd end) { writes[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed); }
-  void count(RemovalEnd end) {
+  void count(GetResult end) { gets[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed); }
+  void count(WriteResult end) {
+    writes[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed);
+  }
+  void count(RemovalResult end) {
     removals[static_cast<std::size_t>(end)].fetch_add(1, std::memory_order_relaxed);
   }
 
   const ServerAddress address;
   const std::string name;
-  Breaker breaker;
-  std::array<Count, kGetEnds> gets{};
-  std::array<Count, kWriteEnds> writes{};
-  std::array<Count, kRemovalEnds> removals{};
+  CircuitBreaker breaker;
+  std::array<Count, kGetResultCount> gets{};
+  std::array<Count, kWriteResultCount> writes{};
+  std::array<Count, kRemovalResultCount> removals{};
   std::array<Count, kRejects> rejects{};
   Count late_answers{0};  // arrived after the request had stopped waiting, and were dropped
   Count connects{0};
-  Count turned_away{0};                         // connections that the server refused because it has too many
-  std::atomic<std::int64_t> turned_away_ms{0};  // the last time; 0: never
-  Pacer pacer;                                  // of what operators are told about it
-  Count waiting{0};                             // requests that are not answered yet
-  Count waiting_bytes{0};                       // of values to write
+  Count refused_connections{0};  // connections that the server refused because it has too many
+  std::atomic<std::int64_t> last_refused_ms{0};  // the last time; 0: never
+  LogRateLimiter pacer;                          // of what operators are told about it
+  Count waiting{0};                              // requests that are not answered yet
+  Count waiting_bytes{0};                        // of values to write
   // The server's last statistics. They cover the whole region.
   Count objects{0}, bytes{0}, capacity_bytes{0}, evictions{0};
 };
@@ -97,26 +99,26 @@ class ServerPool {
   const Server& server(std::size_t index) const { return *servers_[index]; }
   std::size_t server_of(const WireKey& key) const { return placement_->server_of(key.view()); }
   // Returns true for one worker in each interval, which then requests the statistics of the servers.
-  bool take_turn_to_ask(std::int64_t now_ms);
+  bool try_claim_stats_poll(std::int64_t now_ms);
   void count_refused_object() { refused_objects_.fetch_add(1, std::memory_order_relaxed); }
 
   // The server has refused a connection, because it has reached its connection limit.
-  void note_turned_away(Server& server, std::int64_t now_ms) const;
+  void record_refused_connection(Server& server, std::int64_t now_ms) const;
   // A sentence for each server that has refused a connection within the last minute, because it has reached
   // its connection limit.
-  std::string trouble(std::int64_t now_ms) const;
+  std::string connection_limit_warnings(std::int64_t now_ms) const;
   TierStats stats() const;
   // For Registry::add_source().
-  void report(stats::Scrape& scrape, std::int64_t now_ms) const;
+  void report(stats::MetricSink& scrape, std::int64_t now_ms) const;
 
  private:
-  ServerPool(Options options, std::unique_ptr<Placement> placement);
+  ServerPool(Options options, std::unique_ptr<KetamaRing> placement);
 
   const Options options_;
-  const std::unique_ptr<Placement> placement_;
+  const std::unique_ptr<KetamaRing> placement_;
   std::vector<std::unique_ptr<Server>> servers_;
   Count refused_objects_{0};
-  std::atomic<std::int64_t> next_ask_ms_{0};
+  std::atomic<std::int64_t> next_stats_poll_ms_{0};
 };
 
 }  // namespace meridian::memcached

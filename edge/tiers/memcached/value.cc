@@ -79,12 +79,12 @@ std::uint64_t checksum_of(std::string_view front, std::string_view body) {
 }
 
 // One piece: the body itself when it lies in one, else a copy.
-Slice whole_body(const Object& object) {
+SharedBytes whole_body(const Object& object) {
   if (object.piece_count() == 1) return object.piece(0);
   Ref<Block> block = Block::allocate(object.body_size());
   char* to = block->data();
   for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    const Slice piece = object.piece(i);
+    const SharedBytes piece = object.piece(i);
     to = std::copy_n(piece.data, piece.size, to);
   }
   const char* data = block->data();
@@ -126,41 +126,42 @@ EncodedValue encode(const Object& object) {
   return value;
 }
 
-std::string_view name_of(Reject reject) {
+std::string_view name_of(RejectReason reject) {
   constexpr std::array<std::string_view, kRejects> kNames = {"none", "garbage", "checksum", "other-key",
                                                              "too-large"};
   return kNames[static_cast<std::size_t>(reject)];
 }
 
-Decoded decode(const Slice& value, std::string_view key) {
+DecodeResult decode(const SharedBytes& value, std::string_view key) {
   const std::string_view bytes = value.view();
-  if (bytes.size() < kFixedBytes || bytes.substr(0, kMagic.size()) != kMagic) return {{}, Reject::kGarbage};
+  if (bytes.size() < kFixedBytes || bytes.substr(0, kMagic.size()) != kMagic)
+    return {{}, RejectReason::kGarbage};
   Header header;
   Reader reader(bytes.data() + kMagic.size());
   each_field(header, [&]<class T>(T& field) { field = reader.number<T>(); });
 
   const std::uint64_t content = bytes.size() - kFixedBytes;
   const std::uint64_t names = std::uint64_t{header.key_size} + header.head_size;
-  if (header.body_size > content || names != content - header.body_size) return {{}, Reject::kGarbage};
+  if (header.body_size > content || names != content - header.body_size) return {{}, RejectReason::kGarbage};
 
   const std::size_t front_size = kHeaderBytes + names;
-  const Slice body = value.sub(front_size, header.body_size);
+  const SharedBytes body = value.subrange(front_size, header.body_size);
   const auto checksum = Reader(body.data + body.size).number<std::uint64_t>();
-  if (checksum != checksum_of(bytes.substr(0, front_size), body.view())) return {{}, Reject::kChecksum};
-  if (bytes.substr(kHeaderBytes, header.key_size) != key) return {{}, Reject::kOtherKey};
+  if (checksum != checksum_of(bytes.substr(0, front_size), body.view())) return {{}, RejectReason::kChecksum};
+  if (bytes.substr(kHeaderBytes, header.key_size) != key) return {{}, RejectReason::kOtherKey};
 
   const std::string_view head = bytes.substr(kHeaderBytes + header.key_size, header.head_size);
   Ref<Object> object = Object::from_fill(key, header.meta, head, {&body, 1});
-  if (!object) return {{}, Reject::kGarbage};
-  return {std::move(object), Reject::kNone};
+  if (!object) return {{}, RejectReason::kGarbage};
+  return {std::move(object), RejectReason::kNone};
 }
 
-std::uint32_t keep_for_s(const ObjectMeta& meta, std::int64_t now_s, std::uint32_t keep_stale_s) {
+std::uint32_t memcached_ttl_s(const ObjectMeta& meta, std::int64_t now_s, std::uint32_t keep_stale_s) {
   const std::int64_t resident_s = now_s > meta.response_time_s ? now_s - meta.response_time_s : 0;
   const std::int64_t stale_s = std::max(meta.stale_revalidate_s, meta.stale_error_s);
   const std::int64_t useful_s = std::int64_t{meta.lifetime_s} + stale_s + keep_stale_s - meta.initial_age_s;
   const std::int64_t left_s = resident_s >= useful_s ? 0 : useful_s - resident_s;
-  return static_cast<std::uint32_t>(std::min<std::int64_t>(left_s, kMostKeptS));
+  return static_cast<std::uint32_t>(std::min<std::int64_t>(left_s, kMaxTtlS));
 }
 
 }  // namespace meridian::memcached

@@ -28,7 +28,7 @@ class WireKey {
 // A value as the pieces that are written one after the other.
 struct EncodedValue {
   std::string front;  // fixed part, key, head
-  Slice body;
+  SharedBytes body;
   std::array<char, 8> checksum;  // over all that is before it
   std::size_t size() const { return front.size() + body.size + checksum.size(); }
 };
@@ -38,7 +38,7 @@ inline constexpr std::size_t kFixedBytes = 58 + 8;
 std::uint64_t content_bytes(const Object& object);
 EncodedValue encode(const Object& object);
 
-enum class Reject : std::uint8_t {
+enum class RejectReason : std::uint8_t {
   kNone,
   kGarbage,   // written by another program or version, truncated, or with inconsistent lengths
   kChecksum,  // damaged
@@ -46,19 +46,19 @@ enum class Reject : std::uint8_t {
   kTooLarge,  // longer than any value that an edge writes (found by ReplyReader)
 };
 inline constexpr std::size_t kRejects = 5;
-std::string_view name_of(Reject reject);
+std::string_view name_of(RejectReason reject);
 
-struct Decoded {
+struct DecodeResult {
   Ref<Object> object;
-  Reject reject = Reject::kNone;
+  RejectReason reject = RejectReason::kNone;
 };
 // A large body stays in the memory that `value` shares; a small one is copied.
-Decoded decode(const Slice& value, std::string_view key);
+DecodeResult decode(const SharedBytes& value, std::string_view key);
 
 // How many seconds memcached may keep the object: the rest of its lifetime, of the longer stale window, and
 // of `keep_stale_s` after these, when it can still be revalidated instead of fetched. 0: nothing is left. At
 // most 30 days, because memcached interprets larger numbers as a date.
-std::uint32_t keep_for_s(const ObjectMeta& meta, std::int64_t now_s, std::uint32_t keep_stale_s);
-inline constexpr std::uint32_t kMostKeptS = 30 * 86'400;
+std::uint32_t memcached_ttl_s(const ObjectMeta& meta, std::int64_t now_s, std::uint32_t keep_stale_s);
+inline constexpr std::uint32_t kMaxTtlS = 30 * 86'400;
 
 }  // namespace meridian::memcached

@@ -23,7 +23,7 @@ AlignedBuffer::~AlignedBuffer() {
 struct AlignedBuffer::Slab {
   static constexpr std::size_t kBytes = 2 << 20;
   // Too few larger buffers would fit.
-  static constexpr std::size_t kMostBuffer = kBytes / 4;
+  static constexpr std::size_t kMaxBuffer = kBytes / 4;
 
   Slab() : memory(static_cast<char*>(std::aligned_alloc(kBytes, kBytes))) {
     CHECK(memory != nullptr);
@@ -69,17 +69,17 @@ void AlignedBuffer::destroy() const noexcept {
   auto* self = const_cast<AlignedBuffer*>(this);
   const std::shared_ptr<BufferPool> pool = std::move(self->pool_);
   if (pool != nullptr) {
-    pool->give(self);
+    pool->release_buffer(self);
   } else {
     delete self;
   }
 }
 
-BufferPool::BufferPool(std::uint64_t most_bytes, std::uint64_t most_idle_bytes)
-    : most_bytes_(most_bytes), most_idle_bytes_(most_idle_bytes) {}
+BufferPool::BufferPool(std::uint64_t max_bytes, std::uint64_t max_idle_bytes)
+    : max_bytes_(max_bytes), max_idle_bytes_(max_idle_bytes) {}
 
-std::shared_ptr<BufferPool> BufferPool::create(std::uint64_t most_bytes, std::uint64_t most_idle_bytes) {
-  return std::shared_ptr<BufferPool>(new BufferPool(most_bytes, most_idle_bytes));
+std::shared_ptr<BufferPool> BufferPool::create(std::uint64_t max_bytes, std::uint64_t max_idle_bytes) {
+  return std::shared_ptr<BufferPool>(new BufferPool(max_bytes, max_idle_bytes));
 }
 
 BufferPool::~BufferPool() {
@@ -88,25 +88,25 @@ BufferPool::~BufferPool() {
   }
 }
 
-Ref<AlignedBuffer> BufferPool::take(std::uint64_t bytes) {
+Ref<AlignedBuffer> BufferPool::acquire(std::uint64_t bytes) {
   const std::uint64_t pages = round_up(bytes, kPage) / kPage;
-  CHECK(pages <= PageClass::kMostPages);
-  const unsigned page_class = PageClass::of(pages);
+  CHECK(pages <= PageClass::kMaxPages);
+  const unsigned page_class = PageClass::for_pages(pages);
   const std::uint64_t capacity = PageClass::pages(page_class) * kPage;
   AlignedBuffer* buffer = nullptr;
   {
     MutexLock lock(mutex_);
-    if (used_bytes_ + capacity > most_bytes_) return {};
+    if (used_bytes_ + capacity > max_bytes_) return {};
     used_bytes_ += capacity;
-    buffer = take_idle(page_class);
-    if (buffer == nullptr && capacity <= Slab::kMostBuffer) buffer = take_from_slab(page_class);
+    buffer = pop_idle_buffer(page_class);
+    if (buffer == nullptr && capacity <= Slab::kMaxBuffer) buffer = allocate_from_slab(page_class);
   }
   if (buffer == nullptr) buffer = new AlignedBuffer(capacity);
   buffer->pool_ = shared_from_this();
   return Ref<AlignedBuffer>::adopt(buffer);
 }
 
-AlignedBuffer* BufferPool::take_idle(unsigned page_class) {
+AlignedBuffer* BufferPool::pop_idle_buffer(unsigned page_class) {
   auto& idle = idle_[page_class];
   if (idle.empty()) return nullptr;
   AlignedBuffer* const buffer = idle.back();
@@ -116,11 +116,11 @@ AlignedBuffer* BufferPool::take_idle(unsigned page_class) {
   return buffer;
 }
 
-AlignedBuffer* BufferPool::take_from_slab(unsigned page_class) {
+AlignedBuffer* BufferPool::allocate_from_slab(unsigned page_class) {
   auto& open = open_[page_class];
   Slab* const slab = open.empty() ? open_slab(page_class) : open.back();
   if (slab == nullptr) return nullptr;
-  if (slab->used == 0) least_idle_slabs_ = std::min(least_idle_slabs_, --idle_slabs_);
+  if (slab->used == 0) min_idle_slabs_ = std::min(min_idle_slabs_, --idle_slabs_);
   AlignedBuffer* const buffer = slab->take();
   if (!slab->has_room()) open.pop_back();
   return buffer;
@@ -130,7 +130,7 @@ AlignedBuffer* BufferPool::take_from_slab(unsigned page_class) {
 BufferPool::Slab* BufferPool::open_slab(unsigned page_class) {
   const auto is_unused = [](const std::unique_ptr<Slab>& slab) { return slab->used == 0; };
   Slab* slab = nullptr;
-  if (idle_bytes_ + Slab::kBytes <= most_idle_bytes_) {
+  if (idle_bytes_ + Slab::kBytes <= max_idle_bytes_) {
     idle_bytes_ += Slab::kBytes;
     slab = slabs_.emplace_back(std::make_unique<Slab>()).get();
     ++idle_slabs_;
@@ -147,7 +147,7 @@ BufferPool::Slab* BufferPool::open_slab(unsigned page_class) {
   return slab;
 }
 
-void BufferPool::give(AlignedBuffer* buffer) {
+void BufferPool::release_buffer(AlignedBuffer* buffer) {
   const std::size_t capacity = buffer->capacity();
   {
     MutexLock lock(mutex_);
@@ -159,44 +159,45 @@ void BufferPool::give(AlignedBuffer* buffer) {
       if (--slab->used == 0) ++idle_slabs_;
       slab->free.push_back(buffer);
       buffer = nullptr;
-    } else if (idle_bytes_ + capacity <= most_idle_bytes_) {
+    } else if (idle_bytes_ + capacity <= max_idle_bytes_) {
       idle_bytes_ += capacity;
-      idle_[PageClass::of(capacity / kPage)].push_back(buffer);
+      idle_[PageClass::for_pages(capacity / kPage)].push_back(buffer);
       buffer = nullptr;
     }
   }
   delete buffer;
 }
 
-bool BufferPool::when_room(std::uint64_t bytes, const void* who, std::function<void()> call) {
-  const std::uint64_t capacity = PageClass::pages(PageClass::of(round_up(bytes, kPage) / kPage)) * kPage;
+bool BufferPool::notify_when_available(std::uint64_t bytes, const void* who, std::function<void()> call) {
+  const std::uint64_t capacity =
+      PageClass::pages(PageClass::for_pages(round_up(bytes, kPage) / kPage)) * kPage;
   MutexLock lock(mutex_);
-  if (used_bytes_ + capacity <= most_bytes_) return false;
+  if (used_bytes_ + capacity <= max_bytes_) return false;
   const auto is_who = [who](const Waiter& waiter) { return waiter.who == who; };
   if (std::none_of(waiters_.begin(), waiters_.end(), is_who)) waiters_.push_back({who, std::move(call)});
   return true;
 }
 
-void BufferPool::forget(const void* who) {
+void BufferPool::cancel_waiter(const void* who) {
   MutexLock lock(mutex_);
   std::erase_if(waiters_, [who](const Waiter& waiter) { return waiter.who == who; });
 }
 
-std::uint64_t BufferPool::give_back_idle() {
+std::uint64_t BufferPool::free_idle_slabs() {
   std::vector<std::unique_ptr<Slab>> gone;
   {
     MutexLock lock(mutex_);
     for (std::unique_ptr<Slab>& slab : slabs_) {
-      if (least_idle_slabs_ <= 1) break;
+      if (min_idle_slabs_ <= 1) break;
       if (slab->used > 0) continue;
       std::erase(open_[slab->page_class], slab.get());
       gone.push_back(std::move(slab));
-      --least_idle_slabs_;
+      --min_idle_slabs_;
     }
     std::erase(slabs_, nullptr);
     idle_slabs_ -= gone.size();
     idle_bytes_ -= gone.size() * Slab::kBytes;
-    least_idle_slabs_ = idle_slabs_;
+    min_idle_slabs_ = idle_slabs_;
   }
   return gone.size() * Slab::kBytes;
 }

@@ -47,37 +47,37 @@ class AlignedBuffer final : public RefCounted {
 class BufferPool final : public std::enable_shared_from_this<BufferPool> {
  public:
   // Allows at most `most_bytes` in use, and keeps at most `most_idle_bytes` of free buffers.
-  static std::shared_ptr<BufferPool> create(std::uint64_t most_bytes, std::uint64_t most_idle_bytes);
+  static std::shared_ptr<BufferPool> create(std::uint64_t max_bytes, std::uint64_t max_idle_bytes);
   ~BufferPool();
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
 
   // Returns a buffer for `bytes`, up to PageClass::kMostPages; empty if too much is in use.
-  Ref<AlignedBuffer> take(std::uint64_t bytes) EXCLUDES(mutex_);
+  Ref<AlignedBuffer> acquire(std::uint64_t bytes) EXCLUDES(mutex_);
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
   // Calls `call` once when a buffer has been returned, on the thread that released it and under the pool's
   // lock, so it must only post. `who` must ask again after each call; asking twice leads to one call. Returns
   // false if there is room now.
-  [[nodiscard]] bool when_room(std::uint64_t bytes, const void* who, std::function<void()> call)
+  [[nodiscard]] bool notify_when_available(std::uint64_t bytes, const void* who, std::function<void()> call)
       EXCLUDES(mutex_);
   // After this returns, `who` is no longer called.
-  void forget(const void* who) EXCLUDES(mutex_);
+  void cancel_waiter(const void* who) EXCLUDES(mutex_);
   // To be called now and then: frees the slabs that nobody has needed since the last call, but for one.
   // Returns their bytes.
-  std::uint64_t give_back_idle() EXCLUDES(mutex_);
+  std::uint64_t free_idle_slabs() EXCLUDES(mutex_);
 
  private:
   friend class AlignedBuffer;
-  BufferPool(std::uint64_t most_bytes, std::uint64_t most_idle_bytes);
+  BufferPool(std::uint64_t max_bytes, std::uint64_t max_idle_bytes);
   using Slab = AlignedBuffer::Slab;
-  void give(AlignedBuffer* buffer) EXCLUDES(mutex_);
+  void release_buffer(AlignedBuffer* buffer) EXCLUDES(mutex_);
   // Returns a free buffer or one from a slab; nullptr if there is none.
-  AlignedBuffer* take_idle(unsigned page_class) REQUIRES(mutex_);
-  AlignedBuffer* take_from_slab(unsigned page_class) REQUIRES(mutex_);
+  AlignedBuffer* pop_idle_buffer(unsigned page_class) REQUIRES(mutex_);
+  AlignedBuffer* allocate_from_slab(unsigned page_class) REQUIRES(mutex_);
   Slab* open_slab(unsigned page_class) REQUIRES(mutex_);
 
-  const std::uint64_t most_bytes_;
-  const std::uint64_t most_idle_bytes_;
+  const std::uint64_t max_bytes_;
+  const std::uint64_t max_idle_bytes_;
   // Guards the free buffers. Held while a buffer is taken or given back; readers that wait for one are
   // posted to under it.
   mutable Mutex mutex_;
@@ -85,8 +85,8 @@ class BufferPool final : public std::enable_shared_from_this<BufferPool> {
   std::uint64_t idle_bytes_ GUARDED_BY(mutex_) = 0;
   std::array<std::vector<AlignedBuffer*>, PageClass::kCount> idle_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<Slab>> slabs_ GUARDED_BY(mutex_);
-  std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;        // of which nothing is in use
-  std::size_t least_idle_slabs_ GUARDED_BY(mutex_) = 0;  // since give_back_idle() was called
+  std::size_t idle_slabs_ GUARDED_BY(mutex_) = 0;      // of which nothing is in use
+  std::size_t min_idle_slabs_ GUARDED_BY(mutex_) = 0;  // since give_back_idle() was called
   std::array<std::vector<Slab*>, PageClass::kCount> open_ GUARDED_BY(mutex_);  // that have room, by size
   struct Waiter {
     const void* who;

@@ -8,48 +8,48 @@ namespace meridian::ssd {
 namespace {
 
 // At most this share of a segment is written again, so that giving it up always makes room.
-constexpr double kMostShare = 0.5;
+constexpr double kMaxShare = 0.5;
 // Up to this share one use is enough.
 constexpr double kFirstShare = 0.25;
 // For how many batches one record waits when writers keep the log full.
-constexpr int kMostWaits = 4;
+constexpr int kMaxWaits = 4;
 // From this scarcity on the budget is left to new objects.
 constexpr double kTooScarce = 0.9;
 
 }  // namespace
 
-bool KeepWhatIsUsed::keep(unsigned uses, std::uint64_t, double share, double scarcity) {
-  if (uses == 0 || share >= kMostShare || scarcity >= kTooScarce) return false;
+bool HitCountReinsertion::should_reinsert(unsigned uses, std::uint64_t, double share, double scarcity) {
+  if (uses == 0 || share >= kMaxShare || scarcity >= kTooScarce) return false;
   const double pressure = std::max(scarcity, share);
-  return uses >= (pressure < kFirstShare ? 1U : pressure < kMostShare ? 2U : 3U);
+  return uses >= (pressure < kFirstShare ? 1U : pressure < kMaxShare ? 2U : 3U);
 }
 
-Cleaner::Cleaner(const Shared& shared, Log& log, Options options)
+SegmentCleaner::SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options)
     : shared_(shared),
       log_(log),
       options_(std::move(options)),
-      pool_(BufferPool::create(PageClass::kMostPages * kPage, PageClass::kMostPages * kPage)),
+      pool_(BufferPool::create(PageClass::kMaxPages * kPage, PageClass::kMaxPages * kPage)),
       thread_([this] { run(); }) {}
 
-Cleaner::~Cleaner() {
+SegmentCleaner::~SegmentCleaner() {
   log_.stop_cleaning();
   thread_.join();
 }
 
-void Cleaner::run() {
-  while (const auto chore = log_.wait_for_chore()) {
-    if (chore->is_given_up) {
-      drop(chore->segment);
+void SegmentCleaner::run() {
+  while (const auto chore = log_.wait_for_cleaner_task()) {
+    if (chore->is_erased) {
+      unindex_and_free(chore->segment);
     } else {
-      make_ready(chore->segment);
+      evacuate_segment(chore->segment);
     }
   }
 }
 
-void Cleaner::make_ready(std::uint32_t segment) {
-  const Geometry& geometry = shared_.geometry;
+void SegmentCleaner::evacuate_segment(std::uint32_t segment) {
+  const FileLayout& geometry = shared_.geometry;
   const std::uint64_t begin = geometry.offset_of(segment);
-  auto end = read_segment_end(shared_.file, segment, geometry, shared_.keyring);
+  auto end = read_segment_trailer(shared_.file, segment, geometry, shared_.keyring);
   std::uint64_t kept_bytes = 0;
   if (end && end->foot.generation == shared_.segments.generation(segment) &&
       end->foot.salt == shared_.segments.salt(segment)) {
@@ -58,7 +58,7 @@ void Cleaner::make_ready(std::uint32_t segment) {
       const auto place = shared_.index.find(entry.index_hash);
       if (!place || place->offset() != begin + entry.offset()) continue;
       const double share = static_cast<double>(kept_bytes) / static_cast<double>(geometry.segment_bytes);
-      if (options_.policy.keep(place->frequency(), entry.bytes(), share, options_.scarcity()) &&
+      if (options_.policy.should_reinsert(place->frequency(), entry.bytes(), share, options_.scarcity()) &&
           reinsert(*place, entry.index_hash)) {
         kept_bytes += entry.bytes();
       }
@@ -66,10 +66,10 @@ void Cleaner::make_ready(std::uint32_t segment) {
     options_.charge(kept_bytes);
     entries_[segment] = std::move(end->entries);
   }
-  log_.give_up(segment, kept_bytes > 0);
+  log_.erase_segment(segment, kept_bytes > 0);
 }
 
-void Cleaner::drop(std::uint32_t segment) {
+void SegmentCleaner::unindex_and_free(std::uint32_t segment) {
   const std::uint64_t begin = shared_.geometry.offset_of(segment);
   if (const auto entries = entries_.extract(segment)) {
     for (const TocEntry& entry : entries.mapped()) {
@@ -83,20 +83,20 @@ void Cleaner::drop(std::uint32_t segment) {
     count(shared_.counters.evictions,
           shared_.index.erase_between(begin, begin + shared_.geometry.segment_bytes));
   }
-  log_.give_free(segment);
+  log_.mark_segment_free(segment);
   count(shared_.counters.segments_cleaned);
 }
 
-bool Cleaner::reinsert(const Place& place, std::uint64_t hash) {
+bool SegmentCleaner::reinsert(const RecordLocation& place, std::uint64_t hash) {
   const std::uint64_t page = place.offset() / kPage * kPage;
-  const Ref<AlignedBuffer> buffer = pool_->take(place.read_bytes());
+  const Ref<AlignedBuffer> buffer = pool_->acquire(place.read_bytes());
   const ReadResult read = shared_.file.read(page, buffer->data(), place.read_bytes());
-  shared_.health.read_ended(read.error);
+  shared_.health.record_read_result(read.error);
   const std::uint64_t skip = place.offset() - page;
   if (read.error != 0 || read.bytes <= skip) return false;
   count(shared_.counters.read_bytes, read.bytes);
-  const auto view =
-      open_record(buffer->data() + skip, read.bytes - skip, shared_.spot_of(place.offset()), shared_.keyring);
+  const auto view = decode_record(buffer->data() + skip, read.bytes - skip,
+                                  shared_.record_address(place.offset()), shared_.keyring);
   if (!view || index_hash_of(view->header) != hash) {
     count(shared_.counters.bad_records);
     return false;
@@ -105,23 +105,23 @@ bool Cleaner::reinsert(const Place& place, std::uint64_t hash) {
     count(shared_.counters.dead_records);
     return false;
   }
-  return write_again(*view, place.offset());
+  return rewrite_record(*view, place.offset());
 }
 
-bool Cleaner::write_again(const RecordView& view, std::uint64_t from) {
+bool SegmentCleaner::rewrite_record(const RecordView& view, std::uint64_t from) {
   RecordSource source;
   source.header = view.header;
-  source.header.key_id = shared_.keyring.current();
+  source.header.key_id = shared_.keyring.current_key_id();
   source.meta = &view.meta;
   source.key = view.key;
   source.head = view.head;
-  const Slice body = Slice::of_static(view.body);
+  const SharedBytes body = SharedBytes::from_static(view.body);
   source.body = {&body, 1};
-  Log::Put put = log_.reinsert(source, from);
-  for (int i = 0; i < kMostWaits && put == Log::Put::kFull && log_.wait_for_batch(); ++i) {
+  SegmentLog::AppendResult put = log_.reinsert(source, from);
+  for (int i = 0; i < kMaxWaits && put == SegmentLog::AppendResult::kFull && log_.wait_for_batch(); ++i) {
     put = log_.reinsert(source, from);
   }
-  if (put != Log::Put::kDone) return false;
+  if (put != SegmentLog::AppendResult::kDone) return false;
   count(shared_.counters.reinserted);
   count(shared_.counters.reinserted_bytes, source.header.total_bytes());
   return true;

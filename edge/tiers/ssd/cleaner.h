@@ -18,20 +18,20 @@ class ReinsertionPolicy {
   // `uses`: how often the record was requested since it was written, up to Place::kMostFrequency. `share`:
   // the share of the segment that is already being kept. `scarcity`: 0 when the write budget is full, 1 when
   // it is used up.
-  virtual bool keep(unsigned uses, std::uint64_t bytes, double share, double scarcity) = 0;
+  virtual bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) = 0;
 };
 
 // Keeps records that were used. Requires more uses when writes are scarce, or when much of the segment is
 // already kept.
-class KeepWhatIsUsed final : public ReinsertionPolicy {
+class HitCountReinsertion final : public ReinsertionPolicy {
  public:
-  bool keep(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;
+  bool should_reinsert(unsigned uses, std::uint64_t bytes, double share, double scarcity) override;
 };
 
 // Frees the oldest segments, so that some are always free: writes the records again that the policy keeps,
 // lets the log blank the segment on disk, and then removes its other records from the index. Because of this
 // order, a record that has left the index can never return after a restart. Has its own thread.
-class Cleaner {
+class SegmentCleaner {
  public:
   struct Options {
     ReinsertionPolicy& policy;
@@ -40,22 +40,22 @@ class Cleaner {
     std::function<double()> scarcity;                 // 0..1
     std::function<void(std::uint64_t bytes)> charge;  // bytes that were written again
   };
-  Cleaner(const Shared& shared, Log& log, Options options);
+  SegmentCleaner(const TierContext& shared, SegmentLog& log, Options options);
   // Stops after the segment that is being cleaned.
-  ~Cleaner();
-  Cleaner(const Cleaner&) = delete;
-  Cleaner& operator=(const Cleaner&) = delete;
+  ~SegmentCleaner();
+  SegmentCleaner(const SegmentCleaner&) = delete;
+  SegmentCleaner& operator=(const SegmentCleaner&) = delete;
 
  private:
   void run();
-  void make_ready(std::uint32_t segment);
-  void drop(std::uint32_t segment);
+  void evacuate_segment(std::uint32_t segment);
+  void unindex_and_free(std::uint32_t segment);
   // Returns true if the record was written again.
-  bool reinsert(const Place& place, std::uint64_t hash);
-  bool write_again(const RecordView& view, std::uint64_t from);
+  bool reinsert(const RecordLocation& place, std::uint64_t hash);
+  bool rewrite_record(const RecordView& view, std::uint64_t from);
 
-  const Shared& shared_;
-  Log& log_;
+  const TierContext& shared_;
+  SegmentLog& log_;
   const Options options_;
   const std::shared_ptr<BufferPool> pool_;
   // The records of segments that are being freed; segments without a table of contents are missing.

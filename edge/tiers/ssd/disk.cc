@@ -87,13 +87,13 @@ int set_size(int fd, std::uint64_t bytes, bool reserve) {
 
 class SystemDisk final : public Disk {
  public:
-  Result<std::unique_ptr<DiskFile>> open(const std::string& path, How how) override {
-    int fd = open_file(path, O_RDWR | O_CREAT | (how.empty ? O_TRUNC : 0), how.direct);
+  Result<std::unique_ptr<DiskFile>> open(const std::string& path, OpenOptions how) override {
+    int fd = open_file(path, O_RDWR | O_CREAT | (how.truncate ? O_TRUNC : 0), how.direct);
     const bool read_only = fd < 0 && (errno == EROFS || errno == EACCES);
     if (read_only) fd = open_file(path, O_RDONLY, how.direct);
     if (fd < 0) return failure("cannot open", path, errno);
     std::unique_ptr<DiskFile> file = std::make_unique<SystemFile>(fd, !read_only);
-    if (how.alone && ::flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    if (how.exclusive && ::flock(fd, LOCK_EX | LOCK_NB) != 0) {
       return failure("another process uses", path, errno, true);
     }
     if (how.temporary && ::unlink(path.c_str()) != 0) return failure("cannot unlink", path, errno);

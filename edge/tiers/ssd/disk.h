@@ -37,18 +37,18 @@ class DiskFile {
 // Opens files. Tests replace this interface to lose, tear, reorder and fail writes.
 class Disk {
  public:
-  struct How {
+  struct OpenOptions {
     std::uint64_t allocate_bytes =
         0;  // space to reserve at once, so that a full disk is noticed at once; 0: the file grows with writes
-    bool direct = false;  // bypasses the page cache if the file system supports that
-    bool empty = false;   // drops the previous content
-    bool alone = false;   // fails while another process has the file open with this option
+    bool direct = false;     // bypasses the page cache if the file system supports that
+    bool truncate = false;   // drops the previous content
+    bool exclusive = false;  // fails while another process has the file open with this option
     // The file has no name, and ends with the process. Disk space is allocated as the file is written.
     bool temporary = false;
   };
   virtual ~Disk() = default;
   // Creates the file if it does not exist. On a read-only file system the returned file is not writable.
-  [[nodiscard]] virtual Result<std::unique_ptr<DiskFile>> open(const std::string& path, How how) = 0;
+  [[nodiscard]] virtual Result<std::unique_ptr<DiskFile>> open(const std::string& path, OpenOptions how) = 0;
   // The new name is durable when this returns 0.
   [[nodiscard]] virtual int rename(const std::string& from, const std::string& to) = 0;
 };

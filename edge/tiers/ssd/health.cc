@@ -4,53 +4,54 @@
 
 namespace meridian::ssd {
 
-bool Health::may(Line& line, unsigned most) {
-  if (line.failures.load(std::memory_order_relaxed) < most) return true;
+bool DiskHealth::may_attempt(FailureStreak& streak, unsigned max_failures) {
+  if (streak.failures.load(std::memory_order_relaxed) < max_failures) return true;
   const std::int64_t now_ms = clock_.mono_ms();
-  std::int64_t failed_ms = line.failed_ms.load(std::memory_order_relaxed);
+  std::int64_t failed_ms = streak.failed_ms.load(std::memory_order_relaxed);
   // One caller gets to try; its end decides for the others.
   return now_ms - failed_ms >= kRetryMs &&
-         line.failed_ms.compare_exchange_strong(failed_ms, now_ms, std::memory_order_relaxed);
+         streak.failed_ms.compare_exchange_strong(failed_ms, now_ms, std::memory_order_relaxed);
 }
 
-void Health::ended(Line& line, unsigned most, int error, const char* what) {
+void DiskHealth::record_result(FailureStreak& streak, unsigned max_failures, int error, const char* what) {
   if (error == 0) {
-    if (line.failures.load(std::memory_order_relaxed) != 0) line.failures.store(0, std::memory_order_relaxed);
+    if (streak.failures.load(std::memory_order_relaxed) != 0)
+      streak.failures.store(0, std::memory_order_relaxed);
     return;
   }
-  line.failed_ms.store(clock_.mono_ms(), std::memory_order_relaxed);
-  const unsigned failures = line.failures.fetch_add(1, std::memory_order_relaxed) + 1;
-  if (failures < most) return;
+  streak.failed_ms.store(clock_.mono_ms(), std::memory_order_relaxed);
+  const unsigned failures = streak.failures.fetch_add(1, std::memory_order_relaxed) + 1;
+  if (failures < max_failures) return;
   MutexLock lock(mutex_);
   reason_ = std::string("the disk failed to ") + what + ": " + std::strerror(error);
 }
 
-void Health::forbid_writes(const std::string& reason) {
+void DiskHealth::forbid_writes(const std::string& reason) {
   never_write_.store(true, std::memory_order_relaxed);
   MutexLock lock(mutex_);
   reason_ = reason;
 }
 
-bool Health::writes_fail() const {
+bool DiskHealth::are_writes_failing() const {
   return never_write_.load(std::memory_order_relaxed) || is_handed_over() ||
-         writes_.failures.load(std::memory_order_relaxed) >= kMostWriteFailures;
+         writes_.failures.load(std::memory_order_relaxed) >= kMaxWriteFailures;
 }
 
-bool Health::writes_hang() const {
-  const std::int64_t asked_ms = asked_ms_.load(std::memory_order_relaxed);
-  return asked_ms != kNotAsked && clock_.mono_ms() - asked_ms >= patience_ms_;
+bool DiskHealth::is_write_stalled() const {
+  const std::int64_t asked_ms = write_started_ms_.load(std::memory_order_relaxed);
+  return asked_ms != kNoWritePending && clock_.mono_ms() - asked_ms >= stall_timeout_ms_;
 }
 
-Health::State Health::state() const {
-  if (reads_.failures.load(std::memory_order_relaxed) >= kMostReadFailures) return State::kOff;
-  return writes_fail() || writes_hang() ? State::kReadOnly : State::kOk;
+DiskHealth::State DiskHealth::state() const {
+  if (reads_.failures.load(std::memory_order_relaxed) >= kMaxReadFailures) return State::kOff;
+  return are_writes_failing() || is_write_stalled() ? State::kReadOnly : State::kOk;
 }
 
-std::string Health::reason() const {
+std::string DiskHealth::reason() const {
   const State now = state();
   if (now == State::kOk) return {};
   if (is_handed_over()) return "the new process writes to the file";
-  if (now == State::kReadOnly && !writes_fail()) return "writes to the disk do not complete";
+  if (now == State::kReadOnly && !are_writes_failing()) return "writes to the disk do not complete";
   MutexLock lock(mutex_);
   return reason_;
 }

@@ -33,26 +33,27 @@ inline void count(Counters::Count& counter, std::uint64_t by = 1) {
 
 // Tracks whether the disk works. After a few failures in a row the tier stops using the disk and tries again
 // from time to time. If a write does not complete, the disk gets no further writes until it does. Any thread.
-class Health {
+class DiskHealth {
  public:
   enum class State : std::uint8_t { kOk, kReadOnly, kOff };
-  static constexpr unsigned kMostWriteFailures = 3;  // in a row, then: read-only
-  static constexpr unsigned kMostReadFailures = 16;  // in a row, then: off
+  static constexpr unsigned kMaxWriteFailures = 3;  // in a row, then: read-only
+  static constexpr unsigned kMaxReadFailures = 16;  // in a row, then: off
   static constexpr std::int64_t kRetryMs = 10'000;
 
   // `patience_ms`: how long one write may take before the disk counts as hanging.
-  Health(const Clock& clock, std::int64_t patience_ms) : clock_(clock), patience_ms_(patience_ms) {}
+  DiskHealth(const Clock& clock, std::int64_t stall_timeout_ms)
+      : clock_(clock), stall_timeout_ms_(stall_timeout_ms) {}
   // Returns false while the disk counts as failed. After kRetryMs one attempt is allowed.
-  bool may_read() { return may(reads_, kMostReadFailures); }
+  bool may_read() { return may_attempt(reads_, kMaxReadFailures); }
   bool may_write() {
     return !never_write_.load(std::memory_order_relaxed) && !is_handed_over() &&
-           may(writes_, kMostWriteFailures);
+           may_attempt(writes_, kMaxWriteFailures);
   }
-  void read_ended(int error) { ended(reads_, kMostReadFailures, error, "read"); }
-  void write_ended(int error) { ended(writes_, kMostWriteFailures, error, "write"); }
+  void record_read_result(int error) { record_result(reads_, kMaxReadFailures, error, "read"); }
+  void record_write_result(int error) { record_result(writes_, kMaxWriteFailures, error, "write"); }
   // Call these around each write and sync of the log's thread, the only one that writes.
-  void disk_is_asked() { asked_ms_.store(clock_.mono_ms(), std::memory_order_relaxed); }
-  void disk_has_answered() { asked_ms_.store(kNotAsked, std::memory_order_relaxed); }
+  void on_write_started() { write_started_ms_.store(clock_.mono_ms(), std::memory_order_relaxed); }
+  void on_write_finished() { write_started_ms_.store(kNoWritePending, std::memory_order_relaxed); }
   // Disables writing permanently.
   void forbid_writes(const std::string& reason) EXCLUDES(mutex_);
   // While this is set, another process writes the file.
@@ -61,26 +62,27 @@ class Health {
 
   State state() const;
   // Whether writes fail. A write that hangs may still succeed.
-  bool writes_fail() const;
+  bool are_writes_failing() const;
   // A description of the problem; empty while the disk works.
   std::string reason() const EXCLUDES(mutex_);
 
  private:
-  struct Line {
+  struct FailureStreak {
     std::atomic<unsigned> failures{0};
     std::atomic<std::int64_t> failed_ms{0};
   };
-  bool may(Line& line, unsigned most);
-  void ended(Line& line, unsigned most, int error, const char* what) EXCLUDES(mutex_);
+  bool may_attempt(FailureStreak& streak, unsigned max_failures);
+  void record_result(FailureStreak& streak, unsigned max_failures, int error, const char* what)
+      EXCLUDES(mutex_);
 
-  bool writes_hang() const;
-  static constexpr std::int64_t kNotAsked = -1;
+  bool is_write_stalled() const;
+  static constexpr std::int64_t kNoWritePending = -1;
 
   const Clock& clock_;
-  const std::int64_t patience_ms_;
-  std::atomic<std::int64_t> asked_ms_{kNotAsked};
-  Line reads_;
-  Line writes_;
+  const std::int64_t stall_timeout_ms_;
+  std::atomic<std::int64_t> write_started_ms_{kNoWritePending};
+  FailureStreak reads_;
+  FailureStreak writes_;
   std::atomic<bool> never_write_{false};
   std::atomic<bool> handed_over_{false};
   // Guards the sentence that says why the disk is not used. Held while it is copied.

@@ -22,25 +22,26 @@ namespace meridian::ssd {
 // the earlier one. A reader checks the full key in the record.
 //
 // Any thread.
-class Index {
+class RecordIndex {
  public:
   // 2^table_bits tables.
-  Index(unsigned table_bits, std::uint64_t seed);
-  ~Index();
-  Index(const Index&) = delete;
-  Index& operator=(const Index&) = delete;
+  RecordIndex(unsigned table_bits, std::uint64_t seed);
+  ~RecordIndex();
+  RecordIndex(const RecordIndex&) = delete;
+  RecordIndex& operator=(const RecordIndex&) = delete;
 
-  std::optional<Place> find(std::uint64_t hash) const;
+  std::optional<RecordLocation> find(std::uint64_t hash) const;
   // Returns the place of a record and counts the use.
-  std::optional<Place> use(std::uint64_t hash);
+  std::optional<RecordLocation> find_and_count_hit(std::uint64_t hash);
   // Returns true if the record replaced another one.
-  bool put(std::uint64_t hash, Place place);
+  bool put(std::uint64_t hash, RecordLocation place);
   // The same, unless the existing record is newer in the given order.
-  void put_newer(std::uint64_t hash, Place place, const std::function<bool(Place, Place)>& is_newer);
-  std::optional<Place> erase(std::uint64_t hash);
+  void put_if_newer(std::uint64_t hash, RecordLocation place,
+                    const std::function<bool(RecordLocation, RecordLocation)>& is_newer);
+  std::optional<RecordLocation> erase(std::uint64_t hash);
   // These change the entry only if it refers to `offset`, and return whether it did.
   bool erase_at(std::uint64_t hash, std::uint64_t offset);
-  bool move(std::uint64_t hash, std::uint64_t offset, Place to);
+  bool relocate(std::uint64_t hash, std::uint64_t offset, RecordLocation to);
   // Removes all entries with offsets in [first, last). Checks every entry. Returns the number of removed
   // objects.
   std::uint64_t erase_between(std::uint64_t first, std::uint64_t last);
@@ -52,12 +53,12 @@ class Index {
 
  private:
   class Table;
-  struct Spot {
+  struct TableAndTag {
     Table& table;
     std::uint32_t tag;
   };
-  Spot spot_of(std::uint64_t hash) const;
-  void count(Place::Kind kind, std::uint64_t by);
+  TableAndTag table_and_tag(std::uint64_t hash) const;
+  void adjust_entry_count(RecordLocation::Kind kind, std::uint64_t by);
 
   const std::uint64_t seed_;
   const unsigned table_bits_;

@@ -10,7 +10,7 @@
 namespace meridian::ssd {
 namespace {
 
-constexpr std::size_t kMostFileBytes = 64 * 1024;
+constexpr std::size_t kMaxFileBytes = 64 * 1024;
 
 std::optional<Aes256Gcm::Key> key_of_hex(std::string_view hex) {
   Aes256Gcm::Key key{};
@@ -38,7 +38,7 @@ Failure bad(const std::string& name, std::size_t line, const std::string& what) 
 }  // namespace
 
 Result<Keyring> Keyring::load(const std::string& path) {
-  const Result<std::string> text = read_bounded_file(path, kMostFileBytes);
+  const Result<std::string> text = read_bounded_file(path, kMaxFileBytes);
   if (!text) return Failure(text.error());
   return parse(*text, path);
 }

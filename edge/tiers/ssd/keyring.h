@@ -20,7 +20,7 @@ class Keyring {
   [[nodiscard]] static Result<Keyring> parse(std::string_view text, const std::string& name);
 
   // 0: new segments are not encrypted.
-  std::uint8_t current() const { return current_; }
+  std::uint8_t current_key_id() const { return current_; }
   bool has(std::uint8_t id) const { return id == 0 || keys_.contains(id); }
   // The key of one segment of one file. Each new segment has a new salt, so two segments never share a key,
   // and the offset is sufficient as a nonce.

@@ -10,13 +10,13 @@ namespace meridian::ssd {
 namespace {
 
 // Tombstones that wait for a batch; when there are even more, every flush() reports false.
-constexpr std::size_t kMostTombstones = 1 << 20;
+constexpr std::size_t kMaxTombstones = 1 << 20;
 // The table of contents takes at most this share of a segment.
 constexpr std::uint64_t kTocShare = 8;
 
 }  // namespace
 
-Log::Log(const Shared& shared, const Limits& limits, Recovered recovered)
+SegmentLog::SegmentLog(const TierContext& shared, const Limits& limits, RecoveryResult recovered)
     : shared_(shared),
       segments_(shared.segments),
       limits_(limits),
@@ -24,15 +24,15 @@ Log::Log(const Shared& shared, const Limits& limits, Recovered recovered)
       held_(limits.held) {
   {
     MutexLock lock(mutex_);
-    for (const std::uint32_t segment : recovered.to_blank)
-      push({.kind = Job::Kind::kBlank, .head = {recovered.next_generation - 1, segment}});
-    for (OpenedAgain& open : recovered.without_end)
-      push({.kind = Job::Kind::kEnd, .head = open.head, .entries = std::move(open.entries)});
+    for (const std::uint32_t segment : recovered.to_erase)
+      enqueue_job({.kind = Job::Kind::kBlank, .head = {recovered.next_generation - 1, segment}});
+    for (UnsealedSegment& open : recovered.unsealed)
+      enqueue_job({.kind = Job::Kind::kEnd, .head = open.head, .entries = std::move(open.entries)});
   }
   thread_ = std::thread([this] { run(); });
 }
 
-Log::~Log() {
+SegmentLog::~SegmentLog() {
   {
     MutexLock lock(mutex_);
     if (held_) {
@@ -40,7 +40,7 @@ Log::~Log() {
       tombstones_.clear();
       batch_.reset();
       head_ = {};
-    } else if (!shared_.health.writes_fail()) {
+    } else if (!shared_.health.are_writes_failing()) {
       for (std::size_t left = SIZE_MAX; tombstones_.size() < left;) {
         left = tombstones_.size();
         append_tombstones();
@@ -53,21 +53,21 @@ Log::~Log() {
   thread_.join();
 }
 
-void Log::push(Job job) {
+void SegmentLog::enqueue_job(Job job) {
   jobs_.push_back(std::move(job));
   work_.notify_one();
 }
 
-bool Log::fits(std::uint64_t bytes) const {
+bool SegmentLog::fits_in_segment(std::uint64_t bytes) const {
   const std::uint64_t end = used_ + filled_ + bytes;
-  const std::uint64_t toc_bytes = SegmentFoot::toc_bytes(toc_.size() + 1);
+  const std::uint64_t toc_bytes = SegmentFooter::toc_bytes(toc_.size() + 1);
   return toc_bytes <= shared_.geometry.segment_bytes / kTocShare &&
          round_up(end, kPage) + toc_bytes + kPage <= shared_.geometry.segment_bytes;
 }
 
 // A batch that begins a segment begins with the segment's first page.
-bool Log::open_batch() {
-  batch_ = pool_->take(limits_.batch_bytes);
+bool SegmentLog::open_batch() {
+  batch_ = pool_->acquire(limits_.batch_bytes);
   if (!batch_) return false;
   filled_ = 0;
   batch_begin_ = toc_.size();
@@ -82,12 +82,12 @@ bool Log::open_batch() {
   return true;
 }
 
-char* Log::reserve(std::uint64_t bytes, Writer writer, std::uint64_t* offset) {
+char* SegmentLog::reserve(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset) {
   DCHECK(bytes + kPage <= limits_.batch_bytes);
-  if (head_.generation != 0 && !fits(bytes)) close_segment();
+  if (head_.generation != 0 && !fits_in_segment(bytes)) close_segment();
   if (batch_ && filled_ + bytes > limits_.batch_bytes) {
     close_batch();
-    if (!fits(bytes)) close_segment();
+    if (!fits_in_segment(bytes)) close_segment();
   }
   if (!has_segment(writer)) {
     victim_.notify_one();
@@ -100,97 +100,98 @@ char* Log::reserve(std::uint64_t bytes, Writer writer, std::uint64_t* offset) {
   return to;
 }
 
-void Log::close_batch() {
+void SegmentLog::close_batch() {
   if (!batch_) return;
   const std::uint64_t bytes = round_up(filled_, kPage);
   std::memset(batch_->data() + filled_, 0, bytes - filled_);
   const std::uint64_t offset = shared_.geometry.offset_of(head_.segment) + used_;
-  push({.kind = Job::Kind::kBatch,
-        .head = head_,
-        .memory = std::move(batch_),
-        .offset = offset,
-        .bytes = bytes,
-        .entries = {toc_.begin() + static_cast<std::ptrdiff_t>(batch_begin_), toc_.end()}});
+  enqueue_job({.kind = Job::Kind::kBatch,
+               .head = head_,
+               .memory = std::move(batch_),
+               .offset = offset,
+               .bytes = bytes,
+               .entries = {toc_.begin() + static_cast<std::ptrdiff_t>(batch_begin_), toc_.end()}});
   used_ += bytes;
   filled_ = 0;
 }
 
 // The thread makes the table of contents, as that takes its time.
-void Log::close_segment() {
+void SegmentLog::close_segment() {
   if (head_.generation == 0) return;
   close_batch();
-  push({.kind = Job::Kind::kEnd, .head = head_, .entries = std::exchange(toc_, {})});
+  enqueue_job({.kind = Job::Kind::kEnd, .head = head_, .entries = std::exchange(toc_, {})});
   segments_.seal(head_.segment);
   head_ = {};
   victim_.notify_one();
 }
 
-Log::Put Log::append(const RecordSource& source, Writer writer, Place* place) {
+SegmentLog::AppendResult SegmentLog::append(const RecordSource& source, AppendPriority writer,
+                                            RecordLocation* place) {
   // A batch that is begun will be written, so one more record in it is no further try of a bad disk.
-  if (!batch_ && !shared_.health.may_write()) return Put::kOff;
+  if (!batch_ && !shared_.health.may_write()) return AppendResult::kOff;
   const std::uint64_t bytes = source.header.total_bytes();
   std::uint64_t offset = 0;
   char* to = reserve(bytes, writer, &offset);
-  if (to == nullptr) return Put::kFull;
-  const RecordSpot spot{shared_.geometry.identity, head_.generation, head_.salt, offset};
+  if (to == nullptr) return AppendResult::kFull;
+  const RecordAddress spot{shared_.geometry.identity, head_.generation, head_.salt, offset};
   if (!write_record(source, spot, shared_.keyring, to)) {
     // Its room stays unused.
     std::memset(to, 0, bytes);
-    return Put::kOff;
+    return AppendResult::kOff;
   }
   const RecordKind kind = source.header.record_kind();
   const std::uint64_t hash = index_hash_of(source.header);
   toc_.emplace_back(hash, offset - shared_.geometry.offset_of(head_.segment), bytes, kind);
-  if (source.header.has_meta()) segments_.note_seq(head_.segment, source.meta->fill_seq);
-  *place = Place(offset, bytes, place_kind_of(kind));
-  return Put::kDone;
+  if (source.header.has_meta()) segments_.record_fill_seq(head_.segment, source.meta->fill_seq);
+  *place = RecordLocation(offset, bytes, to_index_kind(kind));
+  return AppendResult::kDone;
 }
 
-Log::Put Log::put(const RecordSource& source, const StillValid& still_valid) {
-  Place place;
+SegmentLog::AppendResult SegmentLog::put(const RecordSource& source, const StillValid& still_valid) {
+  RecordLocation place;
   MutexLock lock(mutex_);
-  if (still_valid && !still_valid()) return Put::kGone;
+  if (still_valid && !still_valid()) return AppendResult::kSuperseded;
   append_tombstones();
-  const Put put = append(source, Writer::kAnyone, &place);
-  if (put != Put::kDone) return put;
+  const AppendResult put = append(source, AppendPriority::kAnyone, &place);
+  if (put != AppendResult::kDone) return put;
   const std::uint64_t hash = index_hash_of(source.header);
   shared_.index.put(hash, place);
   if (!still_valid || still_valid()) return put;
   // Another thread may have invalidated the object meanwhile, and looked in the index before the object was
   // there.
   shared_.index.erase_at(hash, place.offset());
-  want_tombstone(hash);
+  queue_tombstone(hash);
   append_tombstones();
-  return Put::kGone;
+  return AppendResult::kSuperseded;
 }
 
-Log::Put Log::reinsert(const RecordSource& source, std::uint64_t from) {
+SegmentLog::AppendResult SegmentLog::reinsert(const RecordSource& source, std::uint64_t from) {
   const std::uint64_t hash = index_hash_of(source.header);
-  Place placed;
+  RecordLocation placed;
   MutexLock lock(mutex_);
-  const std::optional<Place> now = shared_.index.find(hash);
-  if (!now || now->offset() != from) return Put::kGone;
-  const Put put = append(source, Writer::kReserved, &placed);
-  if (put == Put::kDone) shared_.index.move(hash, from, placed);
+  const std::optional<RecordLocation> now = shared_.index.find(hash);
+  if (!now || now->offset() != from) return AppendResult::kSuperseded;
+  const AppendResult put = append(source, AppendPriority::kReserved, &placed);
+  if (put == AppendResult::kDone) shared_.index.relocate(hash, from, placed);
   return put;
 }
 
-void Log::remove(std::uint64_t hash) {
+void SegmentLog::remove(std::uint64_t hash) {
   MutexLock lock(mutex_);
   shared_.index.erase(hash);
-  want_tombstone(hash);
+  queue_tombstone(hash);
   append_tombstones();
 }
 
-void Log::remove_at(std::uint64_t hash, std::uint64_t offset) {
+void SegmentLog::remove_at(std::uint64_t hash, std::uint64_t offset) {
   MutexLock lock(mutex_);
   if (!shared_.index.erase_at(hash, offset)) return;
-  want_tombstone(hash);
+  queue_tombstone(hash);
   append_tombstones();
 }
 
-void Log::want_tombstone(std::uint64_t hash) {
-  if (tombstones_.size() < kMostTombstones) {
+void SegmentLog::queue_tombstone(std::uint64_t hash) {
+  if (tombstones_.size() < kMaxTombstones) {
     tombstones_.push_back(hash);
   } else {
     lost_tombstones_ = true;
@@ -200,50 +201,50 @@ void Log::want_tombstone(std::uint64_t hash) {
   work_.notify_one();
 }
 
-void Log::append_tombstones() {
+void SegmentLog::append_tombstones() {
   for (std::size_t i = 0; i < kTombstonesAtOnce && !tombstones_.empty(); ++i) {
     if (!append_tombstone(tombstones_.back())) return;
     tombstones_.pop_back();
   }
 }
 
-bool Log::append_tombstone(std::uint64_t hash) {
+bool SegmentLog::append_tombstone(std::uint64_t hash) {
   // The object was stored again since, which replaces the removed one. A later tombstone would remove the new
   // object after a restart.
   if (shared_.index.find(hash)) return true;
   RecordSource source;
   source.header.kind = static_cast<std::uint8_t>(RecordKind::kTombstone);
   source.header.key_hash = hash;
-  Place place;
-  return append(source, Writer::kReserved, &place) == Put::kDone;
+  RecordLocation place;
+  return append(source, AppendPriority::kReserved, &place) == AppendResult::kDone;
 }
 
-void Log::flush(std::function<void(bool)> done) {
+void SegmentLog::flush(std::function<void(bool)> done) {
   MutexLock lock(mutex_);
-  push_sync(std::move(done));
+  enqueue_sync(std::move(done));
 }
 
-void Log::push_sync(std::function<void(bool)> durable) {
+void SegmentLog::enqueue_sync(std::function<void(bool)> durable) {
   append_tombstones();
   close_batch();
-  push({.kind = Job::Kind::kSync,
-        .durable = std::move(durable),
-        .has_all_removals = tombstones_.empty(),
-        .removals_left = tombstones_.size()});
+  enqueue_job({.kind = Job::Kind::kSync,
+               .durable = std::move(durable),
+               .has_all_removals = tombstones_.empty(),
+               .removals_left = tombstones_.size()});
 }
 
-void Log::finish(std::function<void(bool)> done) {
+void SegmentLog::finish_for_handover(std::function<void(bool)> done) {
   MutexLock lock(mutex_);
   append_tombstones();
   shared_.health.set_handed_over(true);
   close_segment();
-  push({.kind = Job::Kind::kSync,
-        .durable = std::move(done),
-        .has_all_removals = tombstones_.empty(),
-        .removals_left = tombstones_.size()});
+  enqueue_job({.kind = Job::Kind::kSync,
+               .durable = std::move(done),
+               .has_all_removals = tombstones_.empty(),
+               .removals_left = tombstones_.size()});
 }
 
-void Log::go_on() {
+void SegmentLog::resume_writing() {
   MutexLock lock(mutex_);
   shared_.health.set_handed_over(false);
   cleaning_stops_ = false;
@@ -251,79 +252,82 @@ void Log::go_on() {
   work_.notify_one();
 }
 
-void Log::begin_writing() {
+void SegmentLog::begin_writing() {
   MutexLock lock(mutex_);
   held_ = false;
   work_.notify_one();
 }
 
-void Log::when_room(std::function<void()> call) {
+void SegmentLog::notify_when_writable(std::function<void()> call) {
   MutexLock lock(mutex_);
-  room_calls_.push_back(std::move(call));
+  writable_callbacks_.push_back(std::move(call));
   // If no job is running, the thread checks at once.
   work_.notify_one();
 }
 
-std::optional<Log::Waiting> Log::waiting(std::uint64_t offset) {
+std::optional<SegmentLog::BufferedBytes> SegmentLog::find_buffered(std::uint64_t offset) {
   MutexLock lock(mutex_);
   if (batch_) {
     const std::uint64_t begin = shared_.geometry.offset_of(head_.segment) + used_;
     if (offset >= begin && offset < begin + filled_) {
-      return Waiting{batch_, batch_->data() + (offset - begin), filled_ - (offset - begin)};
+      return BufferedBytes{batch_, batch_->data() + (offset - begin), filled_ - (offset - begin)};
     }
   }
   for (const Job& job : jobs_) {
     if (!job.memory || offset < job.offset || offset >= job.offset + job.bytes) continue;
-    return Waiting{job.memory, job.memory->data() + (offset - job.offset), job.bytes - (offset - job.offset)};
+    return BufferedBytes{job.memory, job.memory->data() + (offset - job.offset),
+                         job.bytes - (offset - job.offset)};
   }
   return std::nullopt;
 }
 
-std::uint64_t Log::used_bytes() const {
+std::uint64_t SegmentLog::used_bytes() const {
   MutexLock lock(mutex_);
   return segments_.used_bytes();
 }
 
-std::optional<Log::Chore> Log::wait_for_chore() {
+std::optional<SegmentLog::CleanerTask> SegmentLog::wait_for_cleaner_task() {
   MutexLock lock(mutex_);
   cleaning_ = false;
   for (;;) {
     if (cleaning_stops_) return std::nullopt;
-    if (!given_up_.empty()) {
-      const std::uint32_t segment = given_up_.front();
-      given_up_.pop_front();
-      return Chore{segment, true};
+    if (!erased_segments_.empty()) {
+      const std::uint32_t segment = erased_segments_.front();
+      erased_segments_.pop_front();
+      return CleanerTask{segment, true};
     }
     if (std::chrono::steady_clock::now() < pause_until_) {
       victim_.wait_until(mutex_, pause_until_);
       continue;
     }
-    if (wants_segments()) {
-      if (const auto victim = segments_.take_oldest()) {
+    if (needs_free_segments()) {
+      if (const auto victim = segments_.pop_oldest_sealed()) {
         cleaning_ = true;
-        return Chore{*victim, false};
+        return CleanerTask{*victim, false};
       }
     }
     victim_.wait(mutex_);
   }
 }
 
-void Log::give_up(std::uint32_t segment, bool moved) {
+void SegmentLog::erase_segment(std::uint32_t segment, bool moved) {
   MutexLock lock(mutex_);
   cleaning_ = false;
-  ++giving_up_;
+  ++segments_being_freed_;
   if (moved) close_batch();
-  push({.kind = Job::Kind::kGiveUp, .head = {segments_.generation(segment), segment}, .after_sync = moved});
+  enqueue_job({.kind = Job::Kind::kEraseForCleaner,
+               .head = {segments_.generation(segment), segment},
+               .after_sync = moved});
 }
 
-void Log::give_free(std::uint32_t segment) {
+void SegmentLog::mark_segment_free(std::uint32_t segment) {
   MutexLock lock(mutex_);
-  --giving_up_;
-  segments_.give_free(segment);
+  --segments_being_freed_;
+  segments_.mark_free(segment);
   work_.notify_one();
 }
 
-void Log::stop_cleaning() {
+void SegmentLog::stop_cleaning() {
   MutexLock lock(mutex_);
   cleaning_stops_ = true;
   victim_.notify_all();

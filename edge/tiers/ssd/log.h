@@ -20,9 +20,9 @@
 namespace meridian::ssd {
 
 // The objects that the parts of a tier share. Owned by the tier, which outlives them.
-struct Shared {
-  Shared(DiskFile& file_in, const Geometry& geometry_in, const Keyring& keyring_in, Index& index_in,
-         Segments& segments_in, Counters& counters_in, Health& health_in)
+struct TierContext {
+  TierContext(DiskFile& file_in, const FileLayout& geometry_in, const Keyring& keyring_in,
+              RecordIndex& index_in, SegmentTable& segments_in, Counters& counters_in, DiskHealth& health_in)
       : file(file_in),
         geometry(geometry_in),
         keyring(keyring_in),
@@ -31,14 +31,14 @@ struct Shared {
         counters(counters_in),
         health(health_in) {}
   DiskFile& file;
-  const Geometry& geometry;
+  const FileLayout& geometry;
   const Keyring& keyring;
-  Index& index;
-  Segments& segments;
+  RecordIndex& index;
+  SegmentTable& segments;
   Counters& counters;
-  Health& health;
+  DiskHealth& health;
 
-  RecordSpot spot_of(std::uint64_t offset) const {
+  RecordAddress record_address(std::uint64_t offset) const {
     const std::uint32_t segment = geometry.segment_of(offset);
     const std::uint64_t generation = segments.generation(segment);
     return {geometry.identity, generation, segments.salt(segment), offset};
@@ -55,7 +55,7 @@ struct Shared {
 //
 // Any thread may append. The lock is held while one record is copied, or for a limited number of tombstones.
 // Nothing blocks on the disk: when too many batches are waiting, an append fails with kFull.
-class Log {
+class SegmentLog {
  public:
   struct Limits {
     std::uint64_t batch_bytes = 1 << 20;
@@ -65,19 +65,19 @@ class Log {
     std::size_t free_segments = 3;  // kept free by the cleaner
     bool held = false;              // nothing reaches the disk before begin_writing()
   };
-  enum class Put : std::uint8_t {
+  enum class AppendResult : std::uint8_t {
     kDone,
-    kFull,  // no memory or no free segment at the moment; see when_room()
-    kOff,   // the disk cannot be written
-    kGone,  // another record has replaced it, or it is no longer valid
+    kFull,        // no memory or no free segment at the moment; see when_room()
+    kOff,         // the disk cannot be written
+    kSuperseded,  // another record has replaced it, or it is no longer valid
   };
 
   // Finishes the segments that recovery found unfinished, and blanks those that recovery has dropped.
-  Log(const Shared& shared, const Limits& limits, Recovered recovered);
+  SegmentLog(const TierContext& shared, const Limits& limits, RecoveryResult recovered);
   // Writes all waiting data and finishes the open segment.
-  ~Log();
-  Log(const Log&) = delete;
-  Log& operator=(const Log&) = delete;
+  ~SegmentLog();
+  SegmentLog(const SegmentLog&) = delete;
+  SegmentLog& operator=(const SegmentLog&) = delete;
 
   // Called under the log's lock, before anything changes, and again when the record can be found. Suppose one
   // thread stores a record, while another first makes this return false and then removes the record: then at
@@ -85,9 +85,9 @@ class Log {
   // while the log is called. May be empty.
   using StillValid = std::function<bool()>;
   // Appends a record and makes it visible to readers.
-  Put put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
+  AppendResult put(const RecordSource& source, const StillValid& still_valid = {}) EXCLUDES(mutex_);
   // Appends a record again, if the index still refers to it at `from`, and replaces the old one.
-  Put reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
+  AppendResult reinsert(const RecordSource& source, std::uint64_t from) EXCLUDES(mutex_);
   // Removes a record. The record's hash finds nothing from now on. After a restart the same is true once a
   // later flush() has returned true, or without a flush after `write_after_ms` and the time that the disk
   // needs to write the waiting data.
@@ -98,28 +98,28 @@ class Log {
   // except for records that can no longer be found, and those that a failed sync has left in doubt.
   void flush(std::function<void(bool)> done) EXCLUDES(mutex_);
   // Calls `call` once, on the log's thread, when it is worth trying again after kFull.
-  void when_room(std::function<void()> call) EXCLUDES(mutex_);
+  void notify_when_writable(std::function<void()> call) EXCLUDES(mutex_);
 
   // --- when one process takes the file over from another ---
   // Finishes the open segment and appends nothing more. Calls `done` on the log's thread. True: the file has
   // everything that was appended, and all removals.
-  void finish(std::function<void(bool)> done) EXCLUDES(mutex_);
+  void finish_for_handover(std::function<void(bool)> done) EXCLUDES(mutex_);
   // Appends again after finish(). The file must be as it was then.
-  void go_on() EXCLUDES(mutex_);
+  void resume_writing() EXCLUDES(mutex_);
   // Ends Limits::held. A log that is destroyed before has never written anything.
   void begin_writing() EXCLUDES(mutex_);
 
   // The bytes at an offset, as long as they are not written to disk.
-  struct Waiting {
+  struct BufferedBytes {
     Ref<AlignedBuffer> memory;
     char* bytes = nullptr;
     std::uint64_t available = 0;
   };
-  std::optional<Waiting> waiting(std::uint64_t offset) EXCLUDES(mutex_);
+  std::optional<BufferedBytes> find_buffered(std::uint64_t offset) EXCLUDES(mutex_);
 
   std::uint64_t used_bytes() const EXCLUDES(mutex_);
   // The memory of all batches that are not written yet.
-  std::uint64_t waiting_bytes() const { return pool_->used_bytes(); }
+  std::uint64_t buffered_bytes() const { return pool_->used_bytes(); }
   std::uint64_t generation() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return head_.generation;
@@ -127,26 +127,26 @@ class Log {
 
   // --- for the cleaner --- The cleaner's next task: to prepare a segment for being freed, or to forget one
   // that has been blanked on disk.
-  struct Chore {
+  struct CleanerTask {
     std::uint32_t segment = 0;
-    bool is_given_up = false;
+    bool is_erased = false;
   };
   // Waits for a task; returns nothing when the log stops.
-  std::optional<Chore> wait_for_chore() EXCLUDES(mutex_);
+  std::optional<CleanerTask> wait_for_cleaner_task() EXCLUDES(mutex_);
   // Blanks the segment on disk, after everything that was appended before. `moved`: some of its records were
   // written again and must become durable first. The segment comes back as a task: either blanked, or to be
   // prepared again.
-  void give_up(std::uint32_t segment, bool moved) EXCLUDES(mutex_);
-  void give_free(std::uint32_t segment) EXCLUDES(mutex_);
+  void erase_segment(std::uint32_t segment, bool moved) EXCLUDES(mutex_);
+  void mark_segment_free(std::uint32_t segment) EXCLUDES(mutex_);
   // After kFull: waits some time for a batch to be written. Returns false if there is no free segment, which
   // only the caller can provide.
   bool wait_for_batch() EXCLUDES(mutex_);
   // Makes wait_for_chore() return.
   void stop_cleaning() EXCLUDES(mutex_);
   // Whether the cleaner has something to do.
-  bool wants_cleaning() const EXCLUDES(mutex_) {
+  bool needs_cleaning() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    return cleaning_ || giving_up_ > 0 || (wants_segments() && segments_.sealed_count() > 0);
+    return cleaning_ || segments_being_freed_ > 0 || (needs_free_segments() && segments_.sealed_count() > 0);
   }
 
  private:
@@ -154,11 +154,11 @@ class Log {
   // The thread's next task.
   struct Job {
     enum class Kind : std::uint8_t {
-      kBatch,   // writes `memory`
-      kEnd,     // writes the table of contents of a segment
-      kGiveUp,  // blanks a segment
-      kBlank,   // the same for a segment that recovery has dropped; the cleaner does not wait for it
-      kSync,    // makes written data durable
+      kBatch,            // writes `memory`
+      kEnd,              // writes the table of contents of a segment
+      kEraseForCleaner,  // blanks a segment
+      kBlank,            // the same for a segment that recovery has dropped; the cleaner does not wait for it
+      kSync,             // makes written data durable
     };
     Kind kind = Kind::kSync;
     SegmentHead head = {};  // the segment concerned
@@ -179,51 +179,52 @@ class Log {
   static constexpr std::size_t kReservedSegments = 1;
   // The number of waiting tombstones that are appended before the lock is released.
   static constexpr std::size_t kTombstonesAtOnce = 256;
-  enum class Writer : std::uint8_t { kAnyone, kReserved };
-  bool has_segment(Writer writer) const REQUIRES(mutex_) {
-    if (writer == Writer::kReserved) return head_.generation != 0 || segments_.free_count() > 0;
+  enum class AppendPriority : std::uint8_t { kAnyone, kReserved };
+  bool has_segment(AppendPriority writer) const REQUIRES(mutex_) {
+    if (writer == AppendPriority::kReserved) return head_.generation != 0 || segments_.free_count() > 0;
     return segments_.free_count() >= kReservedSegments + (head_.generation == 0 ? 1 : 0);
   }
-  char* reserve(std::uint64_t bytes, Writer writer, std::uint64_t* offset) REQUIRES(mutex_);
-  bool fits(std::uint64_t bytes) const REQUIRES(mutex_);
+  char* reserve(std::uint64_t bytes, AppendPriority writer, std::uint64_t* offset) REQUIRES(mutex_);
+  bool fits_in_segment(std::uint64_t bytes) const REQUIRES(mutex_);
   bool open_batch() REQUIRES(mutex_);
   void close_batch() REQUIRES(mutex_);
   void close_segment() REQUIRES(mutex_);
-  void push(Job job) REQUIRES(mutex_);
-  Put append(const RecordSource& source, Writer writer, Place* place) REQUIRES(mutex_);
+  void enqueue_job(Job job) REQUIRES(mutex_);
+  AppendResult append(const RecordSource& source, AppendPriority writer, RecordLocation* place)
+      REQUIRES(mutex_);
   // Appends as many waiting tombstones as are allowed in one turn.
   void append_tombstones() REQUIRES(mutex_);
   bool append_tombstone(std::uint64_t hash) REQUIRES(mutex_);
-  void want_tombstone(std::uint64_t hash) REQUIRES(mutex_);
-  void push_sync(std::function<void(bool)> durable) REQUIRES(mutex_);
-  bool has_room() const REQUIRES(mutex_);
-  bool wants_segments() const REQUIRES(mutex_) {
-    return segments_.free_count() + giving_up_ < limits_.free_segments;
+  void queue_tombstone(std::uint64_t hash) REQUIRES(mutex_);
+  void enqueue_sync(std::function<void(bool)> durable) REQUIRES(mutex_);
+  bool can_append() const REQUIRES(mutex_);
+  bool needs_free_segments() const REQUIRES(mutex_) {
+    return segments_.free_count() + segments_being_freed_ < limits_.free_segments;
   }
 
   // The log's thread.
   void run();
   Job* next_job() EXCLUDES(mutex_);
   void wait_for_work() REQUIRES(mutex_);
-  void look_at_clock() REQUIRES(mutex_);
-  void perform(Job& job) EXCLUDES(mutex_);
+  void check_deadlines() REQUIRES(mutex_);
+  void run_job(Job& job) EXCLUDES(mutex_);
   int write(std::uint64_t offset, const char* from, std::uint64_t bytes);
-  bool write_head_again(const SegmentHead& head);
+  bool rewrite_segment_head(const SegmentHead& head);
   bool sync() EXCLUDES(mutex_);
   void write_batch(const Job& job) EXCLUDES(mutex_);
-  void write_end(const Job& job) EXCLUDES(mutex_);
-  void note_progress(std::uint64_t generation);
-  void give_up(const Job& job) EXCLUDES(mutex_);
-  bool blank(const GivenUp& given_up);
-  void vouch(Job& job) EXCLUDES(mutex_);
-  bool wait_for_removals(Job& job) EXCLUDES(mutex_);
-  void forget(const Job& job) EXCLUDES(mutex_);
-  void want_tombstones(const std::vector<std::uint64_t>& hashes) EXCLUDES(mutex_);
-  void doubt() EXCLUDES(mutex_);
+  void write_segment_end(const Job& job) EXCLUDES(mutex_);
+  void write_progress_page(std::uint64_t generation);
+  void erase_segment(const Job& job) EXCLUDES(mutex_);
+  bool erase_on_disk(const ErasedSegmentMarker& given_up);
+  void run_sync_job(Job& job) EXCLUDES(mutex_);
+  bool requeue_after_tombstones(Job& job) EXCLUDES(mutex_);
+  void discard_failed_batch(const Job& job) EXCLUDES(mutex_);
+  void queue_tombstones(const std::vector<std::uint64_t>& hashes) EXCLUDES(mutex_);
+  void fail_pending_flushes() EXCLUDES(mutex_);
   void finish_job() EXCLUDES(mutex_);
 
-  const Shared& shared_;
-  Segments& segments_;
+  const TierContext& shared_;
+  SegmentTable& segments_;
   const Limits limits_;
   const std::shared_ptr<BufferPool> pool_;
 
@@ -245,15 +246,15 @@ class Log {
   std::vector<std::uint64_t> tombstones_ GUARDED_BY(mutex_);  // not yet in a batch
   // The time at which the oldest removal must be made durable; empty if all are durable.
   std::optional<TimePoint> removals_due_ GUARDED_BY(mutex_);
-  std::vector<std::function<void()>> room_calls_ GUARDED_BY(mutex_);
+  std::vector<std::function<void()>> writable_callbacks_ GUARDED_BY(mutex_);
   bool lost_tombstones_ GUARDED_BY(mutex_) = false;
   bool held_ GUARDED_BY(mutex_);
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool cleaning_stops_ GUARDED_BY(mutex_) = false;
   bool cleaning_ GUARDED_BY(mutex_) = false;
-  std::size_t giving_up_ GUARDED_BY(mutex_) = 0;           // segments that are being freed
-  std::deque<std::uint32_t> given_up_ GUARDED_BY(mutex_);  // those of them that are blanked on disk
-  TimePoint pause_until_ GUARDED_BY(mutex_);               // after a failed write
+  std::size_t segments_being_freed_ GUARDED_BY(mutex_) = 0;       // segments that are being freed
+  std::deque<std::uint32_t> erased_segments_ GUARDED_BY(mutex_);  // those of them that are blanked on disk
+  TimePoint pause_until_ GUARDED_BY(mutex_);                      // after a failed write
   // The thread's own:
   std::vector<std::uint64_t> unsynced_removals_;  // written since the last sync
   std::uint64_t headless_ = 0;  // the generation whose first page could not be written; 0: none

@@ -10,7 +10,7 @@
 namespace meridian::ssd {
 namespace {
 
-constexpr int kLookAgainMs = 20;
+constexpr int kPollIntervalMs = 20;
 // After the disk did not let a segment be given up.
 constexpr int kPauseMs = 1000;
 
@@ -18,26 +18,26 @@ constexpr int kPauseMs = 1000;
 
 // Whoever waits while another process has the file learns from the next put that there is nothing to wait
 // for.
-bool Log::has_room() const {
+bool SegmentLog::can_append() const {
   if (shared_.health.is_handed_over()) return true;
-  return has_segment(Writer::kAnyone) &&
+  return has_segment(AppendPriority::kAnyone) &&
          (batch_ || pool_->used_bytes() + limits_.batch_bytes <= limits_.buffer_bytes);
 }
 
-void Log::run() {
+void SegmentLog::run() {
   while (Job* job = next_job()) {
-    perform(*job);
+    run_job(*job);
     finish_job();
   }
 }
 
 // The job stays at the front while it is performed, so that readers still find its bytes.
-Log::Job* Log::next_job() {
+SegmentLog::Job* SegmentLog::next_job() {
   std::vector<std::function<void()>> calls;
   for (;;) {
     {
       MutexLock lock(mutex_);
-      look_at_clock();
+      check_deadlines();
       if (!jobs_.empty() && !held_) return &jobs_.front();
       if (stopping_) {
         if (head_.generation == 0) return nullptr;
@@ -45,8 +45,8 @@ Log::Job* Log::next_job() {
         close_segment();
         continue;
       }
-      if (!room_calls_.empty() && has_room()) {
-        calls.swap(room_calls_);
+      if (!writable_callbacks_.empty() && can_append()) {
+        calls.swap(writable_callbacks_);
       } else {
         wait_for_work();
       }
@@ -56,13 +56,13 @@ Log::Job* Log::next_job() {
   }
 }
 
-void Log::wait_for_work() {
+void SegmentLog::wait_for_work() {
   TimePoint until = TimePoint::max();
   if (batch_) until = std::min(until, batch_due_);
   if (removals_due_) until = std::min(until, *removals_due_);
   // Other code may hold the memory, and does not report when it releases it.
-  if (!room_calls_.empty()) {
-    until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(kLookAgainMs));
+  if (!writable_callbacks_.empty()) {
+    until = std::min(until, std::chrono::steady_clock::now() + std::chrono::milliseconds(kPollIntervalMs));
   }
   if (until == TimePoint::max()) {
     work_.wait(mutex_);
@@ -71,39 +71,39 @@ void Log::wait_for_work() {
   }
 }
 
-void Log::look_at_clock() {
+void SegmentLog::check_deadlines() {
   if (!batch_ && !removals_due_) return;
   const TimePoint now = std::chrono::steady_clock::now();
   if (removals_due_ && now >= *removals_due_) {
     removals_due_.reset();
-    push_sync({});
+    enqueue_sync({});
     if (!tombstones_.empty()) removals_due_ = now + std::chrono::milliseconds(limits_.write_after_ms);
   } else if (batch_ && now >= batch_due_) {
     close_batch();
   }
 }
 
-void Log::perform(Job& job) {
+void SegmentLog::run_job(Job& job) {
   switch (job.kind) {
     case Job::Kind::kBatch:
       return write_batch(job);
     case Job::Kind::kEnd:
-      return write_end(job);
-    case Job::Kind::kGiveUp:
-      return give_up(job);
+      return write_segment_end(job);
+    case Job::Kind::kEraseForCleaner:
+      return erase_segment(job);
     case Job::Kind::kBlank:
-      blank({job.head.generation, job.head.segment, true});
+      erase_on_disk({job.head.generation, job.head.segment, true});
       return;
     case Job::Kind::kSync:
-      return vouch(job);
+      return run_sync_job(job);
   }
 }
 
-int Log::write(std::uint64_t offset, const char* from, std::uint64_t bytes) {
-  shared_.health.disk_is_asked();
+int SegmentLog::write(std::uint64_t offset, const char* from, std::uint64_t bytes) {
+  shared_.health.on_write_started();
   const int error = shared_.file.write(offset, from, bytes);
-  shared_.health.disk_has_answered();
-  shared_.health.write_ended(error);
+  shared_.health.on_write_finished();
+  shared_.health.record_write_result(error);
   if (error != 0) {
     count(shared_.counters.write_errors);
   } else {
@@ -112,10 +112,10 @@ int Log::write(std::uint64_t offset, const char* from, std::uint64_t bytes) {
   return error;
 }
 
-bool Log::sync() {
-  shared_.health.disk_is_asked();
+bool SegmentLog::sync() {
+  shared_.health.on_write_started();
   const int error = shared_.file.sync();
-  shared_.health.disk_has_answered();
+  shared_.health.on_write_finished();
   if (error == 0) {
     unsynced_removals_.clear();
     return true;
@@ -123,22 +123,22 @@ bool Log::sync() {
   // From here on it is unknown which earlier writes are on disk. Reads verify what they find, and removals
   // are written again.
   count(shared_.counters.sync_errors);
-  shared_.health.write_ended(error);
-  want_tombstones(std::exchange(unsynced_removals_, {}));
-  doubt();
+  shared_.health.record_write_result(error);
+  queue_tombstones(std::exchange(unsynced_removals_, {}));
+  fail_pending_flushes();
   return false;
 }
 
 // Reports false to all waiting flushes. Call this after want_tombstones(), so that later flushes wait until
 // the tombstones are durable.
-void Log::doubt() {
+void SegmentLog::fail_pending_flushes() {
   MutexLock lock(mutex_);
   for (Job& job : jobs_) job.is_sound = false;
 }
 
 // Nothing of a segment is found after a restart without its first page.
-bool Log::write_head_again(const SegmentHead& head) {
-  const Geometry& geometry = shared_.geometry;
+bool SegmentLog::rewrite_segment_head(const SegmentHead& head) {
+  const FileLayout& geometry = shared_.geometry;
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
   write_segment_head(head, geometry.identity, page->data());
   if (write(geometry.offset_of(head.segment), page->data(), kPage) != 0) return false;
@@ -146,11 +146,11 @@ bool Log::write_head_again(const SegmentHead& head) {
   return true;
 }
 
-void Log::write_batch(const Job& job) {
-  const bool has_head = job.head.generation != headless_ || write_head_again(job.head);
+void SegmentLog::write_batch(const Job& job) {
+  const bool has_head = job.head.generation != headless_ || rewrite_segment_head(job.head);
   if (!has_head || write(job.offset, job.memory->data(), job.bytes) != 0) {
     if (job.offset == shared_.geometry.offset_of(job.head.segment)) headless_ = job.head.generation;
-    forget(job);
+    discard_failed_batch(job);
   } else {
     for (const TocEntry& entry : job.entries) {
       if (entry.kind() == RecordKind::kTombstone) unsynced_removals_.push_back(entry.index_hash);
@@ -160,55 +160,56 @@ void Log::write_batch(const Job& job) {
                         job.offset + job.bytes - shared_.geometry.offset_of(job.head.segment));
 }
 
-void Log::write_end(const Job& job) {
-  const Geometry& geometry = shared_.geometry;
-  const std::string end =
-      make_segment_end(job.head, job.entries, geometry.identity, shared_.keyring, shared_.keyring.current());
+void SegmentLog::write_segment_end(const Job& job) {
+  const FileLayout& geometry = shared_.geometry;
+  const std::string end = make_segment_trailer(job.head, job.entries, geometry.identity, shared_.keyring,
+                                               shared_.keyring.current_key_id());
   // Without an end the segment is scanned after a restart.
   if (end.empty()) return;
   const Ref<AlignedBuffer> memory = AlignedBuffer::allocate(end.size());
   std::memcpy(memory->data(), end.data(), end.size());
   const std::uint64_t offset = geometry.offset_of(job.head.segment) + geometry.segment_bytes - end.size();
   const bool written = write(offset, memory->data(), end.size()) == 0;
-  if (sync() && written) note_progress(job.head.generation);
+  if (sync() && written) write_progress_page(job.head.generation);
 }
 
 // The next sync makes it durable.
-void Log::note_progress(std::uint64_t generation) {
+void SegmentLog::write_progress_page(std::uint64_t generation) {
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
-  write_progress(generation, shared_.geometry.identity, page->data());
-  shared_.health.disk_is_asked();
+  write_last_sealed_generation(generation, shared_.geometry.identity, page->data());
+  shared_.health.on_write_started();
   const int error = shared_.file.write(progress_offset(generation), page->data(), kPage);
-  shared_.health.disk_has_answered();
+  shared_.health.on_write_finished();
   if (error != 0) count(shared_.counters.write_errors);
 }
 
-bool Log::blank(const GivenUp& given_up) {
-  const Geometry& geometry = shared_.geometry;
+bool SegmentLog::erase_on_disk(const ErasedSegmentMarker& given_up) {
+  const FileLayout& geometry = shared_.geometry;
   const std::uint64_t begin = geometry.offset_of(given_up.segment);
   const Ref<AlignedBuffer> page = AlignedBuffer::allocate(kPage);
-  write_given_up(given_up, geometry.identity, page->data());
+  write_erased_marker(given_up, geometry.identity, page->data());
   if (write(begin, page->data(), kPage) != 0) return false;
   std::memset(page->data(), 0, kPage);
   return write(begin + geometry.segment_bytes - kPage, page->data(), kPage) == 0;
 }
 
-void Log::give_up(const Job& job) {
-  const bool is_given_up = (!job.after_sync || sync()) && blank({job.head.generation, job.head.segment});
+void SegmentLog::erase_segment(const Job& job) {
+  const bool is_given_up =
+      (!job.after_sync || sync()) && erase_on_disk({job.head.generation, job.head.segment});
   MutexLock lock(mutex_);
   if (is_given_up) {
-    given_up_.push_back(job.head.segment);
+    erased_segments_.push_back(job.head.segment);
   } else {
     // Its records are still found; it is tried again when the disk may be well.
-    --giving_up_;
-    segments_.put_back(job.head.segment);
+    --segments_being_freed_;
+    segments_.requeue_sealed(job.head.segment);
     pause_until_ = std::chrono::steady_clock::now() + std::chrono::milliseconds(kPauseMs);
   }
   victim_.notify_one();
 }
 
-void Log::vouch(Job& job) {
-  if (!job.has_all_removals && wait_for_removals(job)) return;
+void SegmentLog::run_sync_job(Job& job) {
+  if (!job.has_all_removals && requeue_after_tombstones(job)) return;
   // This sync was due by the clock, but another one has already done the work.
   if (!job.durable && unsynced_removals_.empty()) return;
   const bool is_synced = sync();
@@ -222,7 +223,7 @@ void Log::vouch(Job& job) {
 
 // Goes to the end of the queue again, behind the removals that had not found room before it; unless there is
 // no hope that they will.
-bool Log::wait_for_removals(Job& job) {
+bool SegmentLog::requeue_after_tombstones(Job& job) {
   MutexLock lock(mutex_);
   append_tombstones();
   const bool moves =
@@ -235,13 +236,13 @@ bool Log::wait_for_removals(Job& job) {
   again.is_sound = job.is_sound;
   again.has_all_removals = tombstones_.empty();
   again.removals_left = tombstones_.size();
-  push(std::move(again));
+  enqueue_job(std::move(again));
   return true;
 }
 
 // A batch that could not be written: its records are gone, and what they had taken the place of, or taken
 // away, must not come back.
-void Log::forget(const Job& job) {
+void SegmentLog::discard_failed_batch(const Job& job) {
   const std::uint64_t begin = shared_.geometry.offset_of(job.head.segment);
   std::vector<std::uint64_t> gone;
   for (const TocEntry& entry : job.entries) {
@@ -249,26 +250,26 @@ void Log::forget(const Job& job) {
     const bool was_found = !is_tombstone && shared_.index.erase_at(entry.index_hash, begin + entry.offset());
     if (is_tombstone || (was_found && entry.kind() != RecordKind::kChunk)) gone.push_back(entry.index_hash);
   }
-  want_tombstones(gone);
-  doubt();
+  queue_tombstones(gone);
+  fail_pending_flushes();
 }
 
-void Log::want_tombstones(const std::vector<std::uint64_t>& hashes) {
+void SegmentLog::queue_tombstones(const std::vector<std::uint64_t>& hashes) {
   for (std::size_t at = 0; at < hashes.size();) {
     MutexLock lock(mutex_);
-    for (std::size_t i = 0; i < kTombstonesAtOnce && at < hashes.size(); ++i) want_tombstone(hashes[at++]);
+    for (std::size_t i = 0; i < kTombstonesAtOnce && at < hashes.size(); ++i) queue_tombstone(hashes[at++]);
   }
 }
 
-bool Log::wait_for_batch() {
+bool SegmentLog::wait_for_batch() {
   MutexLock lock(mutex_);
-  if (!has_segment(Writer::kReserved)) return false;
+  if (!has_segment(AppendPriority::kReserved)) return false;
   if (!batch_ && pool_->used_bytes() + limits_.batch_bytes > limits_.buffer_bytes)
-    written_.wait_for(mutex_, std::chrono::milliseconds(kLookAgainMs));
+    written_.wait_for(mutex_, std::chrono::milliseconds(kPollIntervalMs));
   return true;
 }
 
-void Log::finish_job() {
+void SegmentLog::finish_job() {
   std::vector<std::function<void()>> calls;
   Job done;
   {
@@ -277,7 +278,7 @@ void Log::finish_job() {
     jobs_.pop_front();
     done.memory.reset();
     append_tombstones();
-    if (has_room()) calls.swap(room_calls_);
+    if (can_append()) calls.swap(writable_callbacks_);
     written_.notify_all();
   }
   for (const auto& call : calls) call();

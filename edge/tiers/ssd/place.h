@@ -18,9 +18,9 @@ struct PageClass {
   static constexpr unsigned kCount = 64;
   static constexpr unsigned kExact = 32;
   static constexpr unsigned kStep = 8;
-  static constexpr std::uint64_t kMostPages = kExact + (kCount - kExact) * kStep;
+  static constexpr std::uint64_t kMaxPages = kExact + (kCount - kExact) * kStep;
 
-  static constexpr unsigned of(std::uint64_t pages) {
+  static constexpr unsigned for_pages(std::uint64_t pages) {
     if (pages <= kExact) return static_cast<unsigned>(std::max<std::uint64_t>(pages, 1) - 1);
     return static_cast<unsigned>(kExact - 1 + (pages - kExact + kStep - 1) / kStep);
   }
@@ -32,18 +32,19 @@ struct PageClass {
 
 // The index entry of one record, in 48 bits: its position in the file (up to 16 TiB), the number of pages
 // that one read needs to fetch all of it, its kind, and how often it was requested since it was written.
-class Place {
+class RecordLocation {
  public:
   enum class Kind : std::uint8_t { kNone, kObject, kHead, kChunk };
   static constexpr unsigned kLocationBits = 38;
-  static constexpr std::uint64_t kMostBytes = kUnit << kLocationBits;
-  static constexpr unsigned kMostFrequency = 3;
+  static constexpr std::uint64_t kMaxBytes = kUnit << kLocationBits;
+  static constexpr unsigned kMaxFrequency = 3;
 
-  Place() = default;
-  explicit Place(std::uint64_t value) : value_(value) {}
-  Place(std::uint64_t offset, std::uint64_t bytes, Kind kind)
+  RecordLocation() = default;
+  explicit RecordLocation(std::uint64_t value) : value_(value) {}
+  RecordLocation(std::uint64_t offset, std::uint64_t bytes, Kind kind)
       : value_(offset / kUnit |
-               std::uint64_t{PageClass::of((offset % kPage + bytes + kPage - 1) / kPage)} << kClassShift |
+               std::uint64_t{PageClass::for_pages((offset % kPage + bytes + kPage - 1) / kPage)}
+                   << kClassShift |
                std::uint64_t{static_cast<std::uint8_t>(kind)} << kKindShift) {}
 
   std::uint64_t value() const { return value_; }
@@ -52,8 +53,8 @@ class Place {
   std::uint64_t read_bytes() const { return PageClass::pages(value_ >> kClassShift & 63U) * kPage; }
   Kind kind() const { return static_cast<Kind>(value_ >> kKindShift & 3U); }
   unsigned frequency() const { return static_cast<unsigned>(value_ >> kFrequencyShift & 3U); }
-  Place used_once_more() const {
-    return frequency() == kMostFrequency ? *this : Place(value_ + kFrequencyOne);
+  RecordLocation with_hit_counted() const {
+    return frequency() == kMaxFrequency ? *this : RecordLocation(value_ + kFrequencyOne);
   }
 
  private:

@@ -5,13 +5,13 @@
 namespace meridian::ssd {
 
 // Where threads leave answers for one loop; outlives the queue for the sake of reads under way.
-class ReadPool::Mailbox final : public std::enable_shared_from_this<Mailbox> {
+class ReadThreadPool::Mailbox final : public std::enable_shared_from_this<Mailbox> {
  public:
   struct Answer {
     std::uint32_t slot;
     std::int64_t result;
   };
-  Mailbox(EventLoop& loop, ReadQueue::Owner& owner) : loop_(&loop), owner_(&owner) {}
+  Mailbox(EventLoop& loop, ReadQueue::CompletionHandler& owner) : loop_(&loop), owner_(&owner) {}
 
   // From a pool's thread.
   void leave(Answer answer) EXCLUDES(mutex_) {
@@ -36,7 +36,7 @@ class ReadPool::Mailbox final : public std::enable_shared_from_this<Mailbox> {
       answers.swap(answers_);
     }
     for (const Answer& answer : answers) {
-      ReadQueue::Owner* owner = nullptr;
+      ReadQueue::CompletionHandler* owner = nullptr;
       {
         MutexLock lock(mutex_);
         owner = owner_;
@@ -49,13 +49,13 @@ class ReadPool::Mailbox final : public std::enable_shared_from_this<Mailbox> {
   // Guards the answers for one loop. Held while one is pushed and posted, or while the list is swapped.
   Mutex mutex_;
   EventLoop* loop_ GUARDED_BY(mutex_);
-  ReadQueue::Owner* owner_ GUARDED_BY(mutex_);
+  ReadQueue::CompletionHandler* owner_ GUARDED_BY(mutex_);
   std::vector<Answer> answers_ GUARDED_BY(mutex_);
 };
 
-class ReadPool::Queue final : public ReadQueue {
+class ReadThreadPool::Queue final : public ReadQueue {
  public:
-  Queue(ReadPool& pool, EventLoop& loop, Owner& owner)
+  Queue(ReadThreadPool& pool, EventLoop& loop, CompletionHandler& owner)
       : pool_(pool), mailbox_(std::make_shared<Mailbox>(loop, owner)) {}
   ~Queue() override { mailbox_->close(); }
   void read(std::uint32_t slot, std::uint64_t offset, const Ref<AlignedBuffer>& to,
@@ -64,15 +64,15 @@ class ReadPool::Queue final : public ReadQueue {
   }
 
  private:
-  ReadPool& pool_;
+  ReadThreadPool& pool_;
   std::shared_ptr<Mailbox> mailbox_;
 };
 
-ReadPool::ReadPool(const DiskFile& file, unsigned threads) : file_(file) {
+ReadThreadPool::ReadThreadPool(const DiskFile& file, unsigned threads) : file_(file) {
   for (unsigned i = 0; i < threads; ++i) threads_.emplace_back([this] { run(); });
 }
 
-ReadPool::~ReadPool() {
+ReadThreadPool::~ReadThreadPool() {
   {
     MutexLock lock(mutex_);
     stopping_ = true;
@@ -81,11 +81,11 @@ ReadPool::~ReadPool() {
   for (std::thread& thread : threads_) thread.join();
 }
 
-std::unique_ptr<ReadQueue> ReadPool::make_queue(EventLoop& loop, ReadQueue::Owner& owner) {
+std::unique_ptr<ReadQueue> ReadThreadPool::make_queue(EventLoop& loop, ReadQueue::CompletionHandler& owner) {
   return std::make_unique<Queue>(*this, loop, owner);
 }
 
-void ReadPool::push(Job job) {
+void ReadThreadPool::push(Job job) {
   {
     MutexLock lock(mutex_);
     jobs_.push_back(std::move(job));
@@ -93,7 +93,7 @@ void ReadPool::push(Job job) {
   work_.notify_one();
 }
 
-void ReadPool::run() {
+void ReadThreadPool::run() {
   for (;;) {
     Job job;
     {

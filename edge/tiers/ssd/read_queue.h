@@ -19,12 +19,12 @@ namespace meridian::ssd {
 class ReadQueue {
  public:
   // Receives the result of a read on the loop's thread, never inside read(): bytes, or a negative errno.
-  class Owner {
+  class CompletionHandler {
    public:
     virtual void on_read(std::uint32_t slot, std::int64_t result) = 0;
 
    protected:
-    ~Owner() = default;
+    ~CompletionHandler() = default;
   };
   // The destructor waits for running reads, or lets them finish alone. In both cases no owner is called any
   // more, and the buffers live until the reads are over.
@@ -35,17 +35,18 @@ class ReadQueue {
 
 // Uses io_uring. All reads of one turn of the loop are passed to the kernel together. Fails if the kernel
 // does not allow io_uring.
-[[nodiscard]] Result<std::unique_ptr<ReadQueue>> make_ring_queue(EventLoop& loop, const DiskFile& file,
-                                                                 ReadQueue::Owner& owner, unsigned depth);
+[[nodiscard]] Result<std::unique_ptr<ReadQueue>> make_io_uring_queue(EventLoop& loop, const DiskFile& file,
+                                                                     ReadQueue::CompletionHandler& owner,
+                                                                     unsigned depth);
 
 // Threads that read for all loops if io_uring cannot be used. Must outlive the queues that use it.
-class ReadPool {
+class ReadThreadPool {
  public:
-  ReadPool(const DiskFile& file, unsigned threads);
-  ~ReadPool();
-  ReadPool(const ReadPool&) = delete;
-  ReadPool& operator=(const ReadPool&) = delete;
-  std::unique_ptr<ReadQueue> make_queue(EventLoop& loop, ReadQueue::Owner& owner);
+  ReadThreadPool(const DiskFile& file, unsigned threads);
+  ~ReadThreadPool();
+  ReadThreadPool(const ReadThreadPool&) = delete;
+  ReadThreadPool& operator=(const ReadThreadPool&) = delete;
+  std::unique_ptr<ReadQueue> make_queue(EventLoop& loop, ReadQueue::CompletionHandler& owner);
 
  private:
   class Queue;

@@ -23,12 +23,12 @@ std::string_view bytes_of(const T& value, std::size_t size = sizeof(T)) {
   return {reinterpret_cast<const char*>(&value), size};
 }
 
-std::uint64_t checksum_of(const RecordHeader& header, std::string_view payload, const RecordSpot& spot) {
+std::uint64_t checksum_of(const RecordHeader& header, std::string_view payload, const RecordAddress& spot) {
   const std::uint64_t place = hash_bytes(bytes_of(spot));
   return hash_bytes(bytes_of(header, kCheckedHeader), hash_bytes(payload, place));
 }
 
-Aes256Gcm::Nonce nonce_of(const RecordSpot& spot) {
+Aes256Gcm::Nonce nonce_of(const RecordAddress& spot) {
   Aes256Gcm::Nonce nonce{};
   std::memcpy(nonce.data(), &spot.offset, sizeof spot.offset);
   return nonce;
@@ -56,21 +56,21 @@ std::uint64_t index_hash_of(const RecordHeader& header) {
   return hash_of_chunk(header.key_hash, header.fill_id, header.head_or_chunk);
 }
 
-Place::Kind place_kind_of(RecordKind kind) {
+RecordLocation::Kind to_index_kind(RecordKind kind) {
   switch (kind) {
     case RecordKind::kObject:
-      return Place::Kind::kObject;
+      return RecordLocation::Kind::kObject;
     case RecordKind::kHead:
-      return Place::Kind::kHead;
+      return RecordLocation::Kind::kHead;
     case RecordKind::kChunk:
-      return Place::Kind::kChunk;
+      return RecordLocation::Kind::kChunk;
     case RecordKind::kTombstone:
       break;
   }
-  return Place::Kind::kNone;
+  return RecordLocation::Kind::kNone;
 }
 
-bool write_record(const RecordSource& source, const RecordSpot& spot, const Keyring& keyring, char* to) {
+bool write_record(const RecordSource& source, const RecordAddress& spot, const Keyring& keyring, char* to) {
   RecordHeader header = source.header;
   header.generation = spot.generation;
   header.key_bytes = static_cast<std::uint16_t>(source.key.size());
@@ -78,11 +78,11 @@ bool write_record(const RecordSource& source, const RecordSpot& spot, const Keyr
   char* end = payload;
   if (header.has_meta()) end = append(end, bytes_of(*source.meta));
   end = append(append(end, source.key), source.head);
-  for (const Slice& slice : source.body) end = append(end, slice.view());
+  for (const SharedBytes& slice : source.body) end = append(end, slice.view());
   if (header.key_id != 0) {
     const Aes256Gcm cipher = keyring.cipher(header.key_id, spot.identity, spot.generation, spot.salt);
-    if (!cipher.seal(nonce_of(spot), bytes_of(header, kCheckedHeader), payload,
-                     static_cast<std::size_t>(end - payload), end)) {
+    if (!cipher.encrypt(nonce_of(spot), bytes_of(header, kCheckedHeader), payload,
+                        static_cast<std::size_t>(end - payload), end)) {
       return false;
     }
     end += Aes256Gcm::kTagBytes;
@@ -94,7 +94,8 @@ bool write_record(const RecordSource& source, const RecordSpot& spot, const Keyr
   return true;
 }
 
-std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available, const RecordSpot& spot) {
+std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available,
+                                         const RecordAddress& spot) {
   RecordHeader header;
   if (available < sizeof header) return std::nullopt;
   std::memcpy(&header, bytes, sizeof header);
@@ -107,15 +108,15 @@ std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t availa
   return header;
 }
 
-std::optional<RecordView> open_record(char* bytes, std::uint64_t available, const RecordSpot& spot,
-                                      const Keyring& keyring) {
+std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& spot,
+                                        const Keyring& keyring) {
   const std::optional<RecordHeader> header = check_record(bytes, available, spot);
   if (!header || !keyring.has(header->key_id)) return std::nullopt;
   char* from = bytes + sizeof(RecordHeader);
   if (header->key_id != 0) {
     const std::size_t size = header->payload_bytes() - Aes256Gcm::kTagBytes;
     const Aes256Gcm cipher = keyring.cipher(header->key_id, spot.identity, spot.generation, spot.salt);
-    if (!cipher.open(nonce_of(spot), bytes_of(*header, kCheckedHeader), from, size, from + size)) {
+    if (!cipher.decrypt(nonce_of(spot), bytes_of(*header, kCheckedHeader), from, size, from + size)) {
       return std::nullopt;
     }
   }

@@ -50,10 +50,10 @@ static_assert(sizeof(RecordHeader) == 64);
 // can still be read while a new one is being stored.
 std::uint64_t hash_of_chunk(std::uint64_t key_hash, std::uint64_t fill_id, std::uint32_t chunk);
 std::uint64_t index_hash_of(const RecordHeader& header);
-Place::Kind place_kind_of(RecordKind kind);
+RecordLocation::Kind to_index_kind(RecordKind kind);
 
 // The position of a record. A record is valid only there.
-struct RecordSpot {
+struct RecordAddress {
   std::uint64_t identity = 0;    // of the file
   std::uint64_t generation = 0;  // of the segment, as SegmentHead has it
   std::uint64_t salt = 0;        // this too
@@ -66,10 +66,10 @@ struct RecordSource {
   const ObjectMeta* meta = nullptr;  // of kObject and kHead
   std::string_view key;
   std::string_view head;
-  std::span<const Slice> body;
+  std::span<const SharedBytes> body;
 };
 // Writes header.total_bytes() to `to`, including padding. Returns false if encryption failed.
-[[nodiscard]] bool write_record(const RecordSource& source, const RecordSpot& spot, const Keyring& keyring,
+[[nodiscard]] bool write_record(const RecordSource& source, const RecordAddress& spot, const Keyring& keyring,
                                 char* to);
 
 struct RecordView {
@@ -81,9 +81,10 @@ struct RecordView {
 };
 // Reads the record at `bytes`. Returns nothing if it is not exactly what was written for that position.
 // Decrypts in place.
-std::optional<RecordView> open_record(char* bytes, std::uint64_t available, const RecordSpot& spot,
-                                      const Keyring& keyring);
+std::optional<RecordView> decode_record(char* bytes, std::uint64_t available, const RecordAddress& spot,
+                                        const Keyring& keyring);
 // The same without decrypting: only the header can be used.
-std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available, const RecordSpot& spot);
+std::optional<RecordHeader> check_record(const char* bytes, std::uint64_t available,
+                                         const RecordAddress& spot);
 
 }  // namespace meridian::ssd

@@ -30,10 +30,10 @@ Ref<AlignedBuffer> read_all(const DiskFile& file, std::uint64_t offset, std::uin
 }
 
 // The results of one thread; combined when all threads have ended.
-class Finder {
+class SegmentRecoverer {
  public:
-  Finder(const DiskFile& file, const Geometry& geometry, const Keyring& keyring, Index& index,
-         Recovered& recovered)
+  SegmentRecoverer(const DiskFile& file, const FileLayout& geometry, const Keyring& keyring,
+                   RecordIndex& index, RecoveryResult& recovered)
       : file_(file), geometry_(geometry), keyring_(keyring), index_(index), recovered_(recovered) {}
 
   // Each segment's generation must be known before its records are compared with those of others, so it is
@@ -42,8 +42,8 @@ class Finder {
     const Ref<AlignedBuffer> page = read_all(file_, geometry_.offset_of(segment), kPage);
     if (!page) return unreadable.push_back(segment);
     const std::string_view first{page->data(), kPage};
-    std::optional<SegmentEnd> end = read_segment_end(file_, segment, geometry_, keyring_);
-    const auto given_up = read_given_up(first, geometry_.identity);
+    std::optional<SegmentTrailer> end = read_segment_trailer(file_, segment, geometry_, keyring_);
+    const auto given_up = read_erased_marker(first, geometry_.identity);
     if (given_up && given_up->segment == segment && (!end || end->foot.generation <= given_up->generation)) {
       if (!given_up->distrusted) given_up_generations.push_back(given_up->generation);
       return;
@@ -59,7 +59,7 @@ class Finder {
   }
 
   std::vector<Tombstone> tombstones;
-  std::vector<OpenedAgain> without_end;
+  std::vector<UnsealedSegment> without_end;
   std::vector<std::uint64_t> with_gaps;             // generations
   std::vector<std::uint64_t> given_up_generations;  // their segments are free
   std::vector<std::uint32_t> unreadable;            // segments
@@ -68,7 +68,7 @@ class Finder {
   void scan(std::uint32_t segment, const SegmentHead& head) {
     const Ref<AlignedBuffer> bytes = read_all(file_, geometry_.offset_of(segment), geometry_.segment_bytes);
     if (!bytes) return unreadable.push_back(segment);
-    Scan found = scan_segment(bytes->data(), head, geometry_);
+    SegmentScanResult found = scan_segment(bytes->data(), head, geometry_);
     set_generation(segment, head.generation, head.salt);
     put_in(segment, head.generation, found.entries);
     if (found.gaps) with_gaps.push_back(head.generation);
@@ -79,7 +79,7 @@ class Finder {
         .load(std::memory_order_relaxed);
   }
   // Or of a later life of the segment, whose head is lost.
-  static bool is_end_of(const SegmentEnd& end, const SegmentHead& head) {
+  static bool is_end_of(const SegmentTrailer& end, const SegmentHead& head) {
     return head.generation < end.foot.generation ||
            (head.generation == end.foot.generation && head.salt == end.foot.salt);
   }
@@ -89,7 +89,8 @@ class Finder {
   }
   void put_in(std::uint32_t segment, std::uint64_t generation, const std::vector<TocEntry>& entries) {
     const std::uint64_t begin = geometry_.offset_of(segment);
-    const std::function<bool(Place, Place)> is_newer = [this](Place a, Place b) {
+    const std::function<bool(RecordLocation, RecordLocation)> is_newer = [this](RecordLocation a,
+                                                                                RecordLocation b) {
       return Position{generation_of(b.offset()), b.offset()} <
              Position{generation_of(a.offset()), a.offset()};
     };
@@ -98,44 +99,44 @@ class Finder {
       if (entry.kind() == RecordKind::kTombstone) {
         tombstones.push_back({entry.index_hash, {generation, offset}});
       } else {
-        index_.put_newer(entry.index_hash, Place(offset, entry.bytes(), place_kind_of(entry.kind())),
-                         is_newer);
+        index_.put_if_newer(entry.index_hash,
+                            RecordLocation(offset, entry.bytes(), to_index_kind(entry.kind())), is_newer);
       }
     }
   }
 
   const DiskFile& file_;
-  const Geometry& geometry_;
+  const FileLayout& geometry_;
   const Keyring& keyring_;
-  Index& index_;
-  Recovered& recovered_;
+  RecordIndex& index_;
+  RecoveryResult& recovered_;
 };
 
 }  // namespace
 
-std::optional<SegmentEnd> read_segment_end(const DiskFile& file, std::uint32_t segment,
-                                           const Geometry& geometry, const Keyring& keyring) {
+std::optional<SegmentTrailer> read_segment_trailer(const DiskFile& file, std::uint32_t segment,
+                                                   const FileLayout& geometry, const Keyring& keyring) {
   const std::uint64_t foot_at = geometry.offset_of(segment) + geometry.segment_bytes - kPage;
   const Ref<AlignedBuffer> page = read_all(file, foot_at, kPage);
   if (!page) return std::nullopt;
-  const auto foot = read_segment_foot({page->data(), kPage}, geometry.identity);
+  const auto foot = read_segment_footer({page->data(), kPage}, geometry.identity);
   if (!foot || foot->segment != segment) return std::nullopt;
-  const std::uint64_t toc_bytes = SegmentFoot::toc_bytes(foot->entries);
+  const std::uint64_t toc_bytes = SegmentFooter::toc_bytes(foot->entries);
   if (toc_bytes + 2 * kPage > geometry.segment_bytes) return std::nullopt;
   const Ref<AlignedBuffer> toc = read_all(file, foot_at - toc_bytes, toc_bytes);
   if (!toc) return std::nullopt;
   auto entries = read_toc(*foot, {toc->data(), toc_bytes}, geometry, keyring);
   if (!entries) return std::nullopt;
-  return SegmentEnd{*foot, std::move(*entries)};
+  return SegmentTrailer{*foot, std::move(*entries)};
 }
 
-Scan scan_segment(const char* bytes, const SegmentHead& head, const Geometry& geometry) {
-  Scan scan;
+SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry) {
+  SegmentScanResult scan;
   const std::uint64_t begin = geometry.offset_of(head.segment);
   const std::uint64_t end = geometry.segment_bytes - kPage;
   bool lost = false;
   for (std::uint64_t at = kPage; at < end;) {
-    const RecordSpot spot{geometry.identity, head.generation, head.salt, begin + at};
+    const RecordAddress spot{geometry.identity, head.generation, head.salt, begin + at};
     const auto header = check_record(bytes + at, end - at, spot);
     if (header) {
       scan.entries.emplace_back(index_hash_of(*header), at, header->total_bytes(), header->record_kind());
@@ -153,20 +154,21 @@ Scan scan_segment(const char* bytes, const SegmentHead& head, const Geometry& ge
 
 namespace {
 
-std::uint64_t read_newest_ended(const DiskFile& file, const Geometry& geometry) {
+std::uint64_t read_newest_ended(const DiskFile& file, const FileLayout& geometry) {
   std::uint64_t newest = 0;
   for (const std::uint64_t offset : {progress_offset(0), progress_offset(1)}) {
     const Ref<AlignedBuffer> page = read_all(file, offset, kPage);
     if (!page) continue;
-    newest = std::max(newest, read_progress({page->data(), kPage}, geometry.identity).value_or(0));
+    newest =
+        std::max(newest, read_last_sealed_generation({page->data(), kPage}, geometry.identity).value_or(0));
   }
   return newest;
 }
 
 // The newest generation that damage has put in doubt; 0: none. What was given up is accounted for.
-std::uint64_t doubt_of(const std::vector<std::uint64_t>& generations,
-                       const std::vector<std::uint64_t>& with_gaps, std::vector<std::uint64_t> given_up,
-                       std::uint64_t newest_ended) {
+std::uint64_t newest_untrusted_generation(const std::vector<std::uint64_t>& generations,
+                                          const std::vector<std::uint64_t>& with_gaps,
+                                          std::vector<std::uint64_t> given_up, std::uint64_t newest_ended) {
   std::vector<std::uint64_t> found = std::move(given_up);
   std::copy_if(generations.begin(), generations.end(), std::back_inserter(found),
                [](std::uint64_t generation) { return generation != 0; });
@@ -185,30 +187,32 @@ std::uint64_t doubt_of(const std::vector<std::uint64_t>& generations,
   return doubt;
 }
 
-void drop_up_to(std::uint64_t doubt, const Geometry& geometry, Index& index, Recovered& recovered) {
+void drop_up_to(std::uint64_t doubt, const FileLayout& geometry, RecordIndex& index,
+                RecoveryResult& recovered) {
   for (std::uint32_t i = 0; i < geometry.segment_count; ++i) {
     if (recovered.generations[i] == 0 || recovered.generations[i] > doubt) continue;
     index.erase_between(geometry.offset_of(i), geometry.offset_of(i) + geometry.segment_bytes);
     recovered.generations[i] = 0;
-    recovered.to_blank.push_back(i);
+    recovered.to_erase.push_back(i);
     ++recovered.distrusted;
   }
-  std::erase_if(recovered.without_end,
-                [&](const OpenedAgain& open) { return open.head.generation <= doubt; });
+  std::erase_if(recovered.unsealed,
+                [&](const UnsealedSegment& open) { return open.head.generation <= doubt; });
 }
 
 }  // namespace
 
-Recovered recover(const DiskFile& file, const Geometry& geometry, const Keyring& keyring, Index& index,
-                  unsigned threads, const std::function<bool()>& is_stopped) {
-  Recovered recovered;
+RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, const Keyring& keyring,
+                             RecordIndex& index, unsigned threads, const std::function<bool()>& is_stopped) {
+  RecoveryResult recovered;
   recovered.generations.resize(geometry.segment_count);
   recovered.salts.resize(geometry.segment_count);
   std::atomic<std::uint32_t> next{0};
-  std::vector<Finder> finders(std::max(1U, threads), Finder(file, geometry, keyring, index, recovered));
+  std::vector<SegmentRecoverer> finders(std::max(1U, threads),
+                                        SegmentRecoverer(file, geometry, keyring, index, recovered));
   std::vector<std::thread> running;
   running.reserve(finders.size());
-  for (Finder& finder : finders) {
+  for (SegmentRecoverer& finder : finders) {
     running.emplace_back([&] {
       for (std::uint32_t i = next.fetch_add(1); i < geometry.segment_count && !is_stopped();
            i = next.fetch_add(1)) {
@@ -218,23 +222,22 @@ Recovered recover(const DiskFile& file, const Geometry& geometry, const Keyring&
   }
   for (std::thread& thread : running) thread.join();
   if (is_stopped()) return recovered;
-  for (Finder& finder : finders) {
+  for (SegmentRecoverer& finder : finders) {
     for (const Tombstone& tombstone : finder.tombstones) {
       const auto place = index.find(tombstone.hash);
       if (!place) continue;
       const Position at{recovered.generations[geometry.segment_of(place->offset())], place->offset()};
       if (at < tombstone.position) index.erase_at(tombstone.hash, place->offset());
     }
-    std::move(finder.without_end.begin(), finder.without_end.end(),
-              std::back_inserter(recovered.without_end));
+    std::move(finder.without_end.begin(), finder.without_end.end(), std::back_inserter(recovered.unsealed));
   }
   const auto append = [](auto& to, const auto& from) { to.insert(to.end(), from.begin(), from.end()); };
   std::vector<std::uint64_t> with_gaps;
   std::vector<std::uint64_t> given_up;
-  for (const Finder& finder : finders) {
+  for (const SegmentRecoverer& finder : finders) {
     append(with_gaps, finder.with_gaps);
     append(given_up, finder.given_up_generations);
-    append(recovered.to_blank, finder.unreadable);
+    append(recovered.to_erase, finder.unreadable);
   }
   const std::uint64_t newest_ended = read_newest_ended(file, geometry);
   recovered.next_generation = newest_ended + 1;
@@ -242,7 +245,8 @@ Recovered recover(const DiskFile& file, const Geometry& geometry, const Keyring&
     for (const std::uint64_t generation : generations)
       recovered.next_generation = std::max(recovered.next_generation, generation + 1);
   }
-  const std::uint64_t doubt = doubt_of(recovered.generations, with_gaps, std::move(given_up), newest_ended);
+  const std::uint64_t doubt =
+      newest_untrusted_generation(recovered.generations, with_gaps, std::move(given_up), newest_ended);
   drop_up_to(doubt, geometry, index, recovered);
   return recovered;
 }

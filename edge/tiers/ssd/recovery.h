@@ -22,22 +22,22 @@ namespace meridian::ssd {
 //
 // `is_stopped` is called by every thread for every segment. If it returns true, recovery stops soon, and its
 // result must not be used.
-Recovered recover(const DiskFile& file, const Geometry& geometry, const Keyring& keyring, Index& index,
-                  unsigned threads, const std::function<bool()>& is_stopped);
+RecoveryResult recover_index(const DiskFile& file, const FileLayout& geometry, const Keyring& keyring,
+                             RecordIndex& index, unsigned threads, const std::function<bool()>& is_stopped);
 
 // Finds the valid records of one segment one by one. `bytes` is the whole segment.
-struct Scan {
+struct SegmentScanResult {
   std::vector<TocEntry> entries;
   bool gaps = false;  // there were invalid bytes between records
 };
-Scan scan_segment(const char* bytes, const SegmentHead& head, const Geometry& geometry);
+SegmentScanResult scan_segment(const char* bytes, const SegmentHead& head, const FileLayout& geometry);
 
 // The table of contents of a segment; empty if there is no valid one.
-struct SegmentEnd {
-  SegmentFoot foot;
+struct SegmentTrailer {
+  SegmentFooter foot;
   std::vector<TocEntry> entries;
 };
-std::optional<SegmentEnd> read_segment_end(const DiskFile& file, std::uint32_t segment,
-                                           const Geometry& geometry, const Keyring& keyring);
+std::optional<SegmentTrailer> read_segment_trailer(const DiskFile& file, std::uint32_t segment,
+                                                   const FileLayout& geometry, const Keyring& keyring);
 
 }  // namespace meridian::ssd

@@ -12,26 +12,26 @@ namespace {
 
 class RingQueue final : public ReadQueue, FdHandler {
  public:
-  RingQueue(EventLoop& loop, std::unique_ptr<IoRing> ring, Owner& owner)
+  RingQueue(EventLoop& loop, std::unique_ptr<IoRing> ring, CompletionHandler& owner)
       : ring_(std::move(ring)),
         owner_(owner),
         loop_(loop),
         watch_(loop, ring_->descriptor(), *this),
         submit_(loop, [this] { submit(); }),
         refuse_(loop, [this] { tell_refused(); }) {
-    watch_.want(true, false);
+    watch_.set_interest(true, false);
   }
   // The kernel writes into the buffers until each read has ended.
   ~RingQueue() override {
-    watch_.want(false, false);
-    while (ring_->take_back()) --under_way_;
-    IoRing::Answer answer;
+    watch_.set_interest(false, false);
+    while (ring_->pop_unsubmitted()) --under_way_;
+    IoRing::Completion answer;
     while (under_way_ > refused_.size()) {
       // When the kernel does not let us wait for them in the usual way, the descriptor tells.
       pollfd ready{ring_->descriptor(), POLLIN, 0};
       if (const int error = ring_->submit(1); error != 0 && !is_passing(error))
         ::poll(&ready, 1, kLookAgainMs);
-      while (ring_->take(&answer)) --under_way_;
+      while (ring_->pop_completion(&answer)) --under_way_;
     }
   }
 
@@ -60,7 +60,7 @@ class RingQueue final : public ReadQueue, FdHandler {
     const int error = ring_->submit();
     if (error == 0) return;
     if (is_passing(error)) return submit_.schedule();
-    while (const auto tag = ring_->take_back()) refuse(static_cast<std::uint32_t>(*tag), error);
+    while (const auto tag = ring_->pop_unsubmitted()) refuse(static_cast<std::uint32_t>(*tag), error);
   }
   // Reports the error soon, never inside read().
   void refuse(std::uint32_t slot, int error) {
@@ -73,14 +73,14 @@ class RingQueue final : public ReadQueue, FdHandler {
       owner_.on_read(slot, -error);
     }
   }
-  void on_fd(bool, bool) override {
-    IoRing::Answer answer;
+  void on_fd_ready(bool, bool) override {
+    IoRing::Completion answer;
     unsigned handed_out = 0;
     handing_out_ = true;
-    while (ring_->take(&answer)) {
+    while (ring_->pop_completion(&answer)) {
       --under_way_;
       owner_.on_read(static_cast<std::uint32_t>(answer.tag), answer.result);
-      if (++handed_out % kAtOnce == 0) loop_.run_soon();
+      if (++handed_out % kAtOnce == 0) loop_.run_deferred_calls();
     }
     handing_out_ = false;
   }
@@ -90,11 +90,11 @@ class RingQueue final : public ReadQueue, FdHandler {
   static constexpr int kLookAgainMs = 10;
 
   std::unique_ptr<IoRing> ring_;
-  Owner& owner_;
+  CompletionHandler& owner_;
   EventLoop& loop_;
   FdWatch watch_;
-  Soon submit_;
-  Soon refuse_;
+  DeferredCall submit_;
+  DeferredCall refuse_;
   std::vector<std::pair<std::uint32_t, int>> refused_;  // slots, and why
   unsigned under_way_ = 0;
   bool handing_out_ = false;
@@ -102,8 +102,8 @@ class RingQueue final : public ReadQueue, FdHandler {
 
 }  // namespace
 
-Result<std::unique_ptr<ReadQueue>> make_ring_queue(EventLoop& loop, const DiskFile& file,
-                                                   ReadQueue::Owner& owner, unsigned depth) {
+Result<std::unique_ptr<ReadQueue>> make_io_uring_queue(EventLoop& loop, const DiskFile& file,
+                                                       ReadQueue::CompletionHandler& owner, unsigned depth) {
   if (file.descriptor() < 0) {
     return fail(ErrorCode::kUnavailable, ErrorSource::kEdge, "io_uring cannot read this disk");
   }

@@ -19,7 +19,7 @@ constexpr std::uint64_t kProgressMagic = 0x31474F52505347;
 // A page that tells one thing: a magic number, the thing, and a checksum of both that the file's identity
 // seeds.
 template <class T>
-struct Sheet {
+struct MetadataPage {
   static_assert(std::is_trivially_copyable_v<T> && std::has_unique_object_representations_v<T>);
   std::uint64_t magic;
   T content;
@@ -27,26 +27,26 @@ struct Sheet {
 };
 
 template <class T>
-std::uint64_t checksum_of(const Sheet<T>& sheet, std::uint64_t seed) {
-  return hash_bytes({reinterpret_cast<const char*>(&sheet), offsetof(Sheet<T>, checksum)}, seed);
+std::uint64_t checksum_of(const MetadataPage<T>& metadata, std::uint64_t seed) {
+  return hash_bytes({reinterpret_cast<const char*>(&metadata), offsetof(MetadataPage<T>, checksum)}, seed);
 }
 
 template <class T>
-void write_sheet(std::uint64_t magic, const T& content, std::uint64_t seed, char* page) {
-  Sheet<T> sheet{magic, content, 0};
-  static_assert(sizeof sheet <= kPage);
-  sheet.checksum = checksum_of(sheet, seed);
+void write_metadata_page(std::uint64_t magic, const T& content, std::uint64_t seed, char* page) {
+  MetadataPage<T> metadata{magic, content, 0};
+  static_assert(sizeof metadata <= kPage);
+  metadata.checksum = checksum_of(metadata, seed);
   std::memset(page, 0, kPage);
-  std::memcpy(page, &sheet, sizeof sheet);
+  std::memcpy(page, &metadata, sizeof metadata);
 }
 
 template <class T>
-std::optional<T> read_sheet(std::uint64_t magic, std::string_view page, std::uint64_t seed) {
-  Sheet<T> sheet;
-  if (page.size() < sizeof sheet) return std::nullopt;
-  std::memcpy(&sheet, page.data(), sizeof sheet);
-  if (sheet.magic != magic || sheet.checksum != checksum_of(sheet, seed)) return std::nullopt;
-  return sheet.content;
+std::optional<T> read_metadata_page(std::uint64_t magic, std::string_view page, std::uint64_t seed) {
+  MetadataPage<T> metadata;
+  if (page.size() < sizeof metadata) return std::nullopt;
+  std::memcpy(&metadata, page.data(), sizeof metadata);
+  if (metadata.magic != magic || metadata.checksum != checksum_of(metadata, seed)) return std::nullopt;
+  return metadata.content;
 }
 
 struct GeometryOnDisk {
@@ -68,67 +68,68 @@ std::string_view bound_to(const SegmentHead& head) {
   return {reinterpret_cast<const char*>(&head.generation), sizeof head.generation};
 }
 
-bool lies_inside(const TocEntry& entry, const Geometry& geometry) {
+bool lies_inside(const TocEntry& entry, const FileLayout& geometry) {
   const auto kind = static_cast<std::uint8_t>(entry.kind());
   return kind >= static_cast<std::uint8_t>(RecordKind::kObject) &&
          kind <= static_cast<std::uint8_t>(RecordKind::kTombstone) && entry.offset() >= kPage &&
-         entry.bytes() >= sizeof(RecordHeader) && entry.bytes() <= (PageClass::kMostPages - 1) * kPage &&
+         entry.bytes() >= sizeof(RecordHeader) && entry.bytes() <= (PageClass::kMaxPages - 1) * kPage &&
          entry.offset() + entry.bytes() <= geometry.segment_bytes - kPage;
 }
 
 }  // namespace
 
-void write_geometry(const Geometry& geometry, char* page) {
-  write_sheet(
+void write_file_layout(const FileLayout& geometry, char* page) {
+  write_metadata_page(
       kFileMagic,
       GeometryOnDisk{geometry.identity, geometry.segment_bytes, geometry.chunk_bytes, geometry.segment_count},
       0, page);
 }
 
-std::optional<Geometry> read_geometry(std::string_view page) {
-  const auto found = read_sheet<GeometryOnDisk>(kFileMagic, page, 0);
+std::optional<FileLayout> read_file_layout(std::string_view page) {
+  const auto found = read_metadata_page<GeometryOnDisk>(kFileMagic, page, 0);
   if (!found) return std::nullopt;
-  return Geometry{found->identity, found->segment_bytes, found->chunk_bytes,
-                  static_cast<std::uint32_t>(found->segment_count)};
+  return FileLayout{found->identity, found->segment_bytes, found->chunk_bytes,
+                    static_cast<std::uint32_t>(found->segment_count)};
 }
 
 void write_segment_head(const SegmentHead& head, std::uint64_t identity, char* page) {
-  write_sheet(kHeadMagic, HeadOnDisk{head.generation, head.segment, head.salt}, identity, page);
+  write_metadata_page(kHeadMagic, HeadOnDisk{head.generation, head.segment, head.salt}, identity, page);
 }
 
 std::optional<SegmentHead> read_segment_head(std::string_view page, std::uint64_t identity) {
-  const auto found = read_sheet<HeadOnDisk>(kHeadMagic, page, identity);
+  const auto found = read_metadata_page<HeadOnDisk>(kHeadMagic, page, identity);
   if (!found) return std::nullopt;
   return SegmentHead{found->generation, static_cast<std::uint32_t>(found->segment), found->salt};
 }
 
-void write_given_up(const GivenUp& given_up, std::uint64_t identity, char* page) {
-  write_sheet(kGivenUpMagic,
-              GivenUpOnDisk{given_up.generation, given_up.segment, given_up.distrusted ? 1U : 0U}, identity,
-              page);
+void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page) {
+  write_metadata_page(kGivenUpMagic,
+                      GivenUpOnDisk{marker.generation, marker.segment, marker.distrusted ? 1U : 0U}, identity,
+                      page);
 }
 
-std::optional<GivenUp> read_given_up(std::string_view page, std::uint64_t identity) {
-  const auto found = read_sheet<GivenUpOnDisk>(kGivenUpMagic, page, identity);
+std::optional<ErasedSegmentMarker> read_erased_marker(std::string_view page, std::uint64_t identity) {
+  const auto found = read_metadata_page<GivenUpOnDisk>(kGivenUpMagic, page, identity);
   if (!found) return std::nullopt;
-  return GivenUp{found->generation, static_cast<std::uint32_t>(found->segment), found->distrusted != 0};
+  return ErasedSegmentMarker{found->generation, static_cast<std::uint32_t>(found->segment),
+                             found->distrusted != 0};
 }
 
-void write_progress(std::uint64_t generation, std::uint64_t identity, char* page) {
-  write_sheet(kProgressMagic, generation, identity, page);
+void write_last_sealed_generation(std::uint64_t generation, std::uint64_t identity, char* page) {
+  write_metadata_page(kProgressMagic, generation, identity, page);
 }
 
-std::optional<std::uint64_t> read_progress(std::string_view page, std::uint64_t identity) {
-  return read_sheet<std::uint64_t>(kProgressMagic, page, identity);
+std::optional<std::uint64_t> read_last_sealed_generation(std::string_view page, std::uint64_t identity) {
+  return read_metadata_page<std::uint64_t>(kProgressMagic, page, identity);
 }
 
-std::string make_segment_end(const SegmentHead& head, std::span<const TocEntry> entries,
-                             std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id) {
-  const std::uint64_t toc_bytes = SegmentFoot::toc_bytes(entries.size());
+std::string make_segment_trailer(const SegmentHead& head, std::span<const TocEntry> entries,
+                                 std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id) {
+  const std::uint64_t toc_bytes = SegmentFooter::toc_bytes(entries.size());
   std::string end(toc_bytes + kPage, '\0');
   char* toc = end.data() + (toc_bytes - entries.size_bytes());
   if (!entries.empty()) std::memcpy(toc, entries.data(), entries.size_bytes());
-  SegmentFoot foot;
+  SegmentFooter foot;
   foot.generation = head.generation;
   foot.segment = head.segment;
   foot.salt = head.salt;
@@ -137,22 +138,22 @@ std::string make_segment_end(const SegmentHead& head, std::span<const TocEntry> 
   if (key_id != 0) {
     fill_random(foot.nonce.data(), foot.nonce.size());
     const Aes256Gcm cipher = keyring.cipher(key_id, identity, head.generation, head.salt);
-    if (!cipher.seal(foot.nonce, bound_to(head), toc, entries.size_bytes(),
-                     reinterpret_cast<char*>(foot.tag.data()))) {
+    if (!cipher.encrypt(foot.nonce, bound_to(head), toc, entries.size_bytes(),
+                        reinterpret_cast<char*>(foot.tag.data()))) {
       return {};
     }
   }
   foot.entries_checksum = hash_bytes({toc, entries.size_bytes()}, seed_of(identity, head));
-  write_sheet(kFootMagic, foot, identity, end.data() + toc_bytes);
+  write_metadata_page(kFootMagic, foot, identity, end.data() + toc_bytes);
   return end;
 }
 
-std::optional<SegmentFoot> read_segment_foot(std::string_view page, std::uint64_t identity) {
-  return read_sheet<SegmentFoot>(kFootMagic, page, identity);
+std::optional<SegmentFooter> read_segment_footer(std::string_view page, std::uint64_t identity) {
+  return read_metadata_page<SegmentFooter>(kFootMagic, page, identity);
 }
 
-std::optional<std::vector<TocEntry>> read_toc(const SegmentFoot& foot, std::span<char> bytes,
-                                              const Geometry& geometry, const Keyring& keyring) {
+std::optional<std::vector<TocEntry>> read_toc(const SegmentFooter& foot, std::span<char> bytes,
+                                              const FileLayout& geometry, const Keyring& keyring) {
   const std::uint64_t size = foot.entries * sizeof(TocEntry);
   if (bytes.size() < size || foot.key_id > 255) return std::nullopt;
   const auto key_id = static_cast<std::uint8_t>(foot.key_id);
@@ -164,7 +165,8 @@ std::optional<std::vector<TocEntry>> read_toc(const SegmentFoot& foot, std::span
   }
   if (key_id != 0) {
     const Aes256Gcm cipher = keyring.cipher(key_id, geometry.identity, head.generation, head.salt);
-    if (!cipher.open(foot.nonce, bound_to(head), toc, size, reinterpret_cast<const char*>(foot.tag.data()))) {
+    if (!cipher.decrypt(foot.nonce, bound_to(head), toc, size,
+                        reinterpret_cast<const char*>(foot.tag.data()))) {
       return std::nullopt;
     }
   }

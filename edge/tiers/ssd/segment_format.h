@@ -16,7 +16,7 @@
 namespace meridian::ssd {
 
 // The shape of a file. Two copies of it stand in the file's first two pages.
-struct Geometry {
+struct FileLayout {
   static constexpr std::uint64_t kFirstSegment = 64 * 1024;
   std::uint64_t identity = 0;  // random: records of an earlier cache in the same file are not valid
   std::uint64_t segment_bytes = 0;
@@ -29,8 +29,8 @@ struct Geometry {
   }
   std::uint64_t file_bytes() const { return offset_of(segment_count); }
 };
-void write_geometry(const Geometry& geometry, char* page);
-std::optional<Geometry> read_geometry(std::string_view page);
+void write_file_layout(const FileLayout& geometry, char* page);
+std::optional<FileLayout> read_file_layout(std::string_view page);
 
 // The first page of a segment. The segment's first record follows.
 struct SegmentHead {
@@ -46,20 +46,20 @@ std::optional<SegmentHead> read_segment_head(std::string_view page, std::uint64_
 
 // Replaces the first page of a segment when its records are dropped. The last page is blanked. Records that
 // have left the index must not return after a restart, and most of them have no tombstone.
-struct GivenUp {
+struct ErasedSegmentMarker {
   std::uint64_t generation = 0;  // this generation and all earlier ones of the segment are dropped
   std::uint32_t segment = 0;
   // Dropped because of damage: the generation does not describe the previous content.
   bool distrusted = false;
 };
-void write_given_up(const GivenUp& given_up, std::uint64_t identity, char* page);
-std::optional<GivenUp> read_given_up(std::string_view page, std::uint64_t identity);
+void write_erased_marker(const ErasedSegmentMarker& marker, std::uint64_t identity, char* page);
+std::optional<ErasedSegmentMarker> read_erased_marker(std::string_view page, std::uint64_t identity);
 
 // Writes the progress of the log: the newest generation whose segment was finished, alternately to the third
 // and the fourth page of the file. This distinguishes a file that has lost its newest segment from one that
 // never had it.
-void write_progress(std::uint64_t generation, std::uint64_t identity, char* page);
-std::optional<std::uint64_t> read_progress(std::string_view page, std::uint64_t identity);
+void write_last_sealed_generation(std::uint64_t generation, std::uint64_t identity, char* page);
+std::optional<std::uint64_t> read_last_sealed_generation(std::string_view page, std::uint64_t identity);
 constexpr std::uint64_t progress_offset(std::uint64_t generation) { return (2 + generation % 2) * kPage; }
 
 // The entry of one record in the table of contents.
@@ -80,7 +80,7 @@ struct TocEntry {
 static_assert(sizeof(TocEntry) == 16);
 
 // The last page of a segment; the entries end where it begins.
-struct SegmentFoot {
+struct SegmentFooter {
   std::uint64_t generation = 0;
   std::uint32_t segment = 0;
   std::uint32_t entries = 0;
@@ -99,12 +99,12 @@ struct SegmentFoot {
 };
 // The pages that end a segment: the entries, padded in front to whole pages, and the foot. Empty: encryption
 // failed.
-std::string make_segment_end(const SegmentHead& head, std::span<const TocEntry> entries,
-                             std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id);
-std::optional<SegmentFoot> read_segment_foot(std::string_view page, std::uint64_t identity);
+std::string make_segment_trailer(const SegmentHead& head, std::span<const TocEntry> entries,
+                                 std::uint64_t identity, const Keyring& keyring, std::uint8_t key_id);
+std::optional<SegmentFooter> read_segment_footer(std::string_view page, std::uint64_t identity);
 // `bytes` are the toc_bytes() before the foot's page; they are modified. Every returned entry lies inside the
 // segment.
-std::optional<std::vector<TocEntry>> read_toc(const SegmentFoot& foot, std::span<char> bytes,
-                                              const Geometry& geometry, const Keyring& keyring);
+std::optional<std::vector<TocEntry>> read_toc(const SegmentFooter& foot, std::span<char> bytes,
+                                              const FileLayout& geometry, const Keyring& keyring);
 
 }  // namespace meridian::ssd

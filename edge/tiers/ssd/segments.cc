@@ -6,7 +6,7 @@
 
 namespace meridian::ssd {
 
-Segments::Segments(const Geometry& geometry, const Recovered& recovered)
+SegmentTable::SegmentTable(const FileLayout& geometry, const RecoveryResult& recovered)
     : geometry_(geometry),
       table_(std::make_unique<Entry[]>(geometry.segment_count)),
       next_generation_(recovered.next_generation) {
@@ -20,41 +20,41 @@ Segments::Segments(const Geometry& geometry, const Recovered& recovered)
             [&](std::uint32_t a, std::uint32_t b) { return generation(a) < generation(b); });
 }
 
-std::optional<SegmentHead> Segments::open() {
+std::optional<SegmentHead> SegmentTable::open() {
   if (free_.empty()) return std::nullopt;
   const std::uint32_t segment = free_.front();
   free_.pop_front();
   const SegmentHead head{next_generation_++, segment, random_u64()};
   set_written(segment, 0);
-  table_[segment].least_seq.store(UINT64_MAX, std::memory_order_release);
+  table_[segment].min_seq.store(UINT64_MAX, std::memory_order_release);
   // A reader that has seen the new salt no longer finds an older generation, because it was set to 0 before.
   table_[segment].salt.store(head.salt, std::memory_order_release);
   table_[segment].generation.store(head.generation, std::memory_order_release);
   return head;
 }
 
-std::optional<std::uint32_t> Segments::take_oldest() {
+std::optional<std::uint32_t> SegmentTable::pop_oldest_sealed() {
   if (sealed_.empty()) return std::nullopt;
   const std::uint32_t segment = sealed_.front();
   sealed_.pop_front();
   return segment;
 }
 
-void Segments::give_free(std::uint32_t segment) {
+void SegmentTable::mark_free(std::uint32_t segment) {
   table_[segment].generation.store(0, std::memory_order_release);
   free_.push_back(segment);
 }
 
-std::uint64_t Segments::least_seq() const {
+std::uint64_t SegmentTable::min_fill_seq() const {
   std::uint64_t least = UINT64_MAX;
   for (std::uint32_t i = 0; i < geometry_.segment_count; ++i) {
-    if (generation(i) != 0) least = std::min(least, table_[i].least_seq.load(std::memory_order_acquire));
+    if (generation(i) != 0) least = std::min(least, table_[i].min_seq.load(std::memory_order_acquire));
   }
   return least;
 }
 
-std::uint64_t Segments::used_bytes() const {
-  return Geometry::kFirstSegment + (geometry_.segment_count - free_.size()) * geometry_.segment_bytes;
+std::uint64_t SegmentTable::used_bytes() const {
+  return FileLayout::kFirstSegment + (geometry_.segment_count - free_.size()) * geometry_.segment_bytes;
 }
 
 }  // namespace meridian::ssd

@@ -7,46 +7,51 @@
 // Large bodies that are filled chunk by chunk, in any order, and are of use before they are whole.
 namespace meridian {
 
-using ssd::Log;
+using ssd::SegmentLog;
 
-std::shared_ptr<const SsdLarge> SsdTier::prepare_chunks(std::string_view key, const ObjectMeta& meta,
-                                                        std::string_view head, std::uint64_t length) {
-  if (!fits(key, head, length)) {
+std::shared_ptr<const SsdChunkedObject> SsdTier::prepare_chunked_object(std::string_view key,
+                                                                        const ObjectMeta& meta,
+                                                                        std::string_view head,
+                                                                        std::uint64_t length) {
+  if (!is_within_size_limits(key, head, length)) {
     ssd::count(counters_.refused_too_large);
     return nullptr;
   }
-  if (health_.state() != ssd::Health::State::kOk) {
+  if (health_.state() != ssd::DiskHealth::State::kOk) {
     ssd::count(counters_.shed_writes);
     return nullptr;
   }
-  return std::make_shared<const SsdLarge>(SsdLarge{std::string(key), hash_of_key(key), next_fill_id(), meta,
-                                                   std::string(head), length, chunk_bytes()});
+  return std::make_shared<const SsdChunkedObject>(SsdChunkedObject{
+      std::string(key), hash_of_key(key), next_fill_id(), meta, std::string(head), length, chunk_bytes()});
 }
 
-bool SsdTier::show_chunks(const SsdLarge& object, const StillValid& still_valid) {
-  const Log::Put put = put_head(object, still_valid);
-  if (put != Log::Put::kDone) {
-    if (put != Log::Put::kGone) ssd::count(counters_.shed_writes);
+bool SsdTier::publish_chunked_object(const SsdChunkedObject& object, const StillValid& still_valid) {
+  const SegmentLog::AppendResult put = put_head(object, still_valid);
+  if (put != SegmentLog::AppendResult::kDone) {
+    if (put != SegmentLog::AppendResult::kSuperseded) ssd::count(counters_.shed_writes);
     return false;
   }
   ssd::count(counters_.inserts);
-  charge(object.key.size() + object.head.size());
+  charge_write_budget(object.key.size() + object.head.size());
   return true;
 }
 
-std::shared_ptr<const SsdLarge> SsdTier::begin_chunks(std::string_view key, const ObjectMeta& meta,
-                                                      std::string_view head, std::uint64_t length) {
-  std::shared_ptr<const SsdLarge> object = prepare_chunks(key, meta, head, length);
-  if (object && !show_chunks(*object)) object.reset();
+std::shared_ptr<const SsdChunkedObject> SsdTier::begin_chunked_object(std::string_view key,
+                                                                      const ObjectMeta& meta,
+                                                                      std::string_view head,
+                                                                      std::uint64_t length) {
+  std::shared_ptr<const SsdChunkedObject> object = prepare_chunked_object(key, meta, head, length);
+  if (object && !publish_chunked_object(*object)) object.reset();
   return object;
 }
 
-bool SsdTier::put_chunk(const SsdLarge& object, std::uint64_t chunk, std::span<const Slice> bytes) {
+bool SsdTier::put_chunk(const SsdChunkedObject& object, std::uint64_t chunk,
+                        std::span<const SharedBytes> bytes) {
   std::uint64_t size = 0;
-  for (const Slice& slice : bytes) size += slice.size;
-  if (chunk >= object.chunk_count() || size != object.bytes_of_chunk(chunk)) return false;
-  if (put_chunk_record(object, chunk, bytes, size) == Log::Put::kDone) {
-    charge(size);
+  for (const SharedBytes& slice : bytes) size += slice.size;
+  if (chunk >= object.chunk_count() || size != object.chunk_size_at(chunk)) return false;
+  if (put_chunk_record(object, chunk, bytes, size) == SegmentLog::AppendResult::kDone) {
+    charge_write_budget(size);
     return true;
   }
   ssd::count(counters_.shed_writes);
@@ -55,20 +60,20 @@ bool SsdTier::put_chunk(const SsdLarge& object, std::uint64_t chunk, std::span<c
 
 namespace {
 
-bool has_whole_chunks(const SsdLarge& object, std::uint64_t begin, std::uint64_t bytes) {
+bool has_whole_chunks(const SsdChunkedObject& object, std::uint64_t begin, std::uint64_t bytes) {
   const std::uint64_t end = begin + bytes;
   return bytes > 0 && begin % object.chunk_bytes == 0 && end <= object.length &&
          (end % object.chunk_bytes == 0 || end == object.length);
 }
 
 // The first `bytes` of a body, which is left with the rest.
-std::vector<Slice> take_front(std::span<const Slice>& body, std::uint64_t& taken_of_first,
-                              std::uint64_t bytes) {
-  std::vector<Slice> front;
+std::vector<SharedBytes> take_front(std::span<const SharedBytes>& body, std::uint64_t& taken_of_first,
+                                    std::uint64_t bytes) {
+  std::vector<SharedBytes> front;
   while (bytes > 0) {
-    const Slice& piece = body.front();
+    const SharedBytes& piece = body.front();
     const std::uint64_t part = std::min<std::uint64_t>(piece.size - taken_of_first, bytes);
-    front.push_back(piece.sub(taken_of_first, part));
+    front.push_back(piece.subrange(taken_of_first, part));
     taken_of_first += part;
     bytes -= part;
     if (taken_of_first < piece.size) break;
@@ -80,8 +85,8 @@ std::vector<Slice> take_front(std::span<const Slice>& body, std::uint64_t& taken
 
 }  // namespace
 
-bool SsdTier::offer_chunks(const SsdLarge& object, std::uint64_t begin, std::span<const Slice> body,
-                           std::uint64_t unit, bool reused) {
+bool SsdTier::offer_chunks(const SsdChunkedObject& object, std::uint64_t begin,
+                           std::span<const SharedBytes> body, std::uint64_t unit, bool reused) {
   const std::uint64_t bytes = total_size(body);
   if (!has_whole_chunks(object, begin, bytes)) return false;
   if (!admit(unit, bytes, reused)) {
@@ -91,15 +96,16 @@ bool SsdTier::offer_chunks(const SsdLarge& object, std::uint64_t begin, std::spa
   return put_chunks(object, begin, body);
 }
 
-bool SsdTier::put_chunks(const SsdLarge& object, std::uint64_t begin, std::span<const Slice> body) {
+bool SsdTier::put_chunks(const SsdChunkedObject& object, std::uint64_t begin,
+                         std::span<const SharedBytes> body) {
   const std::uint64_t bytes = total_size(body);
   if (!has_whole_chunks(object, begin, bytes)) return false;
   const std::uint64_t end = begin + bytes;
   std::uint64_t taken_of_first = 0;
   for (std::uint64_t chunk = begin / object.chunk_bytes; chunk * object.chunk_bytes < end; ++chunk) {
-    const std::uint64_t size = object.bytes_of_chunk(chunk);
-    const std::vector<Slice> pieces = take_front(body, taken_of_first, size);
-    if (put_chunk_record(object, chunk, pieces, size) != Log::Put::kDone) {
+    const std::uint64_t size = object.chunk_size_at(chunk);
+    const std::vector<SharedBytes> pieces = take_front(body, taken_of_first, size);
+    if (put_chunk_record(object, chunk, pieces, size) != SegmentLog::AppendResult::kDone) {
       ssd::count(counters_.shed_writes);
       return false;
     }

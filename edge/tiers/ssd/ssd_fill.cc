@@ -6,11 +6,11 @@
 
 namespace meridian {
 
-using ssd::Log;
+using ssd::SegmentLog;
 
 // Called by the log's thread when there is room. The thread may still hold the bell after the fill, and then
 // the loop, have been destroyed. So the fill closes the bell, and ringing happens under the bell's lock.
-class SsdFill::Bell final : public std::enable_shared_from_this<Bell> {
+class SsdFill::WritableNotifier final : public std::enable_shared_from_this<WritableNotifier> {
  public:
   // On the loop's thread. There is one call that waits.
   void arm(EventLoop& loop, std::function<void()> call) EXCLUDES(mutex_) {
@@ -52,36 +52,36 @@ SsdFill::SsdFill(SsdTier& tier, std::string_view key, const ObjectMeta& meta, st
                            std::string(head), length,           tier.chunk_bytes()} {}
 
 SsdFill::~SsdFill() {
-  if (bell_) bell_->close();
+  if (notifier_) notifier_->close();
 }
 
 template <class Put>
-Log::Put SsdFill::put(const Put& put) {
-  SsdTier& tier = tier_.for_fills();
-  const Log::Put done = put(tier);
+SegmentLog::AppendResult SsdFill::put(const Put& put) {
+  SsdTier& tier = tier_.tier_for_fills();
+  const SegmentLog::AppendResult done = put(tier);
   // Another process may have taken the tier over meanwhile.
-  SsdTier& now = tier_.for_fills();
-  return done == Log::Put::kOff && &now != &tier ? put(now) : done;
+  SsdTier& now = tier_.tier_for_fills();
+  return done == SegmentLog::AppendResult::kOff && &now != &tier ? put(now) : done;
 }
 
-SsdFill::Write SsdFill::failed() {
+SsdFill::WriteResult SsdFill::mark_failed() {
   failed_ = true;
   pending_.clear();
-  return Write::kFailed;
+  return WriteResult::kFailed;
 }
 
-SsdFill::Write SsdFill::refused() {
-  tier_.refuse(object_.hash);
-  return failed();
+SsdFill::WriteResult SsdFill::fail_and_remove_old() {
+  tier_.remove_outdated_copy(object_.hash);
+  return mark_failed();
 }
 
-SsdFill::Write SsdFill::append(Slice piece) {
-  if (failed_) return Write::kFailed;
+SsdFill::WriteResult SsdFill::append(SharedBytes piece) {
+  if (failed_) return WriteResult::kFailed;
   total_bytes_ += piece.size;
   if (total_bytes_ > std::min(object_.length, tier_.max_object_bytes())) {
-    if (object_.length != SsdLarge::kUnknownLength) return failed();
+    if (object_.length != SsdChunkedObject::kUnknownLength) return mark_failed();
     ssd::count(tier_.counters_.refused_too_large);
-    return refused();
+    return fail_and_remove_old();
   }
   pending_bytes_ += piece.size;
   pending_.push_back(std::move(piece));
@@ -89,47 +89,48 @@ SsdFill::Write SsdFill::append(Slice piece) {
 }
 
 // A body that fits into one chunk becomes one record, so the first chunk waits for a byte of the second.
-SsdFill::Write SsdFill::write_chunks(bool all) {
+SsdFill::WriteResult SsdFill::write_chunks(bool all) {
   const std::uint64_t chunk_bytes = object_.chunk_bytes;
   while (pending_bytes_ > (large_ ? chunk_bytes - 1 : chunk_bytes) || (all && large_ && pending_bytes_ > 0)) {
-    if (!large_) large_ = std::make_shared<const SsdLarge>(object_);
-    const Write written = write_one(std::min(pending_bytes_, chunk_bytes));
-    if (written != Write::kDone) return written;
+    if (!large_) large_ = std::make_shared<const SsdChunkedObject>(object_);
+    const WriteResult written = write_next_chunk(std::min(pending_bytes_, chunk_bytes));
+    if (written != WriteResult::kDone) return written;
   }
-  return Write::kDone;
+  return WriteResult::kDone;
 }
 
-SsdFill::Write SsdFill::write_one(std::uint64_t bytes) {
-  std::vector<Slice> chunk;
+SsdFill::WriteResult SsdFill::write_next_chunk(std::uint64_t bytes) {
+  std::vector<SharedBytes> chunk;
   std::uint64_t taken = 0;
   std::size_t whole = 0;
   while (taken < bytes) {
-    const Slice& piece = pending_[whole];
+    const SharedBytes& piece = pending_[whole];
     const std::uint64_t part = std::min<std::uint64_t>(piece.size, bytes - taken);
-    chunk.push_back(piece.sub(0, part));
+    chunk.push_back(piece.subrange(0, part));
     taken += part;
     if (part < piece.size) break;
     ++whole;
   }
-  const Log::Put written =
+  const SegmentLog::AppendResult written =
       put([&](SsdTier& tier) { return tier.put_chunk_record(object_, chunks_, chunk, bytes); });
-  if (written == Log::Put::kFull) return Write::kFull;
-  if (written != Log::Put::kDone) return refused();
-  if (chunks_ > 0 && object_.length == SsdLarge::kUnknownLength) tier_.charge(bytes);
+  if (written == SegmentLog::AppendResult::kFull) return WriteResult::kFull;
+  if (written != SegmentLog::AppendResult::kDone) return fail_and_remove_old();
+  if (chunks_ > 0 && object_.length == SsdChunkedObject::kUnknownLength) tier_.charge_write_budget(bytes);
   const std::size_t rest = whole < pending_.size() && chunk.size() > whole ? chunk.back().size : 0;
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<std::ptrdiff_t>(whole));
-  if (rest > 0) pending_[0] = pending_[0].sub(rest, pending_[0].size - rest);
+  if (rest > 0) pending_[0] = pending_[0].subrange(rest, pending_[0].size - rest);
   pending_bytes_ -= bytes;
   ++chunks_;
-  return Write::kDone;
+  return WriteResult::kDone;
 }
 
-SsdFill::Write SsdFill::commit(const SsdTier::StillValid& still_valid) {
-  if (failed_) return Write::kFailed;
-  if (object_.length != SsdLarge::kUnknownLength && total_bytes_ != object_.length) return failed();
-  if (const Write written = write_chunks(true); written != Write::kDone) return written;
+SsdFill::WriteResult SsdFill::commit(const SsdTier::StillValid& still_valid) {
+  if (failed_) return WriteResult::kFailed;
+  if (object_.length != SsdChunkedObject::kUnknownLength && total_bytes_ != object_.length)
+    return mark_failed();
+  if (const WriteResult written = write_chunks(true); written != WriteResult::kDone) return written;
   object_.length = total_bytes_;
-  Log::Put written = Log::Put::kDone;
+  SegmentLog::AppendResult written = SegmentLog::AppendResult::kDone;
   if (!large_) {
     written = put([&](SsdTier& tier) {
       return tier.put_small(object_.key, object_.meta, object_.head, pending_, total_bytes_, still_valid);
@@ -137,26 +138,28 @@ SsdFill::Write SsdFill::commit(const SsdTier::StillValid& still_valid) {
   } else if (!published_) {
     written = put([&](SsdTier& tier) { return tier.put_head(object_, still_valid); });
   }
-  if (written == Log::Put::kFull) return Write::kFull;
-  if (written != Log::Put::kDone) {
-    overtaken_ = written == Log::Put::kGone;
-    return overtaken_ ? failed() : refused();
+  if (written == SegmentLog::AppendResult::kFull) return WriteResult::kFull;
+  if (written != SegmentLog::AppendResult::kDone) {
+    was_superseded_ = written == SegmentLog::AppendResult::kSuperseded;
+    return was_superseded_ ? mark_failed() : fail_and_remove_old();
   }
   if (!published_) ssd::count(tier_.counters_.inserts);
-  return Write::kDone;
+  return WriteResult::kDone;
 }
 
 bool SsdFill::publish() {
-  if (failed_ || published_ || chunks_ == 0 || object_.length == SsdLarge::kUnknownLength) return published_;
-  published_ = put([&](SsdTier& tier) { return tier.put_head(object_, {}); }) == Log::Put::kDone;
+  if (failed_ || published_ || chunks_ == 0 || object_.length == SsdChunkedObject::kUnknownLength)
+    return published_;
+  published_ =
+      put([&](SsdTier& tier) { return tier.put_head(object_, {}); }) == SegmentLog::AppendResult::kDone;
   if (published_) ssd::count(tier_.counters_.inserts);
   return published_;
 }
 
-void SsdFill::when_room(EventLoop& loop, std::function<void()> call) {
-  if (!bell_) bell_ = std::make_shared<Bell>();
-  bell_->arm(loop, std::move(call));
-  tier_.for_fills().log_->when_room([bell = bell_] { bell->ring(); });
+void SsdFill::notify_when_writable(EventLoop& loop, std::function<void()> call) {
+  if (!notifier_) notifier_ = std::make_shared<WritableNotifier>();
+  notifier_->arm(loop, std::move(call));
+  tier_.tier_for_fills().log_->notify_when_writable([bell = notifier_] { bell->ring(); });
 }
 
 }  // namespace meridian

@@ -17,7 +17,7 @@ namespace meridian {
 // it. One thread at a time.
 class SsdFill {
  public:
-  enum class Write : std::uint8_t {
+  enum class WriteResult : std::uint8_t {
     kDone,
     kFull,    // accepted, but the disk is too slow: wait for when_room() before the next piece
     kFailed,  // the tier has refused the body: too large, a different length than announced, or no disk
@@ -28,52 +28,52 @@ class SsdFill {
   SsdFill(const SsdFill&) = delete;
   SsdFill& operator=(const SsdFill&) = delete;
 
-  Write append(Slice piece);
+  WriteResult append(SharedBytes piece);
   // Call this when the body is complete. After kFull, call it again when there is room.
-  Write commit(const SsdTier::StillValid& still_valid = {});
+  WriteResult commit(const SsdTier::StillValid& still_valid = {});
   // For a body of known length with at least one chunk: from now on other requests find the stored part, and
   // it remains if the fill is abandoned. They fetch the missing part. Returns false if that is not possible
   // yet, or not at the moment.
   bool publish();
   // Abandons the fill. The tier's older object of the key is removed.
-  void give_up() { refused(); }
+  void abandon() { fail_and_remove_old(); }
   // For code that waits with when_room(): whether the disk does not respond at all, how long to wait before
   // checking again, and how long at most.
-  bool disk_hangs() const { return tier_.for_fills().state() != ssd::Health::State::kOk; }
-  std::int64_t patience_ms() const { return tier_.options_.read_timeout_ms; }
-  std::int64_t most_patience_ms() const { return tier_.options_.stall_timeout_ms; }
+  bool is_disk_stalled() const { return tier_.tier_for_fills().state() != ssd::DiskHealth::State::kOk; }
+  std::int64_t stall_check_interval_ms() const { return tier_.options_.read_timeout_ms; }
+  std::int64_t max_stall_ms() const { return tier_.options_.stall_timeout_ms; }
   // Whether commit() failed because `still_valid` returned false.
-  bool overtaken() const { return overtaken_; }
+  bool was_superseded() const { return was_superseded_; }
   // Calls `call` once, on the loop's thread, when it is worth continuing after kFull; not after the fill has
   // been destroyed. Destroy the fill before the loop.
-  void when_room(EventLoop& loop, std::function<void()> call);
+  void notify_when_writable(EventLoop& loop, std::function<void()> call);
 
   // For readers of this fill: set after the first chunk. The number of bytes that can be read in chunks.
-  const std::shared_ptr<const SsdLarge>& large() const { return large_; }
+  const std::shared_ptr<const SsdChunkedObject>& ssd_object() const { return large_; }
   std::uint64_t readable_bytes() const { return chunks_ * tier_.chunk_bytes(); }
 
  private:
   // Calls `put` with the tier that takes records now.
   template <class Put>
-  ssd::Log::Put put(const Put& put);
-  Write write_chunks(bool all);
-  Write write_one(std::uint64_t bytes);
-  Write failed();
+  ssd::SegmentLog::AppendResult put(const Put& put);
+  WriteResult write_chunks(bool all);
+  WriteResult write_next_chunk(std::uint64_t bytes);
+  WriteResult mark_failed();
   // Ends a fill that the tier has refused. The tier's older object of the key is removed.
-  Write refused();
-  class Bell;
+  WriteResult fail_and_remove_old();
+  class WritableNotifier;
 
   SsdTier& tier_;
-  SsdLarge object_;
-  std::shared_ptr<const SsdLarge> large_;
-  std::vector<Slice> pending_;
+  SsdChunkedObject object_;
+  std::shared_ptr<const SsdChunkedObject> large_;
+  std::vector<SharedBytes> pending_;
   std::uint64_t pending_bytes_ = 0;
   std::uint64_t total_bytes_ = 0;
   std::uint64_t chunks_ = 0;  // written
   bool published_ = false;
-  bool overtaken_ = false;
+  bool was_superseded_ = false;
   bool failed_ = false;
-  std::shared_ptr<Bell> bell_;  // from the first when_room() on
+  std::shared_ptr<WritableNotifier> notifier_;  // from the first when_room() on
 };
 
 }  // namespace meridian

@@ -6,14 +6,14 @@
 namespace meridian {
 namespace {
 
-class Gathering {
+class WholeObjectRead {
  public:
   using Done = std::function<void(Ref<const Object>)>;
-  Gathering(SsdReader& reader, std::shared_ptr<const SsdLarge> large, Done done)
+  WholeObjectRead(SsdReader& reader, std::shared_ptr<const SsdChunkedObject> large, Done done)
       : reader_(reader), large_(std::move(large)), chunks_(large_->chunk_count()), done_(std::move(done)) {}
 
   // The reads that are under way keep it alive.
-  static void advance(const std::shared_ptr<Gathering>& self) {
+  static void advance(const std::shared_ptr<WholeObjectRead>& self) {
     if (self->advancing_ || !self->done_) return;
     self->advancing_ = true;
     while (!self->missing_ && self->next_ < self->chunks_.size() && self->under_way_ < kAtOnce) {
@@ -21,7 +21,7 @@ class Gathering {
       ++self->under_way_;
       self->reader_
           .read_chunk(*self->large_, chunk,
-                      [self, chunk](Slice bytes) {
+                      [self, chunk](SharedBytes bytes) {
                         --self->under_way_;
                         self->missing_ = self->missing_ || bytes.data == nullptr;
                         self->chunks_[chunk] = std::move(bytes);
@@ -46,8 +46,8 @@ class Gathering {
   }
 
   SsdReader& reader_;
-  std::shared_ptr<const SsdLarge> large_;
-  std::vector<Slice> chunks_;
+  std::shared_ptr<const SsdChunkedObject> large_;
+  std::vector<SharedBytes> chunks_;
   std::size_t next_ = 0;
   unsigned under_way_ = 0;
   bool missing_ = false;
@@ -58,15 +58,16 @@ class Gathering {
 }  // namespace
 
 void SsdReader::get(std::string_view key, std::function<void(Ref<const Object>)> done) {
-  find(hash_of_key(key), key, [this, done = std::move(done)](SsdFound found) {
+  find(hash_of_key(key), key, [this, done = std::move(done)](SsdLookupResult found) {
     if (found.large == nullptr) return done(std::move(found.object));
-    gather(std::move(found.large), done);
+    read_whole_object(std::move(found.large), done);
   }).detach();
 }
 
-void SsdReader::gather(std::shared_ptr<const SsdLarge> large, std::function<void(Ref<const Object>)> done) {
-  if (large->length > kMostWhole) return done({});
-  Gathering::advance(std::make_shared<Gathering>(*this, std::move(large), std::move(done)));
+void SsdReader::read_whole_object(std::shared_ptr<const SsdChunkedObject> large,
+                                  std::function<void(Ref<const Object>)> done) {
+  if (large->length > kMaxWholeObjectBytes) return done({});
+  WholeObjectRead::advance(std::make_shared<WholeObjectRead>(*this, std::move(large), std::move(done)));
 }
 
 }  // namespace meridian

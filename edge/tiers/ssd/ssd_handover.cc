@@ -11,10 +11,10 @@
 namespace meridian {
 namespace {
 
-constexpr std::uint64_t kLeastOverflow = 16 << 20;
+constexpr std::uint64_t kMinOverflow = 16 << 20;
 
 template <class Ask>
-bool answer_to(const Ask& ask) {
+bool wait_for_result(const Ask& ask) {
   // Shared, as the log's thread may still hold it when this one has the answer.
   const auto answer = std::make_shared<std::promise<bool>>();
   ask([answer](bool is_durable) { answer->set_value(is_durable); });
@@ -26,21 +26,21 @@ bool answer_to(const Ask& ask) {
 bool SsdTier::stop_writing() {
   // Yet another process may take it back.
   if (is_held_.load(std::memory_order_acquire)) return false;
-  open_overflow();
+  open_overflow_tier();
   cleaner_.reset();
   // Most of it is written while this process still accepts more.
-  const bool is_written = answer_to([this](auto done) { log_->flush(std::move(done)); }) &&
-                          answer_to([this](auto done) { log_->finish(std::move(done)); });
+  const bool is_written = wait_for_result([this](auto done) { log_->flush(std::move(done)); }) &&
+                          wait_for_result([this](auto done) { log_->finish_for_handover(std::move(done)); });
   if (!is_written) {
-    log_->go_on();
+    log_->resume_writing();
     start_cleaner();
   }
   return is_written;
 }
 
-bool SsdTier::take_back() {
+bool SsdTier::reclaim_after_handover() {
   if (!file_->lock()) return false;
-  log_->go_on();
+  log_->resume_writing();
   start_cleaner();
   return true;
 }
@@ -52,11 +52,11 @@ void SsdTier::begin_writing() {
 }
 
 // Without it, as on a full disk, the bodies that are arriving are not stored.
-void SsdTier::open_overflow() {
+void SsdTier::open_overflow_tier() {
   if (owned_overflow_) return;
   SsdOptions options;
   options.path = options_.path;
-  options.size_bytes = std::max(max_object_bytes_, kLeastOverflow);
+  options.size_bytes = std::max(max_object_bytes_, kMinOverflow);
   options.chunk_bytes = geometry_.chunk_bytes;
   options.buffer_bytes = options_.buffer_bytes;
   options.read_buffer_bytes = options_.read_buffer_bytes / 4;

@@ -11,7 +11,7 @@ namespace meridian {
 
 // An object of the SSD tier whose body is stored in chunks: everything except the body. Any chunk may be
 // missing, because it was not stored yet or has been evicted. Immutable and shared.
-struct SsdLarge {
+struct SsdChunkedObject {
   static constexpr std::uint64_t kUnknownLength = ssd::kUnknownLength;
 
   std::string key;
@@ -27,7 +27,7 @@ struct SsdLarge {
     return ssd::hash_of_chunk(hash, fill_id, static_cast<std::uint32_t>(chunk));
   }
   std::uint64_t chunk_count() const { return (length + chunk_bytes - 1) / chunk_bytes; }
-  std::uint64_t bytes_of_chunk(std::uint64_t chunk) const {
+  std::uint64_t chunk_size_at(std::uint64_t chunk) const {
     return std::min(chunk_bytes, length - chunk * chunk_bytes);
   }
 };

@@ -13,17 +13,17 @@ namespace {
 
 using ssd::kPage;
 
-constexpr std::uint64_t kLeastSegment = 1 << 20;
-constexpr std::uint64_t kMostSegment = 256 << 20;
+constexpr std::uint64_t kMinSegment = 1 << 20;
+constexpr std::uint64_t kMaxSegment = 256 << 20;
 constexpr std::uint64_t kUsualSegments = 4096;
 constexpr std::uint64_t kFewestSegments = 8;
 constexpr std::uint64_t kUsualLeastSegment = 16 << 20;
 // A batch holds any record, and the first page of a segment.
 constexpr std::uint64_t kBatchRoom = 112 << 10;
-constexpr std::uint64_t kLeastBatch = 1 << 20;
-constexpr std::uint64_t kMostBytesPerTable = 4 << 20;
+constexpr std::uint64_t kMinBatch = 1 << 20;
+constexpr std::uint64_t kMaxBytesPerTable = 4 << 20;
 constexpr unsigned kFewestTableBits = 4;
-constexpr unsigned kMostTableBits = 14;
+constexpr unsigned kMaxTableBits = 14;
 
 Failure invalid(const std::string& what) { return fail(ErrorCode::kInvalid, ErrorSource::kOperator, what); }
 
@@ -31,44 +31,46 @@ std::uint64_t segment_bytes_for(const SsdOptions& options) {
   if (options.segment_bytes != 0) return options.segment_bytes;
   const std::uint64_t usual = std::bit_ceil(options.size_bytes / kUsualSegments);
   const std::uint64_t most =
-      std::bit_floor(std::max(options.size_bytes / (2 * kFewestSegments), kLeastSegment));
-  return std::min(std::clamp(usual, kUsualLeastSegment, kMostSegment), most);
+      std::bit_floor(std::max(options.size_bytes / (2 * kFewestSegments), kMinSegment));
+  return std::min(std::clamp(usual, kUsualLeastSegment, kMaxSegment), most);
 }
 
-Result<ssd::Geometry> shape_of(const SsdOptions& options) {
-  ssd::Geometry shape;
+Result<ssd::FileLayout> shape_of(const SsdOptions& options) {
+  ssd::FileLayout shape;
   shape.segment_bytes = segment_bytes_for(options);
   shape.chunk_bytes = options.chunk_bytes;
-  if (shape.segment_bytes % kPage != 0 || shape.segment_bytes < kLeastSegment ||
-      shape.segment_bytes > kMostSegment) {
+  if (shape.segment_bytes % kPage != 0 || shape.segment_bytes < kMinSegment ||
+      shape.segment_bytes > kMaxSegment) {
     return invalid("a segment must have between 1MiB and 256MiB, in whole pages");
   }
-  if (shape.chunk_bytes % kPage != 0 || shape.chunk_bytes < kPage || shape.chunk_bytes > kLeastBatch) {
+  if (shape.chunk_bytes % kPage != 0 || shape.chunk_bytes < kPage || shape.chunk_bytes > kMinBatch) {
     return invalid("a chunk must have between 4KiB and 1MiB, in whole pages");
   }
-  const std::uint64_t count = options.size_bytes < ssd::Geometry::kFirstSegment
-                                  ? 0
-                                  : (options.size_bytes - ssd::Geometry::kFirstSegment) / shape.segment_bytes;
+  const std::uint64_t count =
+      options.size_bytes < ssd::FileLayout::kFirstSegment
+          ? 0
+          : (options.size_bytes - ssd::FileLayout::kFirstSegment) / shape.segment_bytes;
   if (count < kFewestSegments)
     return invalid("the SSD tier is too small: it needs room for 8 segments, at least 9MiB");
-  if (options.size_bytes > ssd::Place::kMostBytes) return invalid("the SSD tier can have at most 16TiB");
+  if (options.size_bytes > ssd::RecordLocation::kMaxBytes)
+    return invalid("the SSD tier can have at most 16TiB");
   shape.segment_count = static_cast<std::uint32_t>(count);
   return shape;
 }
 
-std::optional<ssd::Geometry> read_shape(const ssd::DiskFile& file) {
+std::optional<ssd::FileLayout> read_shape(const ssd::DiskFile& file) {
   const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPage);
   for (const std::uint64_t copy : {std::uint64_t{0}, kPage}) {
     const ssd::ReadResult read = file.read(copy, page->data(), kPage);
     if (read.error != 0 || read.bytes != kPage) continue;
-    if (const auto shape = ssd::read_geometry({page->data(), kPage})) return shape;
+    if (const auto shape = ssd::read_file_layout({page->data(), kPage})) return shape;
   }
   return std::nullopt;
 }
 
-int write_shape(ssd::DiskFile& file, const ssd::Geometry& shape) {
+int write_shape(ssd::DiskFile& file, const ssd::FileLayout& shape) {
   const Ref<ssd::AlignedBuffer> page = ssd::AlignedBuffer::allocate(kPage);
-  ssd::write_geometry(shape, page->data());
+  ssd::write_file_layout(shape, page->data());
   for (const std::uint64_t copy : {std::uint64_t{0}, kPage}) {
     // One at a time: a crash leaves at least one of them whole.
     if (const int error = file.write(copy, page->data(), kPage)) return error;
@@ -79,7 +81,7 @@ int write_shape(ssd::DiskFile& file, const ssd::Geometry& shape) {
 
 // Keeps the identity of a file of the same shape (more or fewer segments are the same shape), so that what is
 // in it stays valid.
-Result<ssd::Geometry> settle_shape(ssd::DiskFile& file, ssd::Geometry wanted, bool start_empty) {
+Result<ssd::FileLayout> settle_shape(ssd::DiskFile& file, ssd::FileLayout wanted, bool start_empty) {
   const auto found = start_empty ? std::nullopt : read_shape(file);
   const bool same =
       found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes;
@@ -98,7 +100,7 @@ Result<ssd::Geometry> settle_shape(ssd::DiskFile& file, ssd::Geometry wanted, bo
 }
 
 // Leaves the file as it is.
-Result<ssd::Geometry> find_shape(const ssd::DiskFile& file, const ssd::Geometry& wanted) {
+Result<ssd::FileLayout> find_shape(const ssd::DiskFile& file, const ssd::FileLayout& wanted) {
   const auto found = read_shape(file);
   if (found && found->segment_bytes == wanted.segment_bytes && found->chunk_bytes == wanted.chunk_bytes &&
       found->segment_count == wanted.segment_count) {
@@ -110,10 +112,11 @@ Result<ssd::Geometry> find_shape(const ssd::DiskFile& file, const ssd::Geometry&
 
 // Its seed is the file's identity, random and kept secret by the file: two keys that share an entry do so
 // after a restart too, so that who removes one of them does not bring back the other.
-std::unique_ptr<ssd::Index> make_index(const ssd::Geometry& geometry) {
-  const std::uint64_t tables = geometry.file_bytes() / kMostBytesPerTable;
+std::unique_ptr<ssd::RecordIndex> make_index(const ssd::FileLayout& geometry) {
+  const std::uint64_t tables = geometry.file_bytes() / kMaxBytesPerTable;
   const auto bits = static_cast<unsigned>(std::bit_width(tables));
-  return std::make_unique<ssd::Index>(std::clamp(bits, kFewestTableBits, kMostTableBits), geometry.identity);
+  return std::make_unique<ssd::RecordIndex>(std::clamp(bits, kFewestTableBits, kMaxTableBits),
+                                            geometry.identity);
 }
 
 unsigned recovery_threads(const SsdOptions& options) {
@@ -124,7 +127,7 @@ unsigned recovery_threads(const SsdOptions& options) {
 }  // namespace
 
 Result<std::unique_ptr<SsdTier>> SsdTier::open(SsdOptions options) {
-  Result<ssd::Geometry> wanted = shape_of(options);
+  Result<ssd::FileLayout> wanted = shape_of(options);
   if (!wanted) return Failure(std::move(wanted.error()));
   ssd::Keyring keyring;
   if (!options.key_file.empty()) {
@@ -136,11 +139,11 @@ Result<std::unique_ptr<SsdTier>> SsdTier::open(SsdOptions options) {
   auto file = disk.open(options.path + (options.temporary ? "/meridian.overflow" : "/meridian.cache"),
                         {.allocate_bytes = options.held ? 0 : wanted->file_bytes(),
                          .direct = true,
-                         .empty = options.temporary,
-                         .alone = !options.temporary,
+                         .truncate = options.temporary,
+                         .exclusive = !options.temporary,
                          .temporary = options.temporary});
   if (!file) return Failure(std::move(file.error()));
-  Result<ssd::Geometry> geometry =
+  Result<ssd::FileLayout> geometry =
       options.held ? find_shape(**file, *wanted) : settle_shape(**file, *wanted, options.start_empty);
   if (!geometry) return Failure(std::move(geometry.error()));
   SsdOpenProgress* const progress = std::exchange(options.progress, nullptr);
@@ -149,15 +152,15 @@ Result<std::unique_ptr<SsdTier>> SsdTier::open(SsdOptions options) {
     return progress != nullptr && progress->stop.load(std::memory_order_relaxed);
   };
   auto index = make_index(*geometry);
-  ssd::Recovered recovered =
-      ssd::recover(**file, *geometry, keyring, *index, recovery_threads(options), is_stopped);
+  ssd::RecoveryResult recovered =
+      ssd::recover_index(**file, *geometry, keyring, *index, recovery_threads(options), is_stopped);
   if (is_stopped()) return fail(ErrorCode::kCancelled, ErrorSource::kEdge, "cancelled");
   return std::unique_ptr<SsdTier>(new SsdTier(std::move(options), std::move(*file), *geometry,
                                               std::move(keyring), std::move(index), std::move(recovered)));
 }
 
-SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const ssd::Geometry& geometry,
-                 ssd::Keyring keyring, std::unique_ptr<ssd::Index> index, ssd::Recovered recovered)
+SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const ssd::FileLayout& geometry,
+                 ssd::Keyring keyring, std::unique_ptr<ssd::RecordIndex> index, ssd::RecoveryResult recovered)
     : options_(std::move(options)),
       clock_(options_.clock != nullptr ? *options_.clock : system_clock()),
       file_(std::move(file)),
@@ -171,37 +174,37 @@ SsdTier::SsdTier(SsdOptions options, std::unique_ptr<ssd::DiskFile> file, const 
       is_held_(options_.held),
       admission_(options_.admission ? std::move(options_.admission) : std::make_unique<AdmitAll>(),
                  options_.write_budget_bytes, clock_.mono_ms()) {
-  if (!options_.reinsertion) options_.reinsertion = std::make_unique<ssd::KeepWhatIsUsed>();
-  segments_ = std::make_unique<ssd::Segments>(geometry_, recovered);
-  shared_ =
-      std::make_unique<ssd::Shared>(*file_, geometry_, keyring_, *index_, *segments_, counters_, health_);
+  if (!options_.reinsertion) options_.reinsertion = std::make_unique<ssd::HitCountReinsertion>();
+  segments_ = std::make_unique<ssd::SegmentTable>(geometry_, recovered);
+  shared_ = std::make_unique<ssd::TierContext>(*file_, geometry_, keyring_, *index_, *segments_, counters_,
+                                               health_);
   counters_.segments_distrusted = recovered.distrusted;
   next_fill_id_ = recovered.next_generation << 32U;
   if (!file_->writable()) {
     health_.forbid_writes("the file system is read-only");
-    recovered.without_end.clear();
-    recovered.to_blank.clear();
+    recovered.unsealed.clear();
+    recovered.to_erase.clear();
   }
-  ssd::Log::Limits limits;
-  limits.batch_bytes = std::max(kLeastBatch, geometry_.chunk_bytes + kBatchRoom);
-  if (geometry_.segment_bytes < 4 * kLeastBatch) limits.batch_bytes = geometry_.chunk_bytes + kBatchRoom;
+  ssd::SegmentLog::Limits limits;
+  limits.batch_bytes = std::max(kMinBatch, geometry_.chunk_bytes + kBatchRoom);
+  if (geometry_.segment_bytes < 4 * kMinBatch) limits.batch_bytes = geometry_.chunk_bytes + kBatchRoom;
   limits.buffer_bytes = std::max(options_.buffer_bytes, 4 * limits.batch_bytes);
   limits.write_after_ms = options_.write_after_ms;
   limits.free_segments = std::max<std::size_t>(3, geometry_.segment_count / 256);
   limits.held = options_.held;
-  log_ = std::make_unique<ssd::Log>(*shared_, limits, std::move(recovered));
+  log_ = std::make_unique<ssd::SegmentLog>(*shared_, limits, std::move(recovered));
   if (!is_held_) start_cleaner();
   // Also where io_uring is wanted: the kernel may refuse it to a single worker.
-  read_pool_ = std::make_unique<ssd::ReadPool>(*file_, std::max(1U, options_.read_threads));
+  read_pool_ = std::make_unique<ssd::ReadThreadPool>(*file_, std::max(1U, options_.read_threads));
 }
 
 void SsdTier::start_cleaner() {
-  cleaner_ = std::make_unique<ssd::Cleaner>(
+  cleaner_ = std::make_unique<ssd::SegmentCleaner>(
       *shared_, *log_,
-      ssd::Cleaner::Options{.policy = *options_.reinsertion,
-                            .is_dead = options_.is_dead,
-                            .scarcity = [this] { return scarcity(); },
-                            .charge = [this](std::uint64_t bytes) { charge(bytes); }});
+      ssd::SegmentCleaner::Options{.policy = *options_.reinsertion,
+                                   .is_dead = options_.is_dead,
+                                   .scarcity = [this] { return budget_pressure(); },
+                                   .charge = [this](std::uint64_t bytes) { charge_write_budget(bytes); }});
 }
 
 SsdTier::~SsdTier() {

@@ -6,28 +6,28 @@
 namespace meridian {
 
 // The result of the thread. The loop may receive it after the opening has been destroyed.
-struct SsdOpening::Answer {
+struct SsdOpenOperation::SharedResult {
   Done done;  // used on the loop; empty: the result is no longer wanted
   std::optional<Result<std::unique_ptr<SsdTier>>> opened;
 
-  static void tell(const std::shared_ptr<Answer>& self) {
+  static void tell(const std::shared_ptr<SharedResult>& self) {
     const Done done = std::exchange(self->done, nullptr);
     if (done) done(std::move(*self->opened));
   }
 };
 
-SsdOpening::SsdOpening(EventLoop& loop, SsdOptions options, Done done)
-    : answer_(std::make_shared<Answer>(Answer{std::move(done), std::nullopt})) {
+SsdOpenOperation::SsdOpenOperation(EventLoop& loop, SsdOptions options, Done done)
+    : result_(std::make_shared<SharedResult>(SharedResult{std::move(done), std::nullopt})) {
   options.progress = &progress_;
-  thread_ = std::thread([&loop, answer = answer_, options = std::move(options)]() mutable {
+  thread_ = std::thread([&loop, answer = result_, options = std::move(options)]() mutable {
     answer->opened.emplace(SsdTier::open(std::move(options)));
-    loop.post([answer] { Answer::tell(answer); });
+    loop.post([answer] { SharedResult::tell(answer); });
   });
 }
 
-SsdOpening::~SsdOpening() {
+SsdOpenOperation::~SsdOpenOperation() {
   progress_.stop.store(true, std::memory_order_relaxed);
-  answer_->done = nullptr;
+  result_->done = nullptr;
   thread_.join();
 }
 

@@ -12,22 +12,22 @@ namespace meridian {
 // Opens the tier on a separate thread, because reading back a large index takes seconds, and reports the
 // result on its loop. On the loop's thread, and destroyed before the loop. Destroying it cancels: no result
 // is reported, and the destructor waits for the thread, which stops soon.
-class SsdOpening {
+class SsdOpenOperation {
  public:
   using Done = std::function<void(Result<std::unique_ptr<SsdTier>>)>;
   // Calls `done` once, never inside the constructor; the call may destroy this object.
-  SsdOpening(EventLoop& loop, SsdOptions options, Done done);
-  ~SsdOpening();
-  SsdOpening(const SsdOpening&) = delete;
-  SsdOpening& operator=(const SsdOpening&) = delete;
+  SsdOpenOperation(EventLoop& loop, SsdOptions options, Done done);
+  ~SsdOpenOperation();
+  SsdOpenOperation(const SsdOpenOperation&) = delete;
+  SsdOpenOperation& operator=(const SsdOpenOperation&) = delete;
 
   // Whether the file is open and its content is being read.
   bool is_recovering() const { return progress_.is_recovering.load(std::memory_order_relaxed); }
 
  private:
-  struct Answer;
+  struct SharedResult;
   SsdOpenProgress progress_;
-  std::shared_ptr<Answer> answer_;
+  std::shared_ptr<SharedResult> result_;
   std::thread thread_;
 };
 

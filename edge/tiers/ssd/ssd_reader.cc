@@ -16,10 +16,10 @@ using ssd::kPage;
 // A body up to this size is copied out of the pages that were read, which are then free again.
 constexpr std::uint64_t kCopied = 2048;
 // How often a record is looked for that the cleaner moves under the reader.
-constexpr unsigned kMostMoves = 4;
+constexpr unsigned kMaxMoves = 4;
 
 Ref<const Object> object_of(const ssd::RecordView& view, const Ref<const RefCounted>& memory) {
-  const Slice body{memory, view.body.data(), view.body.size()};
+  const SharedBytes body{memory, view.body.data(), view.body.size()};
   const Ref<Object> object = view.body.size() <= kCopied
                                  ? Object::make(view.key, view.meta, view.head, {&body, 1})
                                  : Object::make_large(view.key, view.meta, view.head, {&body, 1});
@@ -29,7 +29,7 @@ Ref<const Object> object_of(const ssd::RecordView& view, const Ref<const RefCoun
 
 }  // namespace
 
-SsdRead& SsdRead::operator=(SsdRead&& other) noexcept {
+SsdReadHandle& SsdReadHandle::operator=(SsdReadHandle&& other) noexcept {
   cancel();
   reader_ = std::exchange(other.reader_, nullptr);
   slot_ = other.slot_;
@@ -37,17 +37,17 @@ SsdRead& SsdRead::operator=(SsdRead&& other) noexcept {
   return *this;
 }
 
-void SsdRead::cancel() {
+void SsdReadHandle::cancel() {
   if (SsdReader* reader = std::exchange(reader_, nullptr)) reader->cancel(slot_, serial_);
 }
 
 SsdReader::SsdReader(SsdTier& tier, EventLoop& loop)
     : tier_(tier),
       loop_(loop),
-      room_(loop, [this] { call_the_line(); }),
-      slow_(loop, [this] { look_for_slow_reads(); }) {
+      start_queued_soon_(loop, [this] { start_queued_reads(); }),
+      slow_(loop, [this] { check_read_timeouts(); }) {
   if (tier.options_.io != SsdIo::kThreads) {
-    auto ring = ssd::make_ring_queue(loop, *tier.file_, *this, tier.options_.reads_per_worker);
+    auto ring = ssd::make_io_uring_queue(loop, *tier.file_, *this, tier.options_.reads_per_worker);
     uses_uring_ = ring.has_value();
     if (ring) queue_ = std::move(*ring);
   }
@@ -55,36 +55,38 @@ SsdReader::SsdReader(SsdTier& tier, EventLoop& loop)
 }
 
 SsdReader::~SsdReader() {
-  tier_.read_buffers_->forget(this);
+  tier_.read_buffers_->cancel_waiter(this);
   queue_.reset();
 }
 
-SsdRead SsdReader::find(std::uint64_t hash, std::string_view key, OnFound done) {
+SsdReadHandle SsdReader::find(std::uint64_t hash, std::string_view key, OnFound done) {
   Read wanted;
   wanted.on_found = std::move(done);
   return start(hash, key, std::move(wanted));
 }
 
 // The chunk may have arrived when another process had taken the tier over.
-SsdReader* SsdReader::reader_of_overflow(const SsdLarge& object, std::uint64_t chunk) {
+SsdReader* SsdReader::overflow_reader_for(const SsdChunkedObject& object, std::uint64_t chunk) {
   SsdTier* const overflow = tier_.overflow_.load(std::memory_order_acquire);
   if (overflow == nullptr || !overflow->may_have_chunk(object, chunk)) return nullptr;
   if (!overflow_) overflow_ = std::make_unique<SsdReader>(*overflow, loop_);
   return overflow_.get();
 }
 
-SsdRead SsdReader::read_chunk(const SsdLarge& object, std::uint64_t chunk, OnChunk done, WhenBusy when_busy) {
-  if (SsdReader* const overflow = reader_of_overflow(object, chunk))
+SsdReadHandle SsdReader::read_chunk(const SsdChunkedObject& object, std::uint64_t chunk, OnChunk done,
+                                    BusyPolicy when_busy) {
+  if (SsdReader* const overflow = overflow_reader_for(object, chunk))
     return overflow->read_chunk(object, chunk, std::move(done), when_busy);
   Read wanted;
   wanted.on_chunk = std::move(done);
   wanted.fill_id = object.fill_id;
-  wanted.size = object.length == SsdLarge::kUnknownLength ? object.length : object.bytes_of_chunk(chunk);
+  wanted.size =
+      object.length == SsdChunkedObject::kUnknownLength ? object.length : object.chunk_size_at(chunk);
   wanted.when_busy = when_busy;
   return start(object.hash_of_chunk(chunk), object.key, std::move(wanted));
 }
 
-std::uint32_t SsdReader::take_slot() {
+std::uint32_t SsdReader::allocate_slot() {
   if (free_.empty()) {
     reads_.push_back(std::make_unique<Read>());
     return static_cast<std::uint32_t>(reads_.size() - 1);
@@ -94,8 +96,8 @@ std::uint32_t SsdReader::take_slot() {
   return slot;
 }
 
-SsdRead SsdReader::start(std::uint64_t index_hash, std::string_view key, Read&& wanted) {
-  const std::uint32_t slot = take_slot();
+SsdReadHandle SsdReader::start(std::uint64_t index_hash, std::string_view key, Read&& wanted) {
+  const std::uint32_t slot = allocate_slot();
   const std::uint64_t serial = next_serial_++;
   Read& read = *reads_[slot];
   read.serial = serial;
@@ -108,47 +110,48 @@ SsdRead SsdReader::start(std::uint64_t index_hash, std::string_view key, Read&& 
   read.began_ms = loop_.now_ms();
   read.on_found = std::move(wanted.on_found);
   read.on_chunk = std::move(wanted.on_chunk);
-  return begin(slot) ? SsdRead(*this, slot, serial) : SsdRead();
+  return start_or_queue(slot) ? SsdReadHandle(*this, slot, serial) : SsdReadHandle();
 }
 
-bool SsdReader::begin(std::uint32_t slot) {
-  const bool waits_behind_others = reads_[slot]->when_busy == WhenBusy::kWait && !line_.empty();
-  const Asked asked = waits_behind_others ? Asked::kBusy : ask(slot);
-  if (asked != Asked::kBusy) return asked == Asked::kUnderWay;
-  if (reads_[slot]->when_busy == WhenBusy::kMiss || line_.size() >= tier_.options_.waiting_reads) {
+bool SsdReader::start_or_queue(std::uint32_t slot) {
+  const bool waits_behind_others = reads_[slot]->when_busy == BusyPolicy::kWait && !queued_reads_.empty();
+  const ReadStatus asked = waits_behind_others ? ReadStatus::kBusy : try_read(slot);
+  if (asked != ReadStatus::kBusy) return asked == ReadStatus::kInFlight;
+  if (reads_[slot]->when_busy == BusyPolicy::kMiss || queued_reads_.size() >= tier_.options_.waiting_reads) {
     count(tier_.counters_.shed_reads);
-    miss(slot);
+    finish_as_miss(slot);
     return false;
   }
   count(tier_.counters_.queued_reads);
-  enter_line(slot);
+  enqueue_read(slot);
   return true;
 }
 
-SsdReader::Asked SsdReader::ask(std::uint32_t slot) {
+SsdReader::ReadStatus SsdReader::try_read(std::uint32_t slot) {
   Read& read = *reads_[slot];
-  if (!look_up(read)) {
-    miss(slot);
-    return Asked::kAnswered;
+  if (!locate_record(read)) {
+    finish_as_miss(slot);
+    return ReadStatus::kCompleted;
   }
   const std::uint32_t segment = tier_.geometry_.segment_of(read.place.offset());
   if (!tier_.segments_->is_written(segment, read.place.offset() - tier_.geometry_.offset_of(segment))) {
-    if (const auto waiting = tier_.log_->waiting(read.place.offset())) {
+    if (const auto waiting = tier_.log_->find_buffered(read.place.offset())) {
       return serve_from_memory(slot, *waiting);
     }
   }
-  return ask_disk(slot);
+  return submit_disk_read(slot);
 }
 
-bool SsdReader::look_up(Read& read) {
-  for (unsigned i = 0; i < kMostMoves; ++i) {
+bool SsdReader::locate_record(Read& read) {
+  for (unsigned i = 0; i < kMaxMoves; ++i) {
     const bool is_first = i == 0 && read.moves == 0;
-    const auto place = is_first ? tier_.index_->use(read.index_hash) : tier_.index_->find(read.index_hash);
-    if (!place || (place->kind() == ssd::Place::Kind::kChunk) != static_cast<bool>(read.on_chunk)) {
+    const auto place =
+        is_first ? tier_.index_->find_and_count_hit(read.index_hash) : tier_.index_->find(read.index_hash);
+    if (!place || (place->kind() == ssd::RecordLocation::Kind::kChunk) != static_cast<bool>(read.on_chunk)) {
       return false;
     }
     read.place = *place;
-    read.spot = tier_.shared_->spot_of(place->offset());
+    read.spot = tier_.shared_->record_address(place->offset());
     // Its segment was given up a moment ago: the index knows by now where it is instead, if anywhere.
     if (read.spot.generation != 0) return true;
   }
@@ -157,77 +160,77 @@ bool SsdReader::look_up(Read& read) {
 
 // Serves data that is not on disk yet. The data is copied, because a slow client must not hold the memory
 // that the log writes from, and because decryption works in place.
-SsdReader::Asked SsdReader::serve_from_memory(std::uint32_t slot, const ssd::Log::Waiting& waiting) {
+SsdReader::ReadStatus SsdReader::serve_from_memory(std::uint32_t slot,
+                                                   const ssd::SegmentLog::BufferedBytes& waiting) {
   const std::uint64_t bytes = std::min(waiting.available, reads_[slot]->place.read_bytes());
-  const Ref<ssd::AlignedBuffer> copy = tier_.read_buffers_->take(bytes);
-  if (!copy) return Asked::kBusy;
+  const Ref<ssd::AlignedBuffer> copy = tier_.read_buffers_->acquire(bytes);
+  if (!copy) return ReadStatus::kBusy;
   std::memcpy(copy->data(), waiting.bytes, bytes);
   const std::uint64_t serial = reads_[slot]->serial;
-  deliver(slot, copy->data(), bytes, copy);
+  verify_and_deliver(slot, copy->data(), bytes, copy);
   // Its segment may have been given up since it was looked up, and then it is being looked for elsewhere.
   const Read& read = *reads_[slot];
-  return read.serial == serial && read.waits() ? Asked::kUnderWay : Asked::kAnswered;
+  return read.serial == serial && read.has_callback() ? ReadStatus::kInFlight : ReadStatus::kCompleted;
 }
 
-SsdReader::Asked SsdReader::ask_disk(std::uint32_t slot) {
+SsdReader::ReadStatus SsdReader::submit_disk_read(std::uint32_t slot) {
   Read& read = *reads_[slot];
-  if (under_way_ >= tier_.options_.reads_per_worker) return Asked::kBusy;
+  if (reads_in_flight_ >= tier_.options_.reads_per_worker) return ReadStatus::kBusy;
   if (!tier_.health_.may_read()) {
     count(tier_.counters_.shed_reads);
-    miss(slot);
-    return Asked::kAnswered;
+    finish_as_miss(slot);
+    return ReadStatus::kCompleted;
   }
   const std::uint64_t page = read.place.offset() / kPage * kPage;
   const std::uint32_t segment = tier_.geometry_.segment_of(page);
   const std::uint64_t segment_end = tier_.geometry_.offset_of(segment) + tier_.geometry_.segment_bytes;
   const std::uint64_t bytes = std::min(read.place.read_bytes(), segment_end - page);
-  read.buffer = tier_.read_buffers_->take(bytes);
-  if (!read.buffer) return Asked::kBusy;
+  read.buffer = tier_.read_buffers_->acquire(bytes);
+  if (!read.buffer) return ReadStatus::kBusy;
   read.busy = true;
-  read.asked_ms = loop_.now_ms();
-  ++under_way_;
+  read.submitted_ms = loop_.now_ms();
+  ++reads_in_flight_;
   if (!slow_.armed()) slow_.arm(tier_.options_.read_timeout_ms);
   queue_->read(slot, page, read.buffer, static_cast<std::uint32_t>(bytes));
-  return Asked::kUnderWay;
+  return ReadStatus::kInFlight;
 }
 
-void SsdReader::enter_line(std::uint32_t slot) {
+void SsdReader::enqueue_read(std::uint32_t slot) {
   Read& read = *reads_[slot];
-  read.in_line = true;
-  line_.push_back(slot);
+  read.is_queued = true;
+  queued_reads_.push_back(slot);
   if (!slow_.armed()) slow_.arm(tier_.options_.read_timeout_ms);
-  if (line_.size() == 1) wait_for_room(read);
+  if (queued_reads_.size() == 1) wait_for_capacity(read);
 }
 
-void SsdReader::leave_line(std::uint32_t slot) {
-  reads_[slot]->in_line = false;
-  std::erase(line_, slot);
+void SsdReader::dequeue_read(std::uint32_t slot) {
+  reads_[slot]->is_queued = false;
+  std::erase(queued_reads_, slot);
 }
 
 // For a read that ends, or for memory that comes back from any thread.
-void SsdReader::wait_for_room(const Read& read) {
-  if (under_way_ >= tier_.options_.reads_per_worker) return;
-  const bool waits = tier_.read_buffers_->when_room(read.place.read_bytes(), this,
-                                                    [&loop = loop_, self = std::weak_ptr<SsdReader*>(self_)] {
-                                                      loop.post([self] {
-                                                        if (const auto reader = self.lock())
-                                                          (*reader)->call_the_line();
-                                                      });
-                                                    });
-  if (!waits) room_.schedule();
+void SsdReader::wait_for_capacity(const Read& read) {
+  if (reads_in_flight_ >= tier_.options_.reads_per_worker) return;
+  const bool waits = tier_.read_buffers_->notify_when_available(
+      read.place.read_bytes(), this, [&loop = loop_, self = std::weak_ptr<SsdReader*>(self_)] {
+        loop.post([self] {
+          if (const auto reader = self.lock()) (*reader)->start_queued_reads();
+        });
+      });
+  if (!waits) start_queued_soon_.schedule();
 }
 
 // Those who wait, in their order, as far as there is room.
-void SsdReader::call_the_line() {
-  while (!line_.empty()) {
-    const std::uint32_t slot = line_.front();
-    line_.pop_front();
+void SsdReader::start_queued_reads() {
+  while (!queued_reads_.empty()) {
+    const std::uint32_t slot = queued_reads_.front();
+    queued_reads_.pop_front();
     Read& read = *reads_[slot];
-    read.in_line = false;
-    if (ask(slot) != Asked::kBusy) continue;
-    read.in_line = true;
-    line_.push_front(slot);
-    return wait_for_room(read);
+    read.is_queued = false;
+    if (try_read(slot) != ReadStatus::kBusy) continue;
+    read.is_queued = true;
+    queued_reads_.push_front(slot);
+    return wait_for_capacity(read);
   }
 }
 
@@ -235,12 +238,12 @@ void SsdReader::on_read(std::uint32_t slot, std::int64_t result) {
   Read& read = *reads_[slot];
   const Ref<ssd::AlignedBuffer> buffer = std::move(read.buffer);
   read.busy = false;
-  --under_way_;
-  if (!line_.empty()) call_the_line();
+  --reads_in_flight_;
+  if (!queued_reads_.empty()) start_queued_reads();
   if (result > 0) count(tier_.counters_.read_bytes, static_cast<std::uint64_t>(result));
-  tier_.health_.read_ended(result < 0 ? static_cast<int>(-result) : 0);
+  tier_.health_.record_read_result(result < 0 ? static_cast<int>(-result) : 0);
   if (result < 0) count(tier_.counters_.read_errors);
-  if (!read.waits()) {
+  if (!read.has_callback()) {
     free_slot(slot);
     return;
   }
@@ -249,49 +252,49 @@ void SsdReader::on_read(std::uint32_t slot, std::int64_t result) {
     // A response in the middle of its body can only be cut off. From now on the object counts as incomplete,
     // so that later responses are not cut off at the same place. A small object is fetched from elsewhere and
     // need not be forgotten.
-    if (read.on_chunk) forget(read);
-    miss(slot);
+    if (read.on_chunk) discard_record(read);
+    finish_as_miss(slot);
   } else {
     const auto bytes = static_cast<std::uint64_t>(result);
-    deliver(slot, buffer->data() + skip, bytes > skip ? bytes - skip : 0, buffer);
+    verify_and_deliver(slot, buffer->data() + skip, bytes > skip ? bytes - skip : 0, buffer);
   }
 }
 
 // Checks what was read and hands it over.
-void SsdReader::deliver(std::uint32_t slot, char* bytes, std::uint64_t available,
-                        const Ref<const RefCounted>& memory) {
+void SsdReader::verify_and_deliver(std::uint32_t slot, char* bytes, std::uint64_t available,
+                                   const Ref<const RefCounted>& memory) {
   Read& read = *reads_[slot];
-  const auto view = ssd::open_record(bytes, available, read.spot, tier_.keyring_);
-  if (!view) return take_bad_record(slot);
+  const auto view = ssd::decode_record(bytes, available, read.spot, tier_.keyring_);
+  if (!view) return handle_bad_record(slot);
   // Two keys may share an entry of the index.
-  if (view->key != read.key) return miss(slot);
+  if (view->key != read.key) return finish_as_miss(slot);
   if (read.on_chunk) {
-    const bool fits = read.size == SsdLarge::kUnknownLength || view->body.size() == read.size;
+    const bool fits = read.size == SsdChunkedObject::kUnknownLength || view->body.size() == read.size;
     const bool same = view->header.record_kind() == ssd::RecordKind::kChunk && fits &&
                       view->header.fill_id == read.fill_id && index_hash_of(view->header) == read.index_hash;
-    if (!same) return miss(slot);
+    if (!same) return finish_as_miss(slot);
     return finish(slot, {}, {memory, view->body.data(), view->body.size()});
   }
-  if (!view->header.has_meta()) return miss(slot);
+  if (!view->header.has_meta()) return finish_as_miss(slot);
   if (tier_.options_.is_dead && tier_.options_.is_dead(view->key, view->meta, view->head)) {
     count(tier_.counters_.dead_records);
-    forget(read);
-    return miss(slot);
+    discard_record(read);
+    return finish_as_miss(slot);
   }
   if (view->header.record_kind() == ssd::RecordKind::kObject) {
     return finish(slot, {object_of(*view, memory), nullptr}, {});
   }
   finish(slot,
          {{},
-          std::make_shared<const SsdLarge>(SsdLarge{read.key, read.index_hash, view->header.fill_id,
-                                                    view->meta, std::string(view->head), view->header.length,
-                                                    tier_.chunk_bytes()})},
+          std::make_shared<const SsdChunkedObject>(
+              SsdChunkedObject{read.key, read.index_hash, view->header.fill_id, view->meta,
+                               std::string(view->head), view->header.length, tier_.chunk_bytes()})},
          {});
 }
 
 // Removes the record from the log as well. A record that is unreadable now may be readable after a restart,
 // although the object may have been removed meanwhile. A chunk can only be found through its object.
-void SsdReader::forget(const Read& read) {
+void SsdReader::discard_record(const Read& read) {
   if (read.on_chunk) {
     tier_.index_->erase_at(read.index_hash, read.place.offset());
   } else {
@@ -301,18 +304,18 @@ void SsdReader::forget(const Read& read) {
 
 // The disk is to blame, unless the segment was given up while it was read. Then the record may have been
 // written again elsewhere.
-void SsdReader::take_bad_record(std::uint32_t slot) {
+void SsdReader::handle_bad_record(std::uint32_t slot) {
   Read& read = *reads_[slot];
-  if (tier_.shared_->spot_of(read.place.offset()).generation == read.spot.generation) {
+  if (tier_.shared_->record_address(read.place.offset()).generation == read.spot.generation) {
     count(tier_.counters_.bad_records);
-    forget(read);
-    return miss(slot);
+    discard_record(read);
+    return finish_as_miss(slot);
   }
-  if (++read.moves >= kMostMoves) return miss(slot);
-  begin(slot);
+  if (++read.moves >= kMaxMoves) return finish_as_miss(slot);
+  start_or_queue(slot);
 }
 
-void SsdReader::finish(std::uint32_t slot, SsdFound found, Slice chunk) {
+void SsdReader::finish(std::uint32_t slot, SsdLookupResult found, SharedBytes chunk) {
   Read& read = *reads_[slot];
   const OnFound on_found = std::move(read.on_found);
   const OnChunk on_chunk = std::move(read.on_chunk);
@@ -341,25 +344,26 @@ void SsdReader::cancel(std::uint32_t slot, std::uint64_t serial) {
   if (read.serial != serial) return;
   read.on_found = nullptr;
   read.on_chunk = nullptr;
-  if (!read.in_line) return;
-  leave_line(slot);
+  if (!read.is_queued) return;
+  dequeue_read(slot);
   free_slot(slot);
 }
 
-void SsdReader::look_for_slow_reads() {
+void SsdReader::check_read_timeouts() {
   const std::int64_t timeout_ms = tier_.options_.read_timeout_ms;
-  hangs_ = false;
+  is_disk_stalled_ = false;
   for (std::uint32_t slot = 0; slot < reads_.size(); ++slot) {
     const Read& read = *reads_[slot];
-    hangs_ = hangs_ || (read.busy && loop_.now_ms() - read.asked_ms >= timeout_ms);
-    const bool is_patient = read.when_busy == WhenBusy::kWait;
+    is_disk_stalled_ = is_disk_stalled_ || (read.busy && loop_.now_ms() - read.submitted_ms >= timeout_ms);
+    const bool is_patient = read.when_busy == BusyPolicy::kWait;
     const std::int64_t limit_ms = is_patient ? tier_.options_.stall_timeout_ms : timeout_ms;
-    if (!read.waits() || !(read.busy || read.in_line) || loop_.now_ms() - read.began_ms < limit_ms) continue;
+    if (!read.has_callback() || !(read.busy || read.is_queued) || loop_.now_ms() - read.began_ms < limit_ms)
+      continue;
     count(is_patient ? tier_.counters_.stalled_reads : tier_.counters_.slow_reads);
-    if (read.in_line) leave_line(slot);
-    miss(slot);
+    if (read.is_queued) dequeue_read(slot);
+    finish_as_miss(slot);
   }
-  if (under_way_ > 0 || !line_.empty()) slow_.arm(std::max<std::int64_t>(timeout_ms / 4, 10));
+  if (reads_in_flight_ > 0 || !queued_reads_.empty()) slow_.arm(std::max<std::int64_t>(timeout_ms / 4, 10));
 }
 
 }  // namespace meridian

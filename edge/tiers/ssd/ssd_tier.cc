@@ -7,30 +7,30 @@
 
 namespace meridian {
 
-using ssd::Log;
 using ssd::RecordKind;
+using ssd::SegmentLog;
 
-bool SsdTier::fits(std::string_view key, std::string_view head, std::uint64_t length) const {
+bool SsdTier::is_within_size_limits(std::string_view key, std::string_view head, std::uint64_t length) const {
   const std::uint64_t head_record =
       sizeof(ssd::RecordHeader) + sizeof(ObjectMeta) + key.size() + head.size() + Aes256Gcm::kTagBytes;
-  return head_record <= kMostHeadRecord &&
-         (length == SsdLarge::kUnknownLength || length <= max_object_bytes_);
+  return head_record <= kMaxHeadRecord &&
+         (length == SsdChunkedObject::kUnknownLength || length <= max_object_bytes_);
 }
 
 ssd::RecordHeader SsdTier::header_for(RecordKind kind, std::uint64_t hash, std::uint64_t fill_id,
                                       const ObjectMeta& meta) const {
   ssd::RecordHeader header;
   header.kind = static_cast<std::uint8_t>(kind);
-  header.key_id = keyring_.current();
+  header.key_id = keyring_.current_key_id();
   header.key_hash = hash;
   header.fill_id = fill_id;
   header.fill_seq = meta.fill_seq;
   return header;
 }
 
-Log::Put SsdTier::put_small(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                            std::span<const Slice> body, std::uint64_t length,
-                            const StillValid& still_valid) {
+SegmentLog::AppendResult SsdTier::put_small(std::string_view key, const ObjectMeta& meta,
+                                            std::string_view head, std::span<const SharedBytes> body,
+                                            std::uint64_t length, const StillValid& still_valid) {
   ssd::RecordSource source;
   source.header = header_for(RecordKind::kObject, hash_of_key(key), next_fill_id(), meta);
   source.header.key_bytes = static_cast<std::uint16_t>(key.size());
@@ -41,12 +41,13 @@ Log::Put SsdTier::put_small(std::string_view key, const ObjectMeta& meta, std::s
   source.key = key;
   source.head = head;
   source.body = body;
-  const Log::Put put = log_->put(source, still_valid);
-  if (put == Log::Put::kDone) ssd::count(counters_.put_bytes, key.size() + head.size() + length);
+  const SegmentLog::AppendResult put = log_->put(source, still_valid);
+  if (put == SegmentLog::AppendResult::kDone)
+    ssd::count(counters_.put_bytes, key.size() + head.size() + length);
   return put;
 }
 
-Log::Put SsdTier::put_head(const SsdLarge& object, const StillValid& still_valid) {
+SegmentLog::AppendResult SsdTier::put_head(const SsdChunkedObject& object, const StillValid& still_valid) {
   ssd::RecordSource source;
   source.header = header_for(RecordKind::kHead, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
@@ -55,13 +56,14 @@ Log::Put SsdTier::put_head(const SsdLarge& object, const StillValid& still_valid
   source.meta = &object.meta;
   source.key = object.key;
   source.head = object.head;
-  const Log::Put put = log_->put(source, still_valid);
-  if (put == Log::Put::kDone) ssd::count(counters_.put_bytes, object.key.size() + object.head.size());
+  const SegmentLog::AppendResult put = log_->put(source, still_valid);
+  if (put == SegmentLog::AppendResult::kDone)
+    ssd::count(counters_.put_bytes, object.key.size() + object.head.size());
   return put;
 }
 
-Log::Put SsdTier::put_chunk_record(const SsdLarge& object, std::uint64_t chunk, std::span<const Slice> bytes,
-                                   std::uint64_t size) {
+SegmentLog::AppendResult SsdTier::put_chunk_record(const SsdChunkedObject& object, std::uint64_t chunk,
+                                                   std::span<const SharedBytes> bytes, std::uint64_t size) {
   ssd::RecordSource source;
   source.header = header_for(RecordKind::kChunk, object.hash, object.fill_id, object.meta);
   source.header.key_bytes = static_cast<std::uint16_t>(object.key.size());
@@ -70,12 +72,12 @@ Log::Put SsdTier::put_chunk_record(const SsdLarge& object, std::uint64_t chunk, 
   source.header.body_bytes = static_cast<std::uint32_t>(size);
   source.key = object.key;
   source.body = bytes;
-  const Log::Put put = log_->put(source);
-  if (put == Log::Put::kDone) ssd::count(counters_.put_bytes, size);
+  const SegmentLog::AppendResult put = log_->put(source);
+  if (put == SegmentLog::AppendResult::kDone) ssd::count(counters_.put_bytes, size);
   return put;
 }
 
-void SsdTier::refuse(std::uint64_t hash) {
+void SsdTier::remove_outdated_copy(std::uint64_t hash) {
   if (index_->find(hash)) log_->remove(hash);
 }
 
@@ -84,14 +86,14 @@ bool SsdTier::admit(std::uint64_t hash, std::uint64_t bytes, bool reused) {
   return admission_.admit({hash, bytes, reused}, clock_.mono_ms());
 }
 
-void SsdTier::charge(std::uint64_t bytes) {
+void SsdTier::charge_write_budget(std::uint64_t bytes) {
   MutexLock lock(admission_mutex_);
   admission_.charge(bytes, clock_.mono_ms());
 }
 
-double SsdTier::scarcity() {
+double SsdTier::budget_pressure() {
   MutexLock lock(admission_mutex_);
-  return admission_.scarcity(clock_.mono_ms());
+  return admission_.budget_pressure(clock_.mono_ms());
 }
 
 void SsdTier::set_write_budget(std::uint64_t bytes_per_day) {
@@ -99,71 +101,72 @@ void SsdTier::set_write_budget(std::uint64_t bytes_per_day) {
   admission_.set_budget(bytes_per_day, clock_.mono_ms());
 }
 
-Admission::Counts SsdTier::admission_counts() const {
+WriteAdmission::Counts SsdTier::admission_counts() const {
   MutexLock lock(admission_mutex_);
   return admission_.counts();
 }
 
-bool SsdTier::put(const Ref<const Object>& object, const Offer& offer) {
+bool SsdTier::put(const Ref<const Object>& object, const PutOptions& offer) {
   const StillValid& still_valid = offer.still_valid;
   if (!object) {
     ssd::count(counters_.refused_too_large);
     return false;
   }
-  if (!fits(object->key(), object->head(), object->body_size())) {
+  if (!is_within_size_limits(object->key(), object->head(), object->body_size())) {
     if (still_valid && !still_valid()) return false;
     ssd::count(counters_.refused_too_large);
-    refuse(object->key_hash());
+    remove_outdated_copy(object->key_hash());
     return false;
   }
   if (!admit(object->key_hash(), object->key().size() + object->head().size() + object->body_size(),
              offer.reused)) {
     if (still_valid && !still_valid()) return false;
     ssd::count(counters_.refused_by_policy);
-    refuse(object->key_hash());
+    remove_outdated_copy(object->key_hash());
     return false;
   }
   if (object->body_size() > chunk_bytes()) return put_large(*object, still_valid);
-  std::vector<Slice> body;
+  std::vector<SharedBytes> body;
   for (std::size_t i = 0; i < object->piece_count(); ++i) body.push_back(object->piece(i));
   switch (put_small(object->key(), object->meta(), object->head(), body, object->body_size(), still_valid)) {
-    case Log::Put::kDone:
+    case SegmentLog::AppendResult::kDone:
       ssd::count(counters_.inserts);
       return true;
-    case Log::Put::kGone:
+    case SegmentLog::AppendResult::kSuperseded:
       return false;
-    case Log::Put::kFull:
-    case Log::Put::kOff:
+    case SegmentLog::AppendResult::kFull:
+    case SegmentLog::AppendResult::kOff:
       break;
   }
   ssd::count(counters_.shed_writes);
-  refuse(object->key_hash());
+  remove_outdated_copy(object->key_hash());
   return false;
 }
 
 bool SsdTier::put_large(const Object& object, const StillValid& still_valid) {
   SsdFill fill(*this, object.key(), object.meta(), object.head(), object.body_size());
   for (std::size_t i = 0; i < object.piece_count(); ++i) {
-    if (fill.append(object.piece(i)) != SsdFill::Write::kDone) break;
+    if (fill.append(object.piece(i)) != SsdFill::WriteResult::kDone) break;
   }
-  if (fill.commit(still_valid) == SsdFill::Write::kDone) return true;
-  if (!fill.overtaken()) {
+  if (fill.commit(still_valid) == SsdFill::WriteResult::kDone) return true;
+  if (!fill.was_superseded()) {
     ssd::count(counters_.shed_writes);
-    refuse(object.key_hash());
+    remove_outdated_copy(object.key_hash());
   }
   return false;
 }
 
 void SsdTier::flush(std::function<void(bool)> done) { log_->flush(std::move(done)); }
 
-std::unique_ptr<SsdFill> SsdTier::begin(std::string_view key, const ObjectMeta& meta, std::string_view head,
-                                        std::optional<std::uint64_t> length, bool reused) {
-  const std::uint64_t known = length.value_or(SsdLarge::kUnknownLength);
-  if (!fits(key, head, known)) {
+std::unique_ptr<SsdFill> SsdTier::begin_fill(std::string_view key, const ObjectMeta& meta,
+                                             std::string_view head, std::optional<std::uint64_t> length,
+                                             bool reused) {
+  const std::uint64_t known = length.value_or(SsdChunkedObject::kUnknownLength);
+  if (!is_within_size_limits(key, head, known)) {
     ssd::count(counters_.refused_too_large);
     return nullptr;
   }
-  if (health_.state() != ssd::Health::State::kOk) {
+  if (health_.state() != ssd::DiskHealth::State::kOk) {
     ssd::count(counters_.shed_writes);
     return nullptr;
   }
@@ -177,7 +180,7 @@ std::unique_ptr<SsdFill> SsdTier::begin(std::string_view key, const ObjectMeta& 
 
 bool SsdTier::may_have(std::uint64_t hash) const { return index_->find(hash).has_value(); }
 
-bool SsdTier::may_have_chunk(const SsdLarge& object, std::uint64_t chunk) const {
+bool SsdTier::may_have_chunk(const SsdChunkedObject& object, std::uint64_t chunk) const {
   if (index_->find(object.hash_of_chunk(chunk))) return true;
   const SsdTier* const overflow = overflow_.load(std::memory_order_acquire);
   return overflow != nullptr && overflow->may_have_chunk(object, chunk);

@@ -7,25 +7,28 @@ namespace meridian::http::h2 {
 
 // How often a client may cause useless work. Time refills the budget up to its size. Useful work refills it
 // too, up to `most`.
-class Budget {
+class AbuseBudget {
  public:
   static constexpr double kRefillMs = 30'000;
 
-  Budget(std::uint64_t size, std::uint64_t most, std::int64_t now_ms)
-      : size_(static_cast<double>(size)), most_(static_cast<double>(most)), left_(size_), at_ms_(now_ms) {}
+  AbuseBudget(std::uint64_t size, std::uint64_t max_credit, std::int64_t now_ms)
+      : size_(static_cast<double>(size)),
+        max_credit_(static_cast<double>(max_credit)),
+        left_(size_),
+        at_ms_(now_ms) {}
 
   // False: nothing is left.
-  [[nodiscard]] bool spend(std::int64_t now_ms) {
+  [[nodiscard]] bool try_spend(std::int64_t now_ms) {
     const double refill = size_ * static_cast<double>(now_ms - at_ms_) / kRefillMs;
     at_ms_ = now_ms;
     left_ = std::max(left_, std::min(size_, left_ + refill)) - 1;
     return left_ >= 0;
   }
-  void earn(double amount) { left_ = std::min(most_, left_ + amount); }
+  void add_credit(double amount) { left_ = std::min(max_credit_, left_ + amount); }
 
  private:
   double size_;
-  double most_;
+  double max_credit_;
   double left_;
   std::int64_t at_ms_;
 };

@@ -12,7 +12,7 @@ namespace meridian::http::h2 {
 
 // Takes a client's bytes to nghttp2, and nghttp2's events to the exchanges. Keeps the budgets of the
 // connection, and finds the frames that end it. Owned by its connection.
-class ClientFrames final : public SessionListener {
+class FrameDispatcher final : public SessionListener {
  public:
   class Owner {
    public:
@@ -23,23 +23,23 @@ class ClientFrames final : public SessionListener {
     ~Owner() = default;
   };
   // `link` is not used before receive().
-  ClientFrames(ClientLink& link, Owner& owner, const Limits& limits, std::int64_t now_ms);
+  FrameDispatcher(ConnectionContext& link, Owner& owner, const Limits& limits, std::int64_t now_ms);
 
   void receive(std::string_view bytes);
-  void count_end(const ServerExchange& exchange);
-  void count_sent(std::uint64_t body_bytes);
+  void record_exchange_end(const ServerExchange& exchange);
+  void record_body_bytes_sent(std::uint64_t body_bytes);
 
   // Why the connection must end now.
-  struct Fault {
+  struct ConnectionError {
     BadMessage reason;
     std::uint32_t error_code;
   };
-  const std::optional<Fault>& fault() const { return fault_; }
-  void fail(BadMessage reason, std::uint32_t error_code);
+  const std::optional<ConnectionError>& connection_error() const { return connection_error_; }
+  void set_connection_error(BadMessage reason, std::uint32_t error_code);
 
  private:
   // SessionListener
-  void on_fields_begin(const nghttp2_frame& frame) override;
+  void on_headers_begin(const nghttp2_frame& frame) override;
   bool on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) override;
   void on_data(std::int32_t stream_id, std::string_view bytes) override;
   void on_frame(const nghttp2_frame& frame) override;
@@ -47,19 +47,19 @@ class ClientFrames final : public SessionListener {
   void on_frame_sent(const nghttp2_frame& frame) override;
   void on_stream_closed(std::int32_t stream_id, std::uint32_t error_code) override;
 
-  ServerExchange* find(std::int32_t stream_id);
-  void look_at(const FrameStart& frame);
+  ServerExchange* find_exchange(std::int32_t stream_id);
+  void check_frame(const FrameStart& frame);
   bool was_closed_by_client(std::int32_t stream_id);
   void update_priority(const FrameStart& frame);
-  void note_reset(const nghttp2_rst_stream& frame);
-  void spend_reset();
+  void record_sent_reset(const nghttp2_rst_stream& frame);
+  void charge_reset_budget();
 
-  ClientLink& link_;
+  ConnectionContext& link_;
   Owner& owner_;
-  FrameCutter cutter_;
-  Budget resets_;
-  Budget control_frames_;
-  std::optional<Fault> fault_;
+  FrameSplitter splitter_;
+  AbuseBudget resets_;
+  AbuseBudget control_frames_;
+  std::optional<ConnectionError> connection_error_;
   // Events come in runs for one stream.
   ServerExchange* found_ = nullptr;
   std::int32_t found_id_ = 0;

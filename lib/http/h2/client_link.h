@@ -16,13 +16,13 @@ namespace meridian::http::h2 {
 class ServerExchange;
 
 // The state that the exchanges of one client's connection share. Outlives them.
-struct ClientLink {
+struct ConnectionContext {
   class Owner {
    public:
     // The exchange has something to do, or has submitted a frame.
-    virtual void wake(ServerExchange& exchange) = 0;
+    virtual void schedule_exchange(ServerExchange& exchange) = 0;
     // ServerExchange::check() is due then.
-    virtual void wake_at(std::int64_t deadline_ms) = 0;
+    virtual void schedule_check_at(std::int64_t deadline_ms) = 0;
 
    protected:
     ~Owner() = default;
@@ -30,19 +30,19 @@ struct ClientLink {
 
   // The window that a request's body begins with, and its largest. The first windows of all streams should
   // fit into the connection's.
-  std::size_t first_upload_bytes() const {
-    return std::clamp(own_limits.upload_window_bytes / own_limits.streams, std::size_t{64} << 10U,
+  std::size_t initial_upload_window() const {
+    return std::clamp(h2_limits.upload_window_bytes / h2_limits.streams, std::size_t{64} << 10U,
                       std::size_t{256} << 10U);
   }
-  std::size_t most_upload_bytes() const { return own_limits.upload_window_bytes / 2; }
+  std::size_t max_upload_window() const { return h2_limits.upload_window_bytes / 2; }
   // Bodies that wait for an origin must leave room for one that the origin is reading, or no request could
   // finish.
-  void offer_window() {
-    if (readers > 0) window.grow_to(window.held_bytes() + first_upload_bytes());
-    window.offer(session.get(), 0);
+  void update_connection_window() {
+    if (readers > 0) window.grow_to(window.buffered_bytes() + initial_upload_window());
+    window.submit_window_update(session.get(), 0);
   }
-  void report(BadMessage bad) { static_cast<void>(page_for(bad)); }
-  std::string_view page_for(BadMessage bad) {
+  void report_bad_message(BadMessage bad) { static_cast<void>(error_page_for(bad)); }
+  std::string_view error_page_for(BadMessage bad) {
     return host.on_bad_request({status_of(bad), token_of(bad)}, stream->peer());
   }
 
@@ -50,11 +50,11 @@ struct ClientLink {
   ConnectionHost& host;
   Owner& owner;
   const ServerLimits limits;
-  const Limits own_limits;
+  const Limits h2_limits;
   std::unique_ptr<Stream> stream;
   Session session;
   ReceiveWindow window;
-  HeadMemory heads = {};
+  HeaderMemoryBudget heads = {};
   std::unique_ptr<ConnectionData> data = {};
   std::size_t readers = 0;           // handlers that wait for bytes of a request's body
   std::uint64_t received_bytes = 0;  // not yet reported by take_bytes_received()

@@ -13,74 +13,74 @@ constexpr std::size_t kNearWriteBytes = std::size_t{64} << 10U;
 constexpr std::size_t kFarWriteBytes = std::size_t{16} << 10U;
 // On a shorter path a full socket is empty again soon, and small writes would only cost processor time.
 constexpr std::uint64_t kFarRoundTripUs = 10'000;
-constexpr std::int64_t kPathLookMs = 1000;
-constexpr std::size_t kMostWaitingBytes = std::size_t{128} << 10U;
+constexpr std::int64_t kRttCheckIntervalMs = 1000;
+constexpr std::size_t kMaxWaitingBytes = std::size_t{128} << 10U;
 constexpr std::int64_t kLingerMs = 2000;
 constexpr std::size_t kLingerBytes = std::size_t{16} << 20U;
 
 }  // namespace
 
-bool ClientSocket::send() {
+bool ClientSocket::write_frames() {
   Session& session = link_.session;
-  const bool has_more = session.frame(is_far_ ? kFarWriteBytes : kNearWriteBytes);
-  if (has_more) look_at_path();
+  const bool has_more = session.serialize_frames(has_high_rtt_ ? kFarWriteBytes : kNearWriteBytes);
+  if (has_more) adapt_write_size_to_rtt();
   if (is_full_ || is_broken_) return false;
-  const std::size_t before = session.waiting_bytes();
+  const std::size_t before = session.pending_output_bytes();
   const IoResult::Kind result = session.write(*link_.stream);
-  written_bytes_ += before - session.waiting_bytes();
+  written_bytes_ += before - session.pending_output_bytes();
   is_full_ = result == IoResult::Kind::kWouldBlock;
   is_broken_ = result == IoResult::Kind::kError;
   return has_more && result == IoResult::Kind::kOk;
 }
 
 // Only a connection with much to send pays for the system calls.
-void ClientSocket::look_at_path() {
+void ClientSocket::adapt_write_size_to_rtt() {
   const std::int64_t now_ms = link_.loop.now_ms();
-  if (is_far_ || now_ms < path_look_ms_) return;
-  path_look_ms_ = now_ms + kPathLookMs;
-  is_far_ = round_trip_us(link_.stream->fd()) >= kFarRoundTripUs;
-  if (is_far_) limit_unsent(link_.stream->fd(), kFarWriteBytes);
+  if (has_high_rtt_ || now_ms < next_rtt_check_ms_) return;
+  next_rtt_check_ms_ = now_ms + kRttCheckIntervalMs;
+  has_high_rtt_ = round_trip_us(link_.stream->fd()) >= kFarRoundTripUs;
+  if (has_high_rtt_) limit_unsent_bytes(link_.stream->fd(), kFarWriteBytes);
 }
 
-bool ClientSocket::may_read() const { return link_.session.waiting_bytes() <= kMostWaitingBytes; }
+bool ClientSocket::may_read() const { return link_.session.pending_output_bytes() <= kMaxWaitingBytes; }
 
-bool ClientSocket::is_window_shut() const {
+bool ClientSocket::is_send_window_closed() const {
   return nghttp2_session_get_remote_window_size(link_.session.get()) <= 0;
 }
 
-void ClientSocket::settle(bool waits_for_window) {
+void ClientSocket::update_after_writes(bool waits_for_window) {
   const std::int64_t now_ms = link_.loop.now_ms();
   const std::uint64_t body_bytes = link_.body_bytes - std::exchange(seen_body_bytes_, link_.body_bytes);
   // A client that keeps the window shut gains nothing by taking the answers to its PINGs.
-  progress_.moved(waits_for_window ? body_bytes : written_bytes_, now_ms);
+  progress_.record_transfer(waits_for_window ? body_bytes : written_bytes_, now_ms);
   written_bytes_ = 0;
-  link_.stream->want(may_read(), is_full_);
-  if (!is_full_ && !waits_for_window) return progress_.rest();
-  progress_.wait(now_ms);
-  link_.owner.wake_at(now_ms + link_.limits.write_timeout_ms / 2 + 1);
+  link_.stream->set_interest(may_read(), is_full_);
+  if (!is_full_ && !waits_for_window) return progress_.stop_waiting();
+  progress_.start_waiting(now_ms);
+  link_.owner.schedule_check_at(now_ms + link_.limits.write_timeout_ms / 2 + 1);
 }
 
 // Since the last call.
-std::size_t ClientSocket::take_confirmed_bytes() {
-  const std::size_t before = std::exchange(unconfirmed_bytes_, link_.stream->unconfirmed_bytes());
+std::size_t ClientSocket::newly_acknowledged_bytes() {
+  const std::size_t before = std::exchange(unconfirmed_bytes_, link_.stream->unacked_bytes());
   return before - std::min(before, unconfirmed_bytes_);
 }
 
-void ClientSocket::check_progress(std::uint64_t least_bytes) {
-  if (!progress_.waits()) return;
+void ClientSocket::check_progress(std::uint64_t min_bytes) {
+  if (!progress_.is_waiting()) return;
   const std::int64_t now_ms = link_.loop.now_ms();
   const std::int64_t timeout_ms = link_.limits.write_timeout_ms;
   // The kernel asks for more only when much of what it holds has gone.
-  progress_.moved(take_confirmed_bytes(), now_ms);
-  const auto broken = progress_.judge(now_ms, timeout_ms, least_bytes);
-  if (!broken) return link_.owner.wake_at(progress_.due_ms(timeout_ms));
+  progress_.record_transfer(newly_acknowledged_bytes(), now_ms);
+  const auto broken = progress_.check_timeout(now_ms, timeout_ms, min_bytes);
+  if (!broken) return link_.owner.schedule_check_at(progress_.next_check_ms(timeout_ms));
   link_.host.on_silent_timeout(*broken);
-  link_.report(BadMessage::kH2NoProgress);
+  link_.report_bad_message(BadMessage::kH2NoProgress);
   link_.stream->reset_on_close();
   is_broken_ = true;
 }
 
-bool ClientSocket::linger() {
+bool ClientSocket::continue_lingering_close() {
   const std::int64_t now_ms = link_.loop.now_ms();
   if (ended_ms_ == 0) {
     link_.stream->shutdown_write();
@@ -88,11 +88,11 @@ bool ClientSocket::linger() {
     linger_ms_ = now_ms + kLingerMs;
   } else if (now_ms >= linger_ms_) {
     // A client that is still taking the last response answers it with window updates.
-    if (link_.stream->unconfirmed_bytes() == 0 || now_ms - ended_ms_ >= link_.limits.write_timeout_ms)
+    if (link_.stream->unacked_bytes() == 0 || now_ms - ended_ms_ >= link_.limits.write_timeout_ms)
       return false;
     linger_ms_ = now_ms + kLingerMs;
   }
-  link_.owner.wake_at(linger_ms_);
+  link_.owner.schedule_check_at(linger_ms_);
   return dropped_bytes_ <= kLingerBytes;
 }
 

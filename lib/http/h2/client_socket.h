@@ -13,40 +13,40 @@ namespace meridian::http::h2 {
 // connection ends. Owned by its connection.
 class ClientSocket {
  public:
-  explicit ClientSocket(ClientLink& link) : link_(link) {}
+  explicit ClientSocket(ConnectionContext& link) : link_(link) {}
 
   // Frames what the session has, and writes it. True: the socket has taken all, and more is there.
-  bool send();
+  bool write_frames();
   void on_writable() { is_full_ = false; }
-  void fail() { is_broken_ = true; }
+  void mark_broken() { is_broken_ = true; }
   bool is_broken() const { return is_broken_; }
   // Whether to read from the client: not while the client does not read its responses.
   bool may_read() const;
-  bool is_window_shut() const;
+  bool is_send_window_closed() const;
   // After the sends of a turn. `waits_for_window`: a response waits for the connection's window.
-  void settle(bool waits_for_window);
+  void update_after_writes(bool waits_for_window);
   // Breaks the connection if the client takes too little. `least_bytes`: in a second.
-  void check_progress(std::uint64_t least_bytes);
+  void check_progress(std::uint64_t min_bytes);
 
   // After the last frame. A close would make the kernel answer the client's next frame with RST, which may
   // overtake the last response. So FIN goes first, and input is dropped for a while. False: time to close.
-  bool linger();
-  void drop_input(std::size_t bytes) { dropped_bytes_ += bytes; }
+  bool continue_lingering_close();
+  void count_discarded_input(std::size_t bytes) { dropped_bytes_ += bytes; }
 
  private:
-  void look_at_path();
-  std::size_t take_confirmed_bytes();
+  void adapt_write_size_to_rtt();
+  std::size_t newly_acknowledged_bytes();
 
-  ClientLink& link_;
-  Progress progress_;
+  ConnectionContext& link_;
+  WriteProgress progress_;
   std::uint64_t written_bytes_ = 0;  // since settle()
   std::uint64_t seen_body_bytes_ = 0;
   std::size_t unconfirmed_bytes_ = 0;
   std::size_t dropped_bytes_ = 0;
-  std::int64_t path_look_ms_ = 0;  // not before
-  std::int64_t ended_ms_ = 0;      // 0: FIN is not sent
-  std::int64_t linger_ms_ = 0;     // until
-  bool is_far_ = false;
+  std::int64_t next_rtt_check_ms_ = 0;  // not before
+  std::int64_t ended_ms_ = 0;           // 0: FIN is not sent
+  std::int64_t linger_ms_ = 0;          // until
+  bool has_high_rtt_ = false;
   bool is_full_ = false;
   bool is_broken_ = false;
 };

@@ -22,21 +22,21 @@ namespace meridian::http::h2 {
 // once. The host may destroy the connection in any callback.
 class Connection final : public ServerConnection,
                          private StreamHandler,
-                         private ClientLink::Owner,
-                         private ClientFrames::Owner {
+                         private ConnectionContext::Owner,
+                         private FrameDispatcher::Owner {
  public:
   // `early`: bytes that were read from the stream already.
   Connection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-             const Limits& own_limits, ConnectionHost& host, std::string_view early);
+             const Limits& h2_limits, ConnectionHost& host, std::string_view early);
   ~Connection() override;
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
   // ServerConnection
   void drain() override;
-  void announce_end(std::int64_t left_ms) override;
-  std::size_t held_bytes() const override;
-  bool idle() const override { return exchanges_.empty() && link_.session.waiting_bytes() == 0; }
+  void announce_shutdown(std::int64_t left_ms) override;
+  std::size_t buffered_body_bytes() const override;
+  bool idle() const override { return exchanges_.empty() && link_.session.pending_output_bytes() == 0; }
   std::optional<std::int64_t> idle_since_ms() const override {
     return idle() ? std::optional(idle_since_ms_) : std::nullopt;
   }
@@ -45,45 +45,45 @@ class Connection final : public ServerConnection,
  private:
   // A first GOAWAY asks the client for no more requests. Requests in flight have arrived once the client has
   // answered a PING; a second GOAWAY then names the last one (RFC 9113 section 6.8).
-  enum class Farewell : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
+  enum class GoawayState : std::uint8_t { kNone, kWanted, kAnnounced, kFinal };
 
   // StreamHandler
   void on_readable() override;
   void on_writable() override;
   // ClientLink::Owner
-  void wake(ServerExchange& exchange) override;
-  void wake_at(std::int64_t deadline_ms) override;
+  void schedule_exchange(ServerExchange& exchange) override;
+  void schedule_check_at(std::int64_t deadline_ms) override;
   // ClientFrames::Owner
   ServerExchange& open_exchange(std::int32_t stream_id) override;
   void on_ping_answered() override;
 
   void on_timer();
-  void run();
-  bool serve(const Lifeline::Scope& scope);
-  void remove(const ServerExchange& exchange);
-  bool send();
-  void offer_streams();
-  void settle();
-  void leave_by(std::int64_t deadline_ms);
-  void say_farewell();
+  void run_state_machine();
+  bool run_scheduled_exchanges(const DestructionGuard::Scope& scope);
+  void remove_exchange(const ServerExchange& exchange);
+  bool send_frames();
+  void update_stream_limit();
+  void close_or_update_events();
+  void schedule_goaway(std::int64_t deadline_ms);
+  void advance_goaway();
   void abandon_exchanges();
 
-  ClientFrames frames_;
-  ClientLink link_;
+  FrameDispatcher frames_;
+  ConnectionContext link_;
   ClientSocket socket_;
   std::vector<std::unique_ptr<ServerExchange>> exchanges_;
   std::vector<ServerExchange*> awake_;
   Timer timer_;
-  Soon soon_;
-  Lifeline lifeline_;
+  DeferredCall soon_;
+  DestructionGuard lifeline_;
   std::int64_t wake_ms_ = 0;  // the timer's deadline
   std::int64_t idle_since_ms_;
-  std::int64_t farewell_ms_ = 0;  // when the next GOAWAY goes at the latest
+  std::int64_t goaway_deadline_ms_ = 0;  // when the next GOAWAY goes at the latest
   std::uint64_t requests_ = 0;
-  Farewell farewell_ = Farewell::kNone;
-  bool offers_fewer_ = false;  // streams, because the host is overloaded
+  GoawayState goaway_state_ = GoawayState::kNone;
+  bool has_reduced_limit_ = false;  // streams, because the host is overloaded
   bool is_draining_ = false;
-  bool is_over_ = false;  // no further frame is read or made
+  bool is_finished_ = false;  // no further frame is read or made
 };
 
 }  // namespace meridian::http::h2

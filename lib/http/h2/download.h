@@ -14,32 +14,32 @@ namespace meridian::http::h2 {
 
 // The response of one stream, from its sender to its frames. The body waits here by reference until the
 // stream has its turn and its window.
-class Download final : private BodySource {
+class ResponseSender final : private BodySource {
  public:
-  Download(ClientLink& link, std::int32_t stream_id);
-  ~Download();
-  Download(const Download&) = delete;
-  Download& operator=(const Download&) = delete;
+  ResponseSender(ConnectionContext& link, std::int32_t stream_id);
+  ~ResponseSender();
+  ResponseSender(const ResponseSender&) = delete;
+  ResponseSender& operator=(const ResponseSender&) = delete;
 
   // The client has named a priority. Without a value nghttp2 has read it from the request.
-  void prioritize(std::optional<Priority> priority);
+  void set_client_priority(std::optional<Priority> priority);
   void send_informational(int status, std::string_view block);
-  void begin(const ResponseStart& start, bool to_head);
-  void add(Slice bytes);
+  void begin_response(const ResponseStart& start, bool to_head);
+  void queue_body(SharedBytes bytes);
   // False: the body's length differs from the announced one.
   [[nodiscard]] bool finish(std::string_view trailer_block);
   // Passes the results of the calls above to nghttp2.
-  void submit();
+  void submit_pending();
   // See Exchange::take_back().
-  std::size_t take_back(std::size_t bytes);
-  void note_sent(const nghttp2_frame& frame);
+  std::size_t withdraw_body_bytes(std::size_t bytes);
+  void record_frame_sent(const nghttp2_frame& frame);
 
   bool has_begun() const { return status_ != 0; }
   bool is_finished() const { return is_finished_; }
   // The frame with END_STREAM is in the connection's output.
   bool is_sent() const { return is_sent_; }
   // Whether data waits for a window or for its turn.
-  bool owes() const { return !is_sent_ && (is_finished_ || !queue_.empty()); }
+  bool has_unsent_data() const { return !is_sent_ && (is_finished_ || !queue_.empty()); }
   bool is_event_stream() const { return is_event_stream_; }
   std::size_t queued_bytes() const { return queue_.size(); }
   std::uint64_t frame_bytes() const { return frame_bytes_; }
@@ -52,14 +52,14 @@ class Download final : private BodySource {
 
  private:
   // BodySource
-  Offer offer(std::size_t most_bytes) override;
-  void move_to(std::string& output, std::size_t bytes) override;
+  NextChunk peek_next_chunk(std::size_t max_bytes) override;
+  void move_chunk_to(std::string& output, std::size_t bytes) override;
 
   void submit_head(std::span<const std::string_view> blocks, bool ends_stream);
-  void apply(Priority priority);
-  void begin_waiting();
+  void apply_priority(Priority priority);
+  void start_stall_tracking();
 
-  ClientLink& link_;
+  ConnectionContext& link_;
   const std::int32_t stream_id_;
   OutputQueue queue_;
   std::string head_;  // while it waits for submit()
@@ -68,7 +68,7 @@ class Download final : private BodySource {
   std::uint64_t added_bytes_ = 0;
   std::uint64_t body_bytes_ = 0;
   std::uint64_t frame_bytes_ = 0;
-  Progress progress_;
+  WriteProgress progress_;
   std::int64_t moved_ms_ = 0;  // when the queue was last empty or got shorter
   std::int64_t stall_ms_ = 0;  // when the sender is told of the stall
   int status_ = 0;

@@ -15,22 +15,22 @@ std::uint32_t big_endian(std::string_view bytes) {
 
 }  // namespace
 
-std::int32_t stream_id_at(std::string_view bytes) {
+std::int32_t read_stream_id(std::string_view bytes) {
   return static_cast<std::int32_t>(big_endian(bytes.substr(0, 4)) & 0x7fffffffU);
 }
 
-FrameCutter::Cut FrameCutter::next(std::string_view input) {
-  Cut cut;
+FrameSplitter::Segment FrameSplitter::next_segment(std::string_view input) {
+  Segment cut;
   if (left_ == 0) {
-    if (!gather(kFrameHeadBytes, input, cut.bytes)) return cut;
+    if (!buffer_frame_start(kFrameHeadBytes, input, cut.bytes)) return cut;
     const std::string_view bytes(start_.data(), start_.size());
     FrameStart start;
     start.length = big_endian(bytes.substr(0, 3));
     start.type = static_cast<std::uint8_t>(bytes[3]);
-    start.stream_id = stream_id_at(bytes.substr(5));
+    start.stream_id = read_stream_id(bytes.substr(5));
     if (start.type == NGHTTP2_PRIORITY || start.type == NGHTTP2_PRIORITY_UPDATE)
       start.payload = bytes.substr(kFrameHeadBytes, start.length);
-    if (!gather(kFrameHeadBytes + start.payload.size(), input, cut.bytes)) return cut;
+    if (!buffer_frame_start(kFrameHeadBytes + start.payload.size(), input, cut.bytes)) return cut;
     gathered_ = 0;
     left_ = start.length - start.payload.size();
     cut.start = start;
@@ -41,7 +41,7 @@ FrameCutter::Cut FrameCutter::next(std::string_view input) {
   return cut;
 }
 
-bool FrameCutter::gather(std::size_t wanted, std::string_view input, std::size_t& used) {
+bool FrameSplitter::buffer_frame_start(std::size_t wanted, std::string_view input, std::size_t& used) {
   if (gathered_ >= wanted) return true;
   const std::size_t size = input.copy(start_.data() + gathered_, wanted - gathered_, used);
   gathered_ += size;

@@ -19,21 +19,21 @@ struct FrameStart {
 };
 
 // The stream identifier in the first four bytes.
-std::int32_t stream_id_at(std::string_view bytes);
+std::int32_t read_stream_id(std::string_view bytes);
 
 // Finds the frames in a client's bytes before nghttp2 reads them. nghttp2 silently ignores many frames, and
 // the server has to count or refuse those too. Pure.
-class FrameCutter {
+class FrameSplitter {
  public:
-  struct Cut {
+  struct Segment {
     std::size_t bytes = 0;            // of the input, never past the end of a frame
     std::optional<FrameStart> start;  // comes once for each frame
   };
   // `input` is not empty.
-  Cut next(std::string_view input);
+  Segment next_segment(std::string_view input);
 
  private:
-  bool gather(std::size_t wanted, std::string_view input, std::size_t& used);
+  bool buffer_frame_start(std::size_t wanted, std::string_view input, std::size_t& used);
 
   std::array<char, 73> start_{};
   std::size_t gathered_ = 0;

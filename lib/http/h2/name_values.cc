@@ -7,14 +7,14 @@
 
 namespace meridian::http::h2 {
 
-void NameValues::add(std::string_view name, std::string_view value) {
+void HeaderNvList::add(std::string_view name, std::string_view value) {
   const auto bytes = [](std::string_view text) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
   };
   fields_.push_back({bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE});
 }
 
-std::string_view NameValues::add_block(std::string_view block) {
+std::string_view HeaderNvList::add_block(std::string_view block) {
   constexpr FieldSet kOfConnection = {FieldId::kConnection, FieldId::kKeepAlive, FieldId::kProxyConnection,
                                       FieldId::kTransferEncoding, FieldId::kUpgrade};
   std::string_view content_type;
@@ -30,8 +30,8 @@ std::string_view NameValues::add_block(std::string_view block) {
   return content_type;
 }
 
-NameValues& scratch_name_values() {
-  thread_local NameValues list;
+HeaderNvList& scratch_header_list() {
+  thread_local HeaderNvList list;
   list.clear();
   return list;
 }

@@ -10,7 +10,7 @@ namespace meridian::http::h2 {
 
 // The fields of one HEADERS frame, as nghttp2 takes them. The list holds views. nghttp2 copies them, and
 // puts names in lower case, when the frame is submitted.
-class NameValues {
+class HeaderNvList {
  public:
   void clear() { fields_.clear(); }
   void add(std::string_view name, std::string_view value);
@@ -26,6 +26,6 @@ class NameValues {
 };
 
 // An empty list that reuses the memory of this thread's last one. Valid until the next call.
-NameValues& scratch_name_values();
+HeaderNvList& scratch_header_list();
 
 }  // namespace meridian::http::h2

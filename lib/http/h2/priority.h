@@ -17,6 +17,6 @@ struct Priority {
 std::optional<Priority> parse_priority(std::string_view text);
 
 // The priority for a client that names none: resources that a page needs for rendering go first.
-Priority priority_of_type(std::string_view content_type);
+Priority default_priority_for_type(std::string_view content_type);
 
 }  // namespace meridian::http::h2

@@ -9,31 +9,33 @@
 namespace meridian::http::h2 {
 
 // Whether a client takes the bytes that wait for it, on one stream or on a whole connection.
-class Progress {
+class WriteProgress {
  public:
   // Bytes wait, from now on or still.
-  void wait(std::int64_t now_ms) {
-    if (waits_) return;
-    waits_ = true;
+  void start_waiting(std::int64_t now_ms) {
+    if (is_waiting_) return;
+    is_waiting_ = true;
     since_ms_ = moved_ms_ = now_ms;
     bytes_ = 0;
   }
-  void rest() { waits_ = false; }
-  bool waits() const { return waits_; }
-  void moved(std::uint64_t bytes, std::int64_t now_ms) {
+  void stop_waiting() { is_waiting_ = false; }
+  bool is_waiting() const { return is_waiting_; }
+  void record_transfer(std::uint64_t bytes, std::int64_t now_ms) {
     if (bytes == 0) return;
     bytes_ += bytes;
     moved_ms_ = now_ms;
   }
   // judge() has no verdict before this time.
-  std::int64_t due_ms(std::int64_t timeout_ms) const { return std::min(since_ms_, moved_ms_) + timeout_ms; }
+  std::int64_t next_check_ms(std::int64_t timeout_ms) const {
+    return std::min(since_ms_, moved_ms_) + timeout_ms;
+  }
   // The limit that the client has broken: it took nothing for `timeout_ms`, or less than `least_bytes` a
   // second.
-  std::optional<ConnectionHost::SilentTimeout> judge(std::int64_t now_ms, std::int64_t timeout_ms,
-                                                     std::uint64_t least_bytes) {
+  std::optional<ConnectionHost::SilentTimeout> check_timeout(std::int64_t now_ms, std::int64_t timeout_ms,
+                                                             std::uint64_t min_bytes) {
     if (now_ms - moved_ms_ >= timeout_ms) return ConnectionHost::SilentTimeout::kWrite;
     if (now_ms - since_ms_ < timeout_ms) return std::nullopt;
-    if (bytes_ < least_bytes * static_cast<std::uint64_t>(now_ms - since_ms_) / 1000)
+    if (bytes_ < min_bytes * static_cast<std::uint64_t>(now_ms - since_ms_) / 1000)
       return ConnectionHost::SilentTimeout::kWriteRate;
     since_ms_ = now_ms;
     bytes_ = 0;
@@ -44,7 +46,7 @@ class Progress {
   std::uint64_t bytes_ = 0;  // since since_ms_
   std::int64_t since_ms_ = 0;
   std::int64_t moved_ms_ = 0;
-  bool waits_ = false;
+  bool is_waiting_ = false;
 };
 
 }  // namespace meridian::http::h2

@@ -4,7 +4,7 @@
 
 namespace meridian::http::h2 {
 
-void ReceiveWindow::take(std::size_t bytes, std::int64_t now_ms) {
+void ReceiveWindow::on_bytes_consumed(std::size_t bytes, std::int64_t now_ms) {
   constexpr std::int64_t kSpanMs = 250;
   held_ -= bytes;
   if (now_ms - since_ms_ >= kSpanMs) {
@@ -15,16 +15,17 @@ void ReceiveWindow::take(std::size_t bytes, std::int64_t now_ms) {
   grow_to(4 * taken_);
 }
 
-void ReceiveWindow::grow_to(std::size_t bytes) { size_ = std::max(size_, std::min(bytes, most_bytes_)); }
+void ReceiveWindow::grow_to(std::size_t bytes) { size_ = std::max(size_, std::min(bytes, max_bytes_)); }
 
 // nghttp2's own rule waits until half of the window is read. With that rule, streams that hold more than half
 // of the connection's window would stop all others.
-void ReceiveWindow::offer(nghttp2_session* session, std::int32_t stream_id) const {
+void ReceiveWindow::submit_window_update(nghttp2_session* session, std::int32_t stream_id) const {
   const std::int64_t open = stream_id == 0 ? nghttp2_session_get_local_window_size(session)
                                            : nghttp2_session_get_stream_local_window_size(session, stream_id);
-  const auto room = static_cast<std::int64_t>(size_ - std::min(size_, held_));
-  if (open < 0 || room - open <= room / 8) return;
-  nghttp2_submit_window_update(session, NGHTTP2_FLAG_NONE, stream_id, static_cast<std::int32_t>(room - open));
+  const auto free_bytes = static_cast<std::int64_t>(size_ - std::min(size_, held_));
+  if (open < 0 || free_bytes - open <= free_bytes / 8) return;
+  nghttp2_submit_window_update(session, NGHTTP2_FLAG_NONE, stream_id,
+                               static_cast<std::int32_t>(free_bytes - open));
 }
 
 }  // namespace meridian::http::h2

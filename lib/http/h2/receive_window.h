@@ -12,25 +12,24 @@ namespace meridian::http::h2 {
 // a long path, and a reader that takes little holds little.
 class ReceiveWindow {
  public:
-  ReceiveWindow(std::size_t first_bytes, std::size_t most_bytes)
-      : size_(first_bytes), most_bytes_(most_bytes) {}
+  ReceiveWindow(std::size_t first_bytes, std::size_t max_bytes) : size_(first_bytes), max_bytes_(max_bytes) {}
 
   // Bytes have come, and wait for their reader.
-  void hold(std::size_t bytes) { held_ += bytes; }
+  void on_bytes_received(std::size_t bytes) { held_ += bytes; }
   // The reader has taken bytes that were held.
-  void take(std::size_t bytes, std::int64_t now_ms);
+  void on_bytes_consumed(std::size_t bytes, std::int64_t now_ms);
   // Drops bytes that will not be read.
-  void drop(std::size_t bytes) { held_ -= bytes; }
+  void on_bytes_discarded(std::size_t bytes) { held_ -= bytes; }
   void grow_to(std::size_t bytes);
   // Submits WINDOW_UPDATE if that is worth a frame. `stream_id` 0: the connection.
-  void offer(nghttp2_session* session, std::int32_t stream_id) const;
+  void submit_window_update(nghttp2_session* session, std::int32_t stream_id) const;
 
   std::size_t size() const { return size_; }
-  std::size_t held_bytes() const { return held_; }
+  std::size_t buffered_bytes() const { return held_; }
 
  private:
   std::size_t size_;
-  std::size_t most_bytes_;
+  std::size_t max_bytes_;
   std::size_t held_ = 0;
   std::size_t taken_ = 0;  // since since_ms_
   std::int64_t since_ms_ = 0;

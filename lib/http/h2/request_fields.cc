@@ -11,18 +11,19 @@
 namespace meridian::http::h2 {
 namespace {
 
-constexpr std::size_t kSpareRooms = 256;
+constexpr std::size_t kMaxSpareBuffers = 256;
 constexpr std::size_t kSpareTextBytes = 2048;
 constexpr std::size_t kSpareFields = 32;
 
 }  // namespace
 
-bool HeadMemory::is_full() {
-  if (bytes_ > kMostBytes) last_ = {};
-  return bytes_ > kMostBytes;
+bool HeaderMemoryBudget::is_full() {
+  if (bytes_ > kMaxBytes) last_ = {};
+  return bytes_ > kMaxBytes;
 }
 
-std::shared_ptr<const std::string> HeadMemory::share(Shared kind, std::string_view value) {
+std::shared_ptr<const std::string> HeaderMemoryBudget::intern_value(SharedHeader kind,
+                                                                    std::string_view value) {
   std::shared_ptr<const std::string>& last = last_[kind];
   if (last && *last == value) return last;
   bytes_ += value.size();
@@ -33,7 +34,7 @@ std::shared_ptr<const std::string> HeadMemory::share(Shared kind, std::string_vi
   return last;
 }
 
-bool FieldCount::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
+bool HeaderLimitCheck::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
   constexpr std::size_t kOverheadBytes = 32;  // RFC 9113 section 6.5.2
   read_bytes_ += name.size() + value.size() + kOverheadBytes;
   if (excess_) return false;
@@ -52,38 +53,39 @@ bool FieldCount::add(std::string_view name, std::string_view value, const Server
   return !excess_;
 }
 
-std::vector<RequestFields::Room>& RequestFields::spare_rooms() {
-  thread_local std::vector<Room> rooms;
-  return rooms;
+std::vector<RequestHeadBuilder::Buffers>& RequestHeadBuilder::spare_buffers() {
+  thread_local std::vector<Buffers> pool;
+  return pool;
 }
 
-RequestFields::RequestFields(HeadMemory& memory) : memory_(memory) {
-  std::vector<Room>& spare = spare_rooms();
+RequestHeadBuilder::RequestHeadBuilder(HeaderMemoryBudget& memory) : memory_(memory) {
+  std::vector<Buffers>& spare = spare_buffers();
   if (spare.empty()) return;
-  room_ = std::move(spare.back());
+  buffers_ = std::move(spare.back());
   spare.pop_back();
 }
 
-RequestFields::~RequestFields() {
+RequestHeadBuilder::~RequestHeadBuilder() {
   memory_.remove(counted_bytes_);
-  std::vector<Room>& spare = spare_rooms();
-  if (spare.size() == kSpareRooms || room_.text.capacity() > kSpareTextBytes ||
-      room_.placed.capacity() > kSpareFields)
+  std::vector<Buffers>& spare = spare_buffers();
+  if (spare.size() == kMaxSpareBuffers || buffers_.text.capacity() > kSpareTextBytes ||
+      buffers_.placed.capacity() > kSpareFields)
     return;
-  room_.text.clear();
-  room_.placed.clear();
-  room_.head.fields.clear();
-  spare.push_back(std::move(room_));
+  buffers_.text.clear();
+  buffers_.placed.clear();
+  buffers_.head.fields.clear();
+  spare.push_back(std::move(buffers_));
 }
 
-RequestFields::Place RequestFields::keep(std::string_view text) {
-  const Place place{static_cast<std::uint32_t>(room_.text.size()), static_cast<std::uint32_t>(text.size())};
-  room_.text.append(text);
+RequestHeadBuilder::TextRange RequestHeadBuilder::store_text(std::string_view text) {
+  const TextRange place{static_cast<std::uint32_t>(buffers_.text.size()),
+                        static_cast<std::uint32_t>(text.size())};
+  buffers_.text.append(text);
   return place;
 }
 
-bool RequestFields::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
-  if (!count_.add(name, value, limits)) return !count_.is_hopeless(limits);
+bool RequestHeadBuilder::add(std::string_view name, std::string_view value, const ServerLimits& limits) {
+  if (!count_.add(name, value, limits)) return !count_.exceeds_hard_limit(limits);
   value = trim(value);
   if (name.starts_with(':')) {
     const Pseudo which = name == ":method"      ? kMethod
@@ -91,7 +93,7 @@ bool RequestFields::add(std::string_view name, std::string_view value, const Ser
                          : name == ":scheme"    ? kScheme
                          : name == ":authority" ? kAuthority
                                                 : kProtocol;
-    pseudo_[which] = keep(value);
+    pseudo_[which] = store_text(value);
     return true;
   }
   const FieldId id = field_id(name);
@@ -102,17 +104,17 @@ bool RequestFields::add(std::string_view name, std::string_view value, const Ser
   }
   if (id == FieldId::kContentType) has_grpc_type_ = is_grpc_type(value);
   if (id == FieldId::kAuthorization && !credentials_) {
-    credentials_ = memory_.share(HeadMemory::kCredentials, value);
+    credentials_ = memory_.intern_value(HeaderMemoryBudget::kCredentials, value);
     value = {};
   }
-  names_priority_ = names_priority_ || name == "priority";
-  const Place name_place = id == FieldId::kOther ? keep(name) : Place();
-  room_.placed.push_back({id, name_place, keep(value)});
+  has_priority_header_ = has_priority_header_ || name == "priority";
+  const TextRange name_place = id == FieldId::kOther ? store_text(name) : TextRange();
+  buffers_.placed.push_back({id, name_place, store_text(value)});
   return true;
 }
 
-std::optional<BadMessage> RequestFields::finish(std::string_view scheme, const ServerLimits& limits) {
-  std::optional<BadMessage> bad = count_.excess();
+std::optional<BadMessage> RequestHeadBuilder::finish(std::string_view scheme, const ServerLimits& limits) {
+  std::optional<BadMessage> bad = count_.exceeded_limit();
   if (!bad && memory_.is_full()) bad = BadMessage::kH2Streams;
   if (!bad) bad = make_head(scheme);
   if (!bad) bad = check_target();
@@ -120,51 +122,52 @@ std::optional<BadMessage> RequestFields::finish(std::string_view scheme, const S
   if (bad) {
     // The answer to HEAD has no body.
     const bool is_head = view(pseudo_[kMethod]) == "HEAD";
-    const Room dropped = std::exchange(room_, {});
-    room_.head.method = is_head ? Method::kHead : Method::kGet;
+    const Buffers dropped = std::exchange(buffers_, {});
+    buffers_.head.method = is_head ? Method::kHead : Method::kGet;
     crumbs_.clear();
     crumbs_.shrink_to_fit();
     cookies_.reset();
     credentials_.reset();
     return bad;
   }
-  counted_bytes_ = room_.text.size() + room_.placed.size() * (sizeof(Field) + sizeof(PlacedField));
+  counted_bytes_ = buffers_.text.size() + buffers_.placed.size() * (sizeof(Field) + sizeof(StoredField));
   memory_.add(counted_bytes_);
   return std::nullopt;
 }
 
-void RequestFields::ask_for_upgrade() {
+void RequestHeadBuilder::convert_to_upgrade() {
   is_websocket_ = true;
-  pseudo_[kMethod] = keep("GET");
-  std::erase_if(room_.placed, [this](const PlacedField& field) {
-    return equals_ignoring_case(view(field.name), kKeyField);
+  pseudo_[kMethod] = store_text("GET");
+  std::erase_if(buffers_.placed, [this](const StoredField& field) {
+    return equals_ignoring_case(view(field.name), kWebSocketKeyField);
   });
-  room_.placed.push_back({FieldId::kConnection, {}, keep("upgrade")});
-  room_.placed.push_back({FieldId::kUpgrade, {}, keep("websocket")});
-  room_.placed.push_back({FieldId::kOther, keep(kKeyField), keep(make_websocket_key())});
+  buffers_.placed.push_back({FieldId::kConnection, {}, store_text("upgrade")});
+  buffers_.placed.push_back({FieldId::kUpgrade, {}, store_text("websocket")});
+  buffers_.placed.push_back(
+      {FieldId::kOther, store_text(kWebSocketKeyField), store_text(make_websocket_key())});
 }
 
-std::optional<BadMessage> RequestFields::make_head(std::string_view scheme) {
+std::optional<BadMessage> RequestHeadBuilder::make_head(std::string_view scheme) {
   if (pseudo_[kProtocol].size != 0) {
     if (!equals_ignoring_case(view(pseudo_[kProtocol]), "websocket")) return BadMessage::kH2Connect;
-    ask_for_upgrade();
+    convert_to_upgrade();
   }
-  if (room_.text.capacity() > kSpareTextBytes) room_.text.shrink_to_fit();
-  RequestHead& head = room_.head;
+  if (buffers_.text.capacity() > kSpareTextBytes) buffers_.text.shrink_to_fit();
+  RequestHead& head = buffers_.head;
   head.version = Version::kHttp2;
   head.method_name = view(pseudo_[kMethod]);
-  head.method = method_of(head.method_name);
+  head.method = parse_method(head.method_name);
   // Load balancers pass on the scheme of their own client. Only the connection is believed, as in HTTP/1.1.
   head.scheme = scheme;
   head.authority = view(pseudo_[kAuthority]);
   head.path = view(pseudo_[kPath]);
-  for (const PlacedField& field : room_.placed) {
+  for (const StoredField& field : buffers_.placed) {
     const bool is_shared = field.id == FieldId::kAuthorization && !head.fields.has(field.id);
     head.fields.add(field.id, field.id == FieldId::kOther ? view(field.name) : field_name(field.id),
                     is_shared ? std::string_view(*credentials_) : view(field.value));
   }
   if (!crumbs_.empty()) {
-    cookies_ = memory_.share(HeadMemory::kCookies, crumbs_);
+    cookies_ = memory_.intern_value(HeaderMemoryBudget::kCookies, crumbs_);
     crumbs_.clear();
     crumbs_.shrink_to_fit();
     head.fields.add(FieldId::kCookie, *cookies_);
@@ -172,8 +175,8 @@ std::optional<BadMessage> RequestFields::make_head(std::string_view scheme) {
   return std::nullopt;
 }
 
-std::optional<BadMessage> RequestFields::check_target() {
-  RequestHead& head = room_.head;
+std::optional<BadMessage> RequestHeadBuilder::check_target() {
+  RequestHead& head = buffers_.head;
   if (head.authority.empty()) head.authority = head.fields.value(FieldId::kHost);
   if (!is_authority(head.authority)) return BadMessage::kBadHost;
   if (!head.fields.has(FieldId::kHost))
@@ -191,8 +194,8 @@ std::optional<BadMessage> RequestFields::check_target() {
   return *stop == '#' ? BadMessage::kFragment : BadMessage::kBadTarget;
 }
 
-std::optional<BadMessage> RequestFields::check_body(const ServerLimits& limits) {
-  const FieldList& fields = room_.head.fields;
+std::optional<BadMessage> RequestHeadBuilder::check_body(const ServerLimits& limits) {
+  const FieldList& fields = buffers_.head.fields;
   if (fields.has(FieldId::kContentLength) && !is_websocket_) {
     const std::string_view text = fields.value(FieldId::kContentLength);
     std::uint64_t length = 0;

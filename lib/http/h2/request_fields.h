@@ -17,15 +17,15 @@ namespace meridian::http::h2 {
 // The memory that the request heads of one connection take. Header compression lets a few bytes stand for
 // many, so the sum has a limit. Requests with the same cookies or credentials share one copy. Outlives its
 // requests.
-class HeadMemory {
+class HeaderMemoryBudget {
  public:
-  static constexpr std::size_t kMostBytes = std::size_t{512} << 10U;
+  static constexpr std::size_t kMaxBytes = std::size_t{512} << 10U;
 
   bool is_full();
   void add(std::size_t bytes) { bytes_ += bytes; }
   void remove(std::size_t bytes) { bytes_ -= bytes; }
-  enum Shared : std::uint8_t { kCookies, kCredentials, kSharedCount };
-  std::shared_ptr<const std::string> share(Shared kind, std::string_view value);
+  enum SharedHeader : std::uint8_t { kCookies, kCredentials, kSharedCount };
+  std::shared_ptr<const std::string> intern_value(SharedHeader kind, std::string_view value);
 
  private:
   std::size_t bytes_ = 0;
@@ -33,16 +33,16 @@ class HeadMemory {
 };
 
 // Counts the fields of one block against the limits that HTTP/1.1 has.
-class FieldCount {
+class HeaderLimitCheck {
  public:
   // A block this large is not worth an answer.
-  static std::size_t most_read_bytes(const ServerLimits& limits) {
+  static std::size_t hard_limit_bytes(const ServerLimits& limits) {
     return 4 * (limits.request_line_bytes + limits.header_bytes);
   }
   // False: the field is over a limit, or an earlier one was.
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
-  std::optional<BadMessage> excess() const { return excess_; }
-  bool is_hopeless(const ServerLimits& limits) const { return read_bytes_ > most_read_bytes(limits); }
+  std::optional<BadMessage> exceeded_limit() const { return excess_; }
+  bool exceeds_hard_limit(const ServerLimits& limits) const { return read_bytes_ > hard_limit_bytes(limits); }
 
  private:
   std::size_t line_bytes_ = 0;
@@ -55,57 +55,57 @@ class FieldCount {
 
 // Makes the fields of a request into the head that HTTP/1.1 would have brought: with Host, and with one
 // Cookie (RFC 9113 section 8.2.3). The CONNECT of a WebSocket becomes a GET with Upgrade (RFC 8441).
-class RequestFields {
+class RequestHeadBuilder {
  public:
-  explicit RequestFields(HeadMemory& memory);
-  ~RequestFields();
-  RequestFields(const RequestFields&) = delete;
-  RequestFields& operator=(const RequestFields&) = delete;
+  explicit RequestHeadBuilder(HeaderMemoryBudget& memory);
+  ~RequestHeadBuilder();
+  RequestHeadBuilder(const RequestHeadBuilder&) = delete;
+  RequestHeadBuilder& operator=(const RequestHeadBuilder&) = delete;
 
   // nghttp2 has checked the field. False: the block is far too large.
   bool add(std::string_view name, std::string_view value, const ServerLimits& limits);
   // After the last field. `scheme`: of the connection. A refused request keeps no fields.
   std::optional<BadMessage> finish(std::string_view scheme, const ServerLimits& limits);
 
-  const RequestHead& head() const { return room_.head; }
+  const RequestHead& head() const { return buffers_.head; }
   std::optional<std::uint64_t> length() const { return length_; }
   bool expects_continue() const { return expects_continue_; }
   bool is_websocket() const { return is_websocket_; }
   // Also of a request that is refused.
   bool has_grpc_type() const { return has_grpc_type_; }
-  bool names_priority() const { return names_priority_; }
+  bool has_priority_header() const { return has_priority_header_; }
 
  private:
   enum Pseudo : std::uint8_t { kMethod, kScheme, kAuthority, kPath, kProtocol, kPseudoCount };
   // Where a text lies, as the string may still move.
-  struct Place {
+  struct TextRange {
     std::uint32_t at = 0;
     std::uint32_t size = 0;
   };
-  struct PlacedField {
+  struct StoredField {
     FieldId id;
-    Place name;  // of kOther
-    Place value;
+    TextRange name;  // of kOther
+    TextRange value;
   };
   // The next request on this thread uses the same memory.
-  struct Room {
+  struct Buffers {
     std::string text;
-    std::vector<PlacedField> placed;
+    std::vector<StoredField> placed;
     RequestHead head;
   };
-  static std::vector<Room>& spare_rooms();
+  static std::vector<Buffers>& spare_buffers();
 
-  Place keep(std::string_view text);
-  std::string_view view(Place place) const { return {room_.text.data() + place.at, place.size}; }
-  void ask_for_upgrade();
+  TextRange store_text(std::string_view text);
+  std::string_view view(TextRange place) const { return {buffers_.text.data() + place.at, place.size}; }
+  void convert_to_upgrade();
   std::optional<BadMessage> make_head(std::string_view scheme);
   std::optional<BadMessage> check_target();
   std::optional<BadMessage> check_body(const ServerLimits& limits);
 
-  HeadMemory& memory_;
-  Room room_;
-  FieldCount count_;
-  std::array<Place, kPseudoCount> pseudo_{};
+  HeaderMemoryBudget& memory_;
+  Buffers buffers_;
+  HeaderLimitCheck count_;
+  std::array<TextRange, kPseudoCount> pseudo_{};
   std::string crumbs_;
   std::shared_ptr<const std::string> cookies_;
   std::shared_ptr<const std::string> credentials_;  // the value of the first Authorization
@@ -113,7 +113,7 @@ class RequestFields {
   std::optional<std::uint64_t> length_;
   bool expects_continue_ = false;
   bool is_websocket_ = false;
-  bool names_priority_ = false;
+  bool has_priority_header_ = false;
   bool has_grpc_type_ = false;
 };
 

@@ -17,25 +17,25 @@ constexpr std::int64_t kGraceMs = 2000;
 class NewConnection final : public ServerConnection, private StreamHandler {
  public:
   NewConnection(EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits,
-                const Limits& own_limits, ConnectionHost& host, OnChosen on_chosen)
+                const Limits& h2_limits, ConnectionHost& host, OnVersionChosen on_chosen)
       : loop_(loop),
         stream_(std::move(stream)),
         limits_(limits),
-        own_limits_(own_limits),
+        own_limits_(h2_limits),
         host_(host),
         on_chosen_(std::move(on_chosen)),
         timer_(loop, [this] { give_up(); }),
         since_ms_(loop.now_ms()) {
     timer_.arm(limits.idle_timeout_ms);
     stream_->set_handler(this);
-    stream_->want(true, false);
+    stream_->set_interest(true, false);
   }
 
   void drain() override {
     is_draining_ = true;
     timer_.arm(std::min(limits_.idle_timeout_ms, kGraceMs));
   }
-  void announce_end(std::int64_t left_ms) override { end_ms_ = loop_.now_ms() + left_ms; }
+  void announce_shutdown(std::int64_t left_ms) override { end_ms_ = loop_.now_ms() + left_ms; }
   bool idle() const override { return true; }
   std::optional<std::int64_t> idle_since_ms() const override { return since_ms_; }
   std::uint64_t take_bytes_received() override { return 0; }
@@ -59,12 +59,12 @@ class NewConnection final : public ServerConnection, private StreamHandler {
       chosen = std::make_unique<Connection>(loop_, std::move(stream_), limits_, own_limits_, host_, early_);
     } else {
       auto http1 = std::make_unique<H1Connection>(loop_, std::move(stream_), limits_, host_);
-      http1->begin_with(early_);
+      http1->prefill_input(early_);
       chosen = std::move(http1);
     }
-    if (end_ms_) chosen->announce_end(std::max<std::int64_t>(*end_ms_ - loop_.now_ms(), 0));
+    if (end_ms_) chosen->announce_shutdown(std::max<std::int64_t>(*end_ms_ - loop_.now_ms(), 0));
     if (is_draining_) chosen->drain();
-    const OnChosen on_chosen = std::move(on_chosen_);
+    const OnVersionChosen on_chosen = std::move(on_chosen_);
     on_chosen(*this, std::move(chosen));
   }
 
@@ -79,7 +79,7 @@ class NewConnection final : public ServerConnection, private StreamHandler {
   const ServerLimits limits_;
   const Limits own_limits_;
   ConnectionHost& host_;
-  OnChosen on_chosen_;
+  OnVersionChosen on_chosen_;
   Timer timer_;
   const std::int64_t since_ms_;
   std::string early_;
@@ -89,10 +89,10 @@ class NewConnection final : public ServerConnection, private StreamHandler {
 
 }  // namespace
 
-std::unique_ptr<ServerConnection> choose_version(EventLoop& loop, std::unique_ptr<Stream> stream,
-                                                 const ServerLimits& limits, const Limits& own_limits,
-                                                 ConnectionHost& host, OnChosen on_chosen) {
-  return std::make_unique<NewConnection>(loop, std::move(stream), limits, own_limits, host,
+std::unique_ptr<ServerConnection> negotiate_http_version(EventLoop& loop, std::unique_ptr<Stream> stream,
+                                                         const ServerLimits& limits, const Limits& h2_limits,
+                                                         ConnectionHost& host, OnVersionChosen on_chosen) {
+  return std::make_unique<NewConnection>(loop, std::move(stream), limits, h2_limits, host,
                                          std::move(on_chosen));
 }
 

@@ -19,14 +19,12 @@ struct Limits {
 };
 
 // The host puts `chosen` in the place of `old`, and may destroy `old` in the call.
-using OnChosen = std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
+using OnVersionChosen = std::function<void(ServerConnection& old, std::unique_ptr<ServerConnection> chosen)>;
 
 // A connection that waits until the client shows its version of HTTP: by ALPN with TLS, otherwise by its
 // first bytes (RFC 9113 section 3.3). Then `on_chosen` gets the connection that serves the client.
-[[nodiscard]] std::unique_ptr<ServerConnection> choose_version(EventLoop& loop,
-                                                               std::unique_ptr<Stream> stream,
-                                                               const ServerLimits& limits,
-                                                               const Limits& own_limits, ConnectionHost& host,
-                                                               OnChosen on_chosen);
+[[nodiscard]] std::unique_ptr<ServerConnection> negotiate_http_version(
+    EventLoop& loop, std::unique_ptr<Stream> stream, const ServerLimits& limits, const Limits& h2_limits,
+    ConnectionHost& host, OnVersionChosen on_chosen);
 
 }  // namespace meridian::http::h2

@@ -8,7 +8,7 @@
 // The functions that a handler calls on its exchange.
 namespace meridian::http::h2 {
 
-ServerExchange::ServerExchange(ClientLink& link, std::int32_t stream_id)
+ServerExchange::ServerExchange(ConnectionContext& link, std::int32_t stream_id)
     : link_(link),
       stream_id_(stream_id),
       started_ms_(link.loop.now_ms()),
@@ -18,43 +18,43 @@ ServerExchange::ServerExchange(ClientLink& link, std::int32_t stream_id)
 
 void ServerExchange::set_handler(ExchangeHandler* handler) {
   handler_ = handler;
-  if (is_tunnel_ && handler == nullptr) link_.owner.wake_at(link_.loop.now_ms());
-  link_.owner.wake(*this);
+  if (is_tunnel_ && handler == nullptr) link_.owner.schedule_check_at(link_.loop.now_ms());
+  link_.owner.schedule_exchange(*this);
 }
 
 // Clients of HTTP/2 need not name a length, but many apps behind HTTP/1.1 cannot read a body in chunks.
 std::optional<std::uint64_t> ServerExchange::request_length() const {
   if (!has_body_) return std::nullopt;
-  return fields_.length() || fields_.has_grpc_type() ? fields_.length() : upload_.whole_bytes();
+  return fields_.length() || fields_.has_grpc_type() ? fields_.length() : upload_.complete_size();
 }
 
 void ServerExchange::read_body() {
-  upload_.want();
+  upload_.request_next_piece();
   // A client that has begun with its body does not wait any more (RFC 9110 section 10.1.1).
-  if (std::exchange(expects_continue_, false) && !upload_.has_come()) send_informational(100, {});
-  link_.owner.wake(*this);
+  if (std::exchange(expects_continue_, false) && !upload_.has_received_data()) send_informational(100, {});
+  link_.owner.schedule_exchange(*this);
 }
 
 void ServerExchange::send_informational(int status, std::string_view block) {
   if (!is_open() || download_.has_begun() || status < 100 || status > 199 || status == 101) return;
   if (status == 100) expects_continue_ = false;
   download_.send_informational(status, block);
-  link_.owner.wake(*this);
+  link_.owner.schedule_exchange(*this);
 }
 
 void ServerExchange::send_head(const ResponseStart& start) {
   if (!may_send()) return;
   if (download_.has_begun()) return BUG_COUNT();
-  download_.begin(start, request().method == Method::kHead);
-  link_.owner.wake(*this);
+  download_.begin_response(start, request().method == Method::kHead);
+  link_.owner.schedule_exchange(*this);
 }
 
-void ServerExchange::send_body(Slice bytes) {
+void ServerExchange::send_body(SharedBytes bytes) {
   if (!may_send()) return;
   if (!download_.has_begun()) return BUG_COUNT();
-  download_.add(std::move(bytes));
+  download_.queue_body(std::move(bytes));
   if (queued_bytes() >= kHighWater) low_water_ = kHighWater / 4;
-  link_.owner.wake(*this);
+  link_.owner.schedule_exchange(*this);
 }
 
 void ServerExchange::finish(std::string_view trailer_block) {
@@ -64,35 +64,35 @@ void ServerExchange::finish(std::string_view trailer_block) {
     return abort();
   }
   if (!download_.finish(trailer_block)) return abort();
-  link_.owner.wake(*this);
+  link_.owner.schedule_exchange(*this);
 }
 
-void ServerExchange::wait_for_room(std::size_t queued) {
+void ServerExchange::notify_when_drained_to(std::size_t queued) {
   low_water_ = queued;
-  link_.owner.wake(*this);
+  link_.owner.schedule_exchange(*this);
 }
 
-std::size_t ServerExchange::take_back(std::size_t bytes) {
+std::size_t ServerExchange::withdraw_body_bytes(std::size_t bytes) {
   if (!is_open() || !download_.has_begun()) return 0;
-  const std::size_t taken = download_.take_back(bytes);
-  wait_for_room(queued_bytes() / 2);
+  const std::size_t taken = download_.withdraw_body_bytes(bytes);
+  notify_when_drained_to(queued_bytes() / 2);
   return taken;
 }
 
-void ServerExchange::reset(std::uint32_t error_code) {
+void ServerExchange::reset_stream(std::uint32_t error_code) {
   if (is_closed_ || std::exchange(is_reset_, true)) return;
   nghttp2_submit_rst_stream(link_.session.get(), NGHTTP2_FLAG_NONE, stream_id_, error_code);
-  link_.owner.wake(*this);
+  link_.owner.schedule_exchange(*this);
 }
 
 Exchange::Tunnel ServerExchange::upgrade(const ResponseStart& start) {
   CHECK(!download_.has_begun());
   std::string block;
-  if (is_websocket() && translate_upgrade(request(), start.blocks, block)) {
+  if (is_websocket() && translate_upgrade_response(request(), start.blocks, block)) {
     const std::string_view blocks[] = {block};
     send_head({.status = 200, .reason = {}, .blocks = blocks, .is_event_stream = true});
   } else {
-    reset(NGHTTP2_CONNECT_ERROR);
+    reset_stream(NGHTTP2_CONNECT_ERROR);
   }
   is_tunnel_ = true;
   low_water_.reset();

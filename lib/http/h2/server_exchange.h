@@ -16,7 +16,7 @@ namespace meridian::http::h2 {
 // calls the handler, never inside a call of nghttp2. Owned by its connection.
 class ServerExchange final : public Exchange {
  public:
-  ServerExchange(ClientLink& link, std::int32_t stream_id);
+  ServerExchange(ConnectionContext& link, std::int32_t stream_id);
   ServerExchange(const ServerExchange&) = delete;
   ServerExchange& operator=(const ServerExchange&) = delete;
 
@@ -31,17 +31,17 @@ class ServerExchange final : public Exchange {
   bool has_request_body() const override { return has_body_; }
   std::optional<std::uint64_t> request_length() const override;
   void read_body() override;
-  void allow_body_pause(std::int64_t ms) override { upload_.allow_pause(ms); }
+  void set_body_timeout(std::int64_t ms) override { upload_.set_body_timeout(ms); }
   void send_informational(int status, std::string_view block) override;
   void send_head(const ResponseStart& start) override;
-  void send_body(Slice bytes) override;
+  void send_body(SharedBytes bytes) override;
   void finish(std::string_view trailer_block) override;
   std::size_t queued_bytes() const override { return download_.queued_bytes(); }
-  void wait_for_room(std::size_t queued) override;
-  std::size_t take_back(std::size_t bytes) override;
-  void abort() override { reset(NGHTTP2_INTERNAL_ERROR); }
-  void truncate() override { abort(); }
-  void close_after() override {}
+  void notify_when_drained_to(std::size_t queued) override;
+  std::size_t withdraw_body_bytes(std::size_t bytes) override;
+  void abort() override { reset_stream(NGHTTP2_INTERNAL_ERROR); }
+  void truncate_response() override { abort(); }
+  void close_after_response() override {}
   Tunnel upgrade(const ResponseStart& start) override;
   std::uint64_t bytes_sent() const override { return download_.frame_bytes(); }
   std::uint64_t body_bytes_sent() const override { return download_.body_bytes(); }
@@ -59,46 +59,46 @@ class ServerExchange final : public Exchange {
 
   // Does the next thing that is due. True: it has called the handler or the host, which may have destroyed
   // the connection, and there may be more to do.
-  bool step();
+  bool run_one_step();
   // Looks at its deadlines. False: the request's head has not come in time, which stops the whole connection.
-  [[nodiscard]] bool check();
+  [[nodiscard]] bool check_deadlines();
   // Nothing is left but tell_end().
-  bool is_over() const;
-  void tell_end();
+  bool is_finished() const;
+  void notify_closed();
 
   // The client has got a whole response from the handler.
   bool is_answered() const { return download_.is_sent() && !is_refused_; }
   bool is_websocket() const { return fields_.is_websocket(); }
-  const Upload& upload() const { return upload_; }
-  const Download& download() const { return download_; }
+  const RequestBodyBuffer& upload() const { return upload_; }
+  const ResponseSender& download() const { return download_; }
 
   // For the connection's lists.
   std::size_t index = 0;
-  bool is_awake = false;
+  bool is_scheduled = false;
 
  private:
   enum class Phase : std::uint8_t { kFields, kNew, kRunning };
   bool is_open() const { return !is_closed_ && !is_reset_ && !refusal_; }
   bool may_send() const { return is_open() && !download_.is_finished(); }
-  void reset(std::uint32_t error_code);
-  void refuse(std::optional<BadMessage> bad);
-  void send_refusal();
-  void refuse_call(BadMessage bad);
-  void dispatch();
+  void reset_stream(std::uint32_t error_code);
+  void reject_request(std::optional<BadMessage> bad);
+  void send_error_response();
+  void send_grpc_error(BadMessage bad);
+  void dispatch_request();
   void check_upload();
 
-  ClientLink& link_;
+  ConnectionContext& link_;
   const std::int32_t stream_id_;
   const std::int64_t started_ms_;
-  RequestFields fields_;
-  Upload upload_;
-  Download download_;
+  RequestHeadBuilder fields_;
+  RequestBodyBuffer upload_;
+  ResponseSender download_;
   ExchangeHandler* handler_ = nullptr;
-  std::optional<BadMessage> refusal_;     // until its page is sent
-  std::optional<Priority> priority_;      // of a PRIORITY_UPDATE that came before the request ran
-  std::optional<std::size_t> low_water_;  // on_drained() is owed
-  std::optional<std::int64_t> still_ms_;  // on_stalled() is owed
-  std::int64_t stop_ms_ = 0;              // of a request that outlasts its response: when it is reset
+  std::optional<BadMessage> refusal_;       // until its page is sent
+  std::optional<Priority> priority_;        // of a PRIORITY_UPDATE that came before the request ran
+  std::optional<std::size_t> low_water_;    // on_drained() is owed
+  std::optional<std::int64_t> stalled_ms_;  // on_stalled() is owed
+  std::int64_t stop_ms_ = 0;                // of a request that outlasts its response: when it is reset
   Phase phase_ = Phase::kFields;
   bool has_body_ = false;
   bool expects_continue_ = false;

@@ -13,9 +13,9 @@ namespace {
 
 constexpr std::size_t kRecordBytes = 16384;
 // A full DATA frame fills one TLS record.
-constexpr std::size_t kMostDataBytes = kRecordBytes - kFrameHeadBytes;
-constexpr std::size_t kMostSentFieldBytes = std::size_t{1} << 20U;
-constexpr std::size_t kMostSpareBytes = std::size_t{256} << 10U;
+constexpr std::size_t kMaxDataBytes = kRecordBytes - kFrameHeadBytes;
+constexpr std::size_t kMaxSentFieldBytes = std::size_t{1} << 20U;
+constexpr std::size_t kMaxSpareBytes = std::size_t{256} << 10U;
 
 // The sessions of a thread share the memory for their output. Only a session whose socket is full keeps any.
 thread_local std::string spare_output;
@@ -49,7 +49,7 @@ struct Session::Callbacks {
   static Session& of(void* self) { return *static_cast<Session*>(self); }
 
   static int begin_fields(nghttp2_session*, const nghttp2_frame* frame, void* self) {
-    of(self).listener_.on_fields_begin(*frame);
+    of(self).listener_.on_headers_begin(*frame);
     return 0;
   }
   static int field(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
@@ -91,15 +91,15 @@ struct Session::Callbacks {
     of(self).listener_.on_stream_closed(id, error_code);
     return 0;
   }
-  static ssize_t offer(nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t most_bytes,
+  static ssize_t offer(nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t max_bytes,
                        std::uint32_t* flags, nghttp2_data_source* source, void* self) {
     Session& session = of(self);
-    if (session.waiting_bytes() >= session.most_bytes_) {
+    if (session.pending_output_bytes() >= session.max_output_bytes_) {
       session.is_paused_ = true;
       return NGHTTP2_ERR_PAUSE;
     }
-    const BodySource::Offer next =
-        static_cast<BodySource*>(source->ptr)->offer(std::min(most_bytes, kMostDataBytes));
+    const BodySource::NextChunk next =
+        static_cast<BodySource*>(source->ptr)->peek_next_chunk(std::min(max_bytes, kMaxDataBytes));
     if (next.bytes == 0 && !next.is_last) return NGHTTP2_ERR_DEFERRED;
     *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
     if (next.is_last) *flags |= NGHTTP2_DATA_FLAG_EOF;
@@ -109,7 +109,7 @@ struct Session::Callbacks {
   static int send_data(nghttp2_session*, nghttp2_frame*, const std::uint8_t* head, std::size_t bytes,
                        nghttp2_data_source* source, void* self) {
     of(self).output_.append(text_of(head, kFrameHeadBytes));
-    static_cast<BodySource*>(source->ptr)->move_to(of(self).output_, bytes);
+    static_cast<BodySource*>(source->ptr)->move_chunk_to(of(self).output_, bytes);
     return 0;
   }
 
@@ -225,7 +225,7 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, 
   CHECK(nghttp2_option_new(&options) == 0);
   nghttp2_option_set_no_auto_window_update(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
-  nghttp2_option_set_max_send_header_block_length(options, kMostSentFieldBytes);
+  nghttp2_option_set_max_send_header_block_length(options, kMaxSentFieldBytes);
   nghttp2_option_set_max_continuations(options, field_bytes / kRecordBytes + kSpareFrames);
   // White space around a value is trimmed, as in HTTP/1.1: real programs send it.
   nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(options, 1);
@@ -247,7 +247,7 @@ Session::Session(Side side, SessionListener& listener, std::size_t field_bytes, 
 
 Session::~Session() { nghttp2_session_del(session_); }
 
-nghttp2_data_provider Session::provider_of(BodySource& source) {
+nghttp2_data_provider Session::data_provider_for(BodySource& source) {
   nghttp2_data_provider provider{};
   provider.source.ptr = &source;
   provider.read_callback = Callbacks::offer;
@@ -255,57 +255,58 @@ nghttp2_data_provider Session::provider_of(BodySource& source) {
 }
 
 int Session::receive(std::string_view bytes) {
-  if (is_cut_) return 0;
+  if (is_terminated_) return 0;
   const ssize_t result =
       nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   return result < 0 ? static_cast<int>(result) : 0;
 }
 
-bool Session::frame(std::size_t most_bytes) {
-  if (is_cut_ || nghttp2_session_want_write(session_) == 0) return false;
+bool Session::serialize_frames(std::size_t max_bytes) {
+  if (is_terminated_ || nghttp2_session_want_write(session_) == 0) return false;
   if (output_.empty() && output_.capacity() < spare_output.capacity()) output_.swap(spare_output);
-  most_bytes_ = most_bytes;
+  max_output_bytes_ = max_bytes;
   is_paused_ = false;
   for (;;) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_, &bytes);
-    if (size < 0) cut(NGHTTP2_INTERNAL_ERROR);
+    if (size < 0) terminate_with_goaway(NGHTTP2_INTERNAL_ERROR);
     if (size <= 0) return is_paused_;
     output_.append(text_of(bytes, static_cast<std::size_t>(size)));
   }
 }
 
 IoResult::Kind Session::write(Stream& stream) {
-  if (waiting_bytes() > 0) {
-    const iovec part{output_.data() + written_, waiting_bytes()};
+  if (pending_output_bytes() > 0) {
+    const iovec part{output_.data() + written_, pending_output_bytes()};
     const IoResult result = stream.write(&part, 1);
     if (result.kind == IoResult::Kind::kWouldBlock) return result.kind;
     if (result.kind != IoResult::Kind::kOk) return IoResult::Kind::kError;
     written_ += result.bytes;
-    if (waiting_bytes() > 0) {
-      if (written_ >= waiting_bytes()) output_.erase(0, std::exchange(written_, 0));
+    if (pending_output_bytes() > 0) {
+      if (written_ >= pending_output_bytes()) output_.erase(0, std::exchange(written_, 0));
       return IoResult::Kind::kWouldBlock;
     }
   }
   output_.clear();
   written_ = 0;
-  if (output_.capacity() > spare_output.capacity() && output_.capacity() <= kMostSpareBytes)
+  if (output_.capacity() > spare_output.capacity() && output_.capacity() <= kMaxSpareBytes)
     output_.swap(spare_output);
   output_.shrink_to_fit();
   return IoResult::Kind::kOk;
 }
 
 // nghttp2 may be past use, so the frame is written here. The output always ends with a whole frame.
-void Session::cut(std::uint32_t error_code) {
-  if (std::exchange(is_cut_, true)) return;
+void Session::terminate_with_goaway(std::uint32_t error_code) {
+  if (std::exchange(is_terminated_, true)) return;
   constexpr char kHead[kFrameHeadBytes] = {0, 0, 8, NGHTTP2_GOAWAY, 0, 0, 0, 0, 0};
   output_.append(kHead, sizeof kHead);
   append_u32(output_, static_cast<std::uint32_t>(nghttp2_session_get_last_proc_stream_id(session_)));
   append_u32(output_, error_code);
 }
 
-bool Session::is_over() const {
-  return is_cut_ || (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+bool Session::is_finished() const {
+  return is_terminated_ ||
+         (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
 }
 
 }  // namespace meridian::http::h2

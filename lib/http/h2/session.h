@@ -20,7 +20,7 @@ inline constexpr std::size_t kFrameHeadBytes = 9;
 // notes and submits frames: it must neither destroy the session nor call those two functions.
 class SessionListener {
  public:
-  virtual void on_fields_begin(const nghttp2_frame& frame) = 0;
+  virtual void on_headers_begin(const nghttp2_frame& frame) = 0;
   // nghttp2 has checked the field. The views are valid for the call only. False resets the stream.
   virtual bool on_field(const nghttp2_frame& frame, std::string_view name, std::string_view value) = 0;
   virtual void on_data(std::int32_t stream_id, std::string_view bytes) = 0;
@@ -39,14 +39,14 @@ class SessionListener {
 // The body that one stream sends. The source must live until its stream or the session has ended.
 class BodySource {
  public:
-  struct Offer {
+  struct NextChunk {
     std::size_t bytes = 0;  // 0 and not the last: the session asks again after nghttp2_session_resume_data()
     bool is_last = false;
     bool has_trailers = false;  // of the last: the source has called nghttp2_submit_trailer()
   };
-  virtual Offer offer(std::size_t most_bytes) = 0;
+  virtual NextChunk peek_next_chunk(std::size_t max_bytes) = 0;
   // Appends the bytes that were offered.
-  virtual void move_to(std::string& output, std::size_t bytes) = 0;
+  virtual void move_chunk_to(std::string& output, std::size_t bytes) = 0;
 
  protected:
   ~BodySource() = default;
@@ -70,23 +70,23 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   nghttp2_session* get() const { return session_; }
-  static nghttp2_data_provider provider_of(BodySource& source);
+  static nghttp2_data_provider data_provider_for(BodySource& source);
 
   // Returns 0, or an nghttp2_error after which only cut() and write() may be called.
   int receive(std::string_view bytes);
   // Puts what was submitted into the output. Bodies follow only while fewer than `most_bytes` wait there,
   // because nothing more urgent can pass them afterwards. Returns whether a body has more to send now.
-  bool frame(std::size_t most_bytes);
+  bool serialize_frames(std::size_t max_bytes);
   // kOk: the output is empty. Otherwise kWouldBlock or kError.
   IoResult::Kind write(Stream& stream);
-  std::size_t waiting_bytes() const { return output_.size() - written_; }
+  std::size_t pending_output_bytes() const { return output_.size() - written_; }
 
   // Ends the session at once with GOAWAY. Open streams get no on_stream_closed().
-  void cut(std::uint32_t error_code);
+  void terminate_with_goaway(std::uint32_t error_code);
   // The same without a frame. The session calls neither its listener nor a BodySource any more.
-  void abandon() { is_cut_ = true; }
+  void abandon() { is_terminated_ = true; }
   // No frame will follow those that wait in the output.
-  bool is_over() const;
+  bool is_finished() const;
 
  private:
   struct Callbacks;
@@ -101,9 +101,9 @@ class Session {
   std::unordered_map<std::int32_t, IncomingMessage> incoming_;  // by stream; empty with Validation::kLibrary
   std::string output_;
   std::size_t written_ = 0;
-  std::size_t most_bytes_ = 0;
+  std::size_t max_output_bytes_ = 0;
   bool is_paused_ = false;
-  bool is_cut_ = false;
+  bool is_terminated_ = false;
 };
 
 }  // namespace meridian::http::h2

@@ -6,13 +6,13 @@
 
 namespace meridian::http::h2 {
 
-Upload::~Upload() {
+RequestBodyBuffer::~RequestBodyBuffer() {
   if (is_wanted_) --link_.readers;
-  link_.window.drop(window_.held_bytes());
+  link_.window.on_bytes_discarded(window_.buffered_bytes());
   link_.heads.remove(trailers_.size());
 }
 
-void Upload::add(std::string_view bytes) {
+void RequestBodyBuffer::append_data(std::string_view bytes) {
   constexpr std::size_t kPieceBytes = std::size_t{64} << 10U;
   if (pieces_.empty() || pieces_.back().size() + bytes.size() > kPieceBytes) {
     const bool is_behind = !pieces_.empty();
@@ -21,12 +21,12 @@ void Upload::add(std::string_view bytes) {
   }
   pieces_.back().append(bytes);
   bytes_ += bytes.size();
-  window_.hold(bytes.size());
-  link_.window.hold(bytes.size());
+  window_.on_bytes_received(bytes.size());
+  link_.window.on_bytes_received(bytes.size());
 }
 
-bool Upload::add_trailer(std::string_view name, std::string_view value) {
-  if (!trailer_count_.add(name, value, link_.limits)) return !trailer_count_.is_hopeless(link_.limits);
+bool RequestBodyBuffer::add_trailer(std::string_view name, std::string_view value) {
+  if (!trailer_count_.add(name, value, link_.limits)) return !trailer_count_.exceeds_hard_limit(link_.limits);
   const std::size_t before = trailers_.size();
   append_field(trailers_, name, value);
   link_.heads.add(trailers_.size() - before);
@@ -34,20 +34,20 @@ bool Upload::add_trailer(std::string_view name, std::string_view value) {
   return trailers_.size() <= 1024 || !link_.heads.is_full();
 }
 
-void Upload::offer_window() const {
-  if (!has_ended_) window_.offer(link_.session.get(), stream_id_);
+void RequestBodyBuffer::update_stream_window() const {
+  if (!has_ended_) window_.submit_window_update(link_.session.get(), stream_id_);
 }
 
-std::optional<BadMessage> Upload::excess() const {
+std::optional<BadMessage> RequestBodyBuffer::exceeded_limit() const {
   if (link_.limits.body_bytes != 0 && bytes_ > link_.limits.body_bytes) return BadMessage::kBodyTooLarge;
-  return trailer_count_.excess();
+  return trailer_count_.exceeded_limit();
 }
 
-void Upload::want() {
+void RequestBodyBuffer::request_next_piece() {
   if (!std::exchange(is_wanted_, true)) ++link_.readers;
 }
 
-Upload::Piece Upload::take() {
+RequestBodyBuffer::Piece RequestBodyBuffer::pop_piece() {
   const std::int64_t now_ms = link_.loop.now_ms();
   Piece piece;
   if (!pieces_.empty()) {
@@ -57,36 +57,37 @@ Upload::Piece Upload::take() {
   is_wanted_ = false;
   --link_.readers;
   deadline_ms_ = 0;
-  pace_.rest(now_ms);
-  unjudged_bytes_ += piece.bytes.size();
-  window_.take(piece.bytes.size(), now_ms);
-  link_.window.take(piece.bytes.size(), now_ms);
-  offer_window();
+  rate_meter_.stop_waiting(now_ms);
+  unmetered_bytes_ += piece.bytes.size();
+  window_.on_bytes_consumed(piece.bytes.size(), now_ms);
+  link_.window.on_bytes_consumed(piece.bytes.size(), now_ms);
+  update_stream_window();
   is_delivered_ = piece.is_last = has_ended_ && pieces_.empty();
   if (piece.is_last) {
-    parse_block(trailers_, piece.trailers);
-    sift_trailers(piece.trailers);
+    parse_header_block(trailers_, piece.trailers);
+    remove_forbidden_trailers(piece.trailers);
   }
   return piece;
 }
 
-std::optional<BadMessage> Upload::check(bool has_length) {
+std::optional<BadMessage> RequestBodyBuffer::check_timeouts(bool has_length) {
   if (!is_wanted_ || has_ended_ || !pieces_.empty()) return std::nullopt;
   const std::int64_t now_ms = link_.loop.now_ms();
   const ServerLimits& limits = link_.limits;
   // Other bodies may fill the connection's window: the client cannot send then.
-  if (link_.window.held_bytes() >= link_.window.size()) {
-    pace_ = {};
+  if (link_.window.buffered_bytes() >= link_.window.size()) {
+    rate_meter_ = {};
     deadline_ms_ = 0;
   }
   if (deadline_ms_ == 0) deadline_ms_ = now_ms + (pause_ms_ != 0 ? pause_ms_ : limits.body_timeout_ms);
   if (now_ms >= deadline_ms_) return BadMessage::kBodyTimeout;
   // A body of unknown length may be made as it is sent.
-  if (unjudged_bytes_ != 0 && !pace_.moved(std::exchange(unjudged_bytes_, 0), now_ms,
-                                           has_length ? limits.body_rate_bytes : 0, limits.body_timeout_ms))
+  if (unmetered_bytes_ != 0 &&
+      !rate_meter_.record_transfer(std::exchange(unmetered_bytes_, 0), now_ms,
+                                   has_length ? limits.body_rate_bytes : 0, limits.body_timeout_ms))
     return BadMessage::kBodyRate;
-  pace_.wait(now_ms);
-  link_.owner.wake_at(deadline_ms_);
+  rate_meter_.start_waiting(now_ms);
+  link_.owner.schedule_check_at(deadline_ms_);
   return std::nullopt;
 }
 

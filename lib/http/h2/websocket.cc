@@ -29,7 +29,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   TunnelStream& operator=(const TunnelStream&) = delete;
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
-  void want(bool readable, bool writable) override {
+  void set_interest(bool readable, bool writable) override {
     wants_read_ = readable;
     wants_write_ = writable;
     if (has_event()) soon_.schedule();
@@ -52,10 +52,10 @@ class TunnelStream final : public Stream, private ExchangeHandler {
     if (!is_writable()) return {IoResult::Kind::kWouldBlock, 0, 0};
     std::size_t size = 0;
     for (const iovec& part : std::span(parts, static_cast<std::size_t>(count))) {
-      exchange_->send_body(Slice::copy_of({static_cast<const char*>(part.iov_base), part.iov_len}));
+      exchange_->send_body(SharedBytes::copy_of({static_cast<const char*>(part.iov_base), part.iov_len}));
       size += part.iov_len;
     }
-    if (!is_writable()) exchange_->wait_for_room(kQueuedBytes / 4);
+    if (!is_writable()) exchange_->notify_when_drained_to(kQueuedBytes / 4);
     return {IoResult::Kind::kOk, size, 0};
   }
   void shutdown_write() override {
@@ -65,9 +65,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   const TlsInfo* tls() const override { return nullptr; }
   const SocketAddress& peer() const override { return peer_; }
   const SocketAddress& local() const override { return local_; }
-  std::size_t unconfirmed_bytes() const override {
-    return exchange_ == nullptr ? 0 : exchange_->queued_bytes();
-  }
+  std::size_t unacked_bytes() const override { return exchange_ == nullptr ? 0 : exchange_->queued_bytes(); }
   bool stale() const override { return is_readable(); }
   int fd() const override { return -1; }
 
@@ -99,7 +97,7 @@ class TunnelStream final : public Stream, private ExchangeHandler {
   Exchange* exchange_;  // nullptr: closed
   const SocketAddress peer_;
   const SocketAddress local_;
-  Soon soon_;
+  DeferredCall soon_;
   StreamHandler* handler_ = nullptr;
   std::string incoming_;
   bool wants_read_ = false;
@@ -117,13 +115,13 @@ std::string make_websocket_key() {
   return base64({bytes.data(), bytes.size()});
 }
 
-bool translate_upgrade(const RequestHead& request, std::span<const std::string_view> blocks,
-                       std::string& to) {
+bool translate_upgrade_response(const RequestHead& request, std::span<const std::string_view> blocks,
+                                std::string& to) {
   constexpr std::string_view kSuffix = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";  // RFC 6455 section 1.3
   constexpr std::string_view kAcceptField = "Sec-WebSocket-Accept";
   FieldList fields;
-  for (const std::string_view block : blocks) parse_block(block, fields);
-  const Field* const key = request.fields.find(kKeyField);
+  for (const std::string_view block : blocks) parse_header_block(block, fields);
+  const Field* const key = request.fields.find(kWebSocketKeyField);
   const Field* const accept = fields.find(kAcceptField);
   if (key == nullptr || accept == nullptr ||
       accept->value != base64(sha1(std::string(key->value).append(kSuffix))))

@@ -11,13 +11,13 @@
 // server makes and checks the key that such a client would have.
 namespace meridian::http::h2 {
 
-inline constexpr std::string_view kKeyField = "Sec-WebSocket-Key";
+inline constexpr std::string_view kWebSocketKeyField = "Sec-WebSocket-Key";
 
 std::string make_websocket_key();
 
 // Appends the fields of a 101 that go into the 200 of HTTP/2. False: the 101 does not answer `request`'s key.
-[[nodiscard]] bool translate_upgrade(const RequestHead& request, std::span<const std::string_view> blocks,
-                                     std::string& to);
+[[nodiscard]] bool translate_upgrade_response(const RequestHead& request,
+                                              std::span<const std::string_view> blocks, std::string& to);
 
 // The bodies of an exchange whose head is sent, as a byte stream. The stream becomes the exchange's handler.
 std::unique_ptr<Stream> make_tunnel_stream(Exchange& exchange);

@@ -91,23 +91,26 @@ TEST(Cli, PurgeBodies) {
 TEST(Cli, AReceiptWithoutHitsSaysWhenThereWillBeSome) {
   const auto receipt = wire::Json::parse(
       R"({"seq":7,"edges":[{"edge":"a","region":"eu","state":"applied","objects":0}],"total":1})");
-  EXPECT_NE(receipt_text(*receipt, false).find("Edges are still searching their storage; GET /v1/purges/7 "),
+  EXPECT_NE(format_purge_receipt(*receipt, false)
+                .find("Edges are still searching their storage; GET /v1/purges/7 "),
             std::string::npos);
-  EXPECT_NE(receipt_text(*receipt, true).find("when they renew it; GET /v1/purges/7 "), std::string::npos);
+  EXPECT_NE(format_purge_receipt(*receipt, true).find("when they renew it; GET /v1/purges/7 "),
+            std::string::npos);
 }
 
 TEST(Cli, WhatAnAnswerProvesOfAPurge) {
   const PurgeToVerify hard{100, false, "secret", {}}, soft{100, true, "secret", {}};
   const auto fill = [](std::uint64_t seq, std::uint32_t age_s, std::uint32_t lifetime_s) {
-    return wire::HopFill{.fill_seq = seq, .age_s = age_s, .lifetime_s = lifetime_s};
+    return wire::PeerResponseHeader{.fill_seq = seq, .age_s = age_s, .lifetime_s = lifetime_s};
   };
-  EXPECT_EQ(judge(hard, fill(100, 0, 60)), Served::kYounger);
-  EXPECT_EQ(judge(soft, fill(101, 0, 60)), Served::kYounger);
-  EXPECT_EQ(judge(hard, fill(99, 0, 60)), Served::kOlder);
-  EXPECT_EQ(judge(soft, fill(99, 5, 60)), Served::kOlder) << "as fresh as if there had been no purge";
-  EXPECT_EQ(judge(soft, fill(99, 5, 5)), Served::kStale);
-  EXPECT_EQ(judge(hard, fill(99, 5, 5)), Served::kOlder);
-  EXPECT_EQ(judge(hard, std::nullopt), Served::kUnproven);
+  EXPECT_EQ(classify_response(hard, fill(100, 0, 60)), PurgeCheckOutcome::kRefetched);
+  EXPECT_EQ(classify_response(soft, fill(101, 0, 60)), PurgeCheckOutcome::kRefetched);
+  EXPECT_EQ(classify_response(hard, fill(99, 0, 60)), PurgeCheckOutcome::kNotPurged);
+  EXPECT_EQ(classify_response(soft, fill(99, 5, 60)), PurgeCheckOutcome::kNotPurged)
+      << "as fresh as if there had been no purge";
+  EXPECT_EQ(classify_response(soft, fill(99, 5, 5)), PurgeCheckOutcome::kStale);
+  EXPECT_EQ(classify_response(hard, fill(99, 5, 5)), PurgeCheckOutcome::kNotPurged);
+  EXPECT_EQ(classify_response(hard, std::nullopt), PurgeCheckOutcome::kUnproven);
 }
 
 TEST(Cli, TheLoginIsForItsOwnerAlone) {
@@ -132,26 +135,26 @@ TEST(Cli, TheLoginIsForItsOwnerAlone) {
 }
 
 TEST(Cli, Tables) {
-  EXPECT_EQ(table({{"A", "LONG"},
-                   {"\xC3\xA9", "x"},
-                   {"bcd",
-                    "y\x1B[2J\xC2\x9B"
-                    "3J"}}),
+  EXPECT_EQ(format_table({{"A", "LONG"},
+                          {"\xC3\xA9", "x"},
+                          {"bcd",
+                           "y\x1B[2J\xC2\x9B"
+                           "3J"}}),
             "A    LONG\n\xC3\xA9    x\nbcd  y?[2J?3J\n");
-  EXPECT_EQ(table({}), "");
-  EXPECT_EQ(time_text(0), "1970-01-01 00:00:00");
+  EXPECT_EQ(format_table({}), "");
+  EXPECT_EQ(format_utc_time(0), "1970-01-01 00:00:00");
   const auto entry = wire::Json::parse(
       R"({"seq":7,"prev":6,"epoch":2,"time_ms":1700000000999,"node":"n","author":"a\nb","from":"::1",)"
       R"("kind":"purge","payload":{"x":1}})");
-  EXPECT_EQ(entry_row(*entry), (std::vector<std::string>{"7", "2", "2023-11-14 22:13:20", "purge",
-                                                         "a\nb from ::1 at n", R"({"x":1})"}));
-  EXPECT_EQ(entry_line(*entry).find('\n'), entry_line(*entry).size() - 1);
+  EXPECT_EQ(log_entry_row(*entry), (std::vector<std::string>{"7", "2", "2023-11-14 22:13:20", "purge",
+                                                             "a\nb from ::1 at n", R"({"x":1})"}));
+  EXPECT_EQ(format_log_entry(*entry).find('\n'), format_log_entry(*entry).size() - 1);
 }
 
 // Whoever looks through the log is not to scroll past certificates and documents.
 TEST(Cli, OfLongPayloadsATableShowsTheBeginning) {
   const auto shown = [](const std::string& payload) {
-    return entry_row(*wire::Json::parse(R"({"payload":)" + payload + "}")).back();
+    return log_entry_row(*wire::Json::parse(R"({"payload":)" + payload + "}")).back();
   };
   EXPECT_EQ(shown(R"({"a":[1,true,null,{"b":"c"}]})"), R"({"a":[1,true,null,{"b":"c"}]})");
   EXPECT_EQ(shown(R"({"certificate":"-----BEGIN CERTIFICATE-----\nMIIB\n","number":1})"),
@@ -170,7 +173,7 @@ TEST(Cli, WhatIsNotThereIsNotMoved) {
   options.to = "sqlite:" + folder / "to.db";
   EXPECT_FALSE(migrate_store(options));
   EXPECT_FALSE(std::ifstream(folder / "typo.db").good());
-  ASSERT_TRUE(control::SqliteFile::open(folder / "empty.db"));
+  ASSERT_TRUE(control::SqliteLogFile::open(folder / "empty.db"));
   options.from = "sqlite:" + folder / "empty.db";
   const auto moved = migrate_store(options);
   ASSERT_FALSE(moved);

@@ -9,26 +9,26 @@ namespace {
 
 // Else `map diff` would take clients for moved by new weights that only a guessed load moves.
 TEST(FleetMap, AnotherDocumentHasTheLoadThatWasCounted) {
-  const auto fleet = config::load_fleet_text(R"({ steering: { load: 1000 },
+  const auto fleet = config::parse_fleet_config(R"({ steering: { load: 1000 },
   regions: [ { name: eu, country: IE, addresses: [192.0.2.10] },
              { name: us, country: US, addresses: [192.0.2.20] } ],
   sites: [ { name: www, hosts: ["*"], origins: [ { url: "http://10.0.0.5" } ] } ] })",
-                                             "fleet.yaml");
+                                                "fleet.yaml");
   ASSERT_TRUE(fleet) << fleet.error().context;
-  FleetMap map{"fleet.yaml", *fleet, control::steering::snapshot_of(*fleet), {}};
+  FleetSteeringMap map{"fleet.yaml", *fleet, control::steering::make_steering_snapshot(*fleet), {}};
   constexpr std::int64_t kMinuteMs = 60'000;
   map.now.now_ms = 100 * 24 * 60 * kMinuteMs;
-  map.load.pass(map.now.now_ms);
+  map.load.update_averages(map.now.now_ms);
   const wire::AreaTraffic counted{"BE", 600'000, 100, 9'000'000};
   for (int i = 0; i < 30; ++i) {
-    map.load.add("eu", {&counted, 1});
-    map.load.pass(map.now.now_ms += kMinuteMs);
+    map.load.add_traffic("eu", {&counted, 1});
+    map.load.update_averages(map.now.now_ms += kMinuteMs);
   }
-  map.load.apply(map.now);
+  map.load.apply_to_snapshot(map.now);
   map.now.regions.front().health = wire::RegionState::kIll;
 
-  const FleetMap other = with_document(map, *fleet);
-  const geo::AreaId belgium = geo::area_named("BE").value();
+  const FleetSteeringMap other = with_fleet_config(map, *fleet);
+  const geo::AreaId belgium = geo::find_area("BE").value();
   EXPECT_GT(other.now.classes.front().demand[belgium], 5000);
   EXPECT_EQ(other.now.classes.front().demand, map.now.classes.front().demand);
   EXPECT_EQ(other.now.latencies.size(), map.now.latencies.size());

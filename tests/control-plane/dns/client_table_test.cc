@@ -10,7 +10,7 @@
 namespace meridian::name_server {
 namespace {
 
-using Placed = ClientTable::Found;
+using Placed = ClientPrefixTable::LookupResult;
 
 // The address that a network of network_of() begins with.
 dns::IpBytes first_of(std::uint64_t network, unsigned width) {
@@ -23,17 +23,18 @@ dns::IpBytes first_of(std::uint64_t network, unsigned width) {
 
 TEST(ClientTable, TheSameAnswerForAllHasNoScope) {
   const AnswerRange all[] = {{0, 7}};
-  const ClientTable table(all, all);
+  const ClientPrefixTable table(all, all);
   EXPECT_EQ(table.find(ip("203.0.113.9")), (Placed{7, 0}));
   EXPECT_EQ(table.find(ip("2001:db8::1")), (Placed{7, 0}));
-  EXPECT_EQ(table.networks(), 2U);
+  EXPECT_EQ(table.network_count(), 2U);
 }
 
 TEST(ClientTable, ScopesAreTheWidestNetworksWithOneAnswer) {
-  const std::uint64_t begin = network_of(ip("192.0.2.0")), end = network_of(ip("192.0.4.0"));
+  const std::uint64_t begin = network_number(ip("192.0.2.0")), end = network_number(ip("192.0.4.0"));
   const AnswerRange v4[] = {{0, 1}, {begin, 2}, {begin + 1, 2}, {end, 1}};
-  const AnswerRange v6[] = {{0, 1}, {network_of(ip("2001:db8::")), 2}, {network_of(ip("2001:db9::")), 1}};
-  const ClientTable table(v4, v6);
+  const AnswerRange v6[] = {
+      {0, 1}, {network_number(ip("2001:db8::")), 2}, {network_number(ip("2001:db9::")), 1}};
+  const ClientPrefixTable table(v4, v6);
   EXPECT_EQ(table.find(ip("192.0.1.255")), (Placed{1, 23}));
   EXPECT_EQ(table.find(ip("192.0.2.1")), (Placed{2, 23}));
   EXPECT_EQ(table.find(ip("192.0.3.1")), (Placed{2, 23}));
@@ -61,7 +62,8 @@ TEST(ClientTable, RandomRanges) {
       std::vector<AnswerRange> ranges;
       for (const auto& [first, answer] : answers) ranges.push_back({first, answer});
       const AnswerRange other[] = {{0, 0}};
-      const ClientTable table = width == kV4Bits ? ClientTable(ranges, other) : ClientTable(other, ranges);
+      const ClientPrefixTable table =
+          width == kV4Bits ? ClientPrefixTable(ranges, other) : ClientPrefixTable(other, ranges);
       // Whether all clients from `first` on get this answer, up to `end`.
       const auto is_uniform = [&](std::uint64_t first, std::uint64_t end, std::uint16_t answer) {
         auto at = std::prev(answers.upper_bound(first));

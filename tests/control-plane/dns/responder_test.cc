@@ -25,7 +25,7 @@ Name name(std::string_view text) { return *Name::parse(text); }
 Record record(std::string_view owner, Type type, std::string_view text) {
   return {name(owner), type, 60, *dns::parse_record_data(type, text)};
 }
-std::uint64_t network(std::string_view text) { return network_of(ip(text)); }
+std::uint64_t network(std::string_view text) { return network_number(ip(text)); }
 
 // cdn.test with the site `shop`, whose region west serves 192.0.2.0/24, and east all others.
 Zone::Contents contents() {
@@ -40,15 +40,16 @@ Zone::Contents contents() {
   for (int i = 0; i < 100; ++i)
     zone.records.push_back(record("long.cdn.test", Type::kTxt, std::string(20, 'x')));
   const AnswerRange v4[] = {{0, 1},
-                            {network("10.0.0.0"), kAsResolver},
+                            {network("10.0.0.0"), kUseResolverLocation},
                             {network("11.0.0.0"), 1},
                             {network("192.0.2.0"), 2},
                             {network("192.0.3.0"), 1}};
   const AnswerRange v6[] = {{0, 1}};
-  SteeredAddresses steered{{std::make_shared<ClientRouter>(ClientTable(v4, v6)), 1, {dns::Answer()}}, {}};
+  SteeredAddresses steered{{std::make_shared<ClientRouter>(ClientPrefixTable(v4, v6)), 1, {dns::Answer()}},
+                           {}};
   for (const char* address : {"203.0.113.1", "203.0.113.2"})
     steered.v4.answers.push_back(
-        dns::AnswerBuilder(zone.name).answer(record("cdn.test", Type::kA, address)).finish());
+        dns::AnswerBuilder(zone.name).add_answer(record("cdn.test", Type::kA, address)).finish());
   zone.steered.push_back(std::move(steered));
   zone.sites = {{name("shop.cdn.test"), 0}};
   return zone;
@@ -62,10 +63,10 @@ class ResponderTest : public testing::Test {
   }
   std::string ask(const std::string& message, std::string_view client = "198.51.100.100",
                   bool by_tcp = false) {
-    Responder& responder = by_tcp ? tcp_ : udp_;
-    responder.begin(kNow_s);
-    std::string to(dns::kMostMessageBytes, 'x');
-    to.resize(responder.answer(message, ip(client), to.data()));
+    DnsResponder& responder = by_tcp ? tcp_ : udp_;
+    responder.begin_batch(kNow_s);
+    std::string to(dns::kMaxMessageBytes, 'x');
+    to.resize(responder.answer_query(message, ip(client), to.data()));
     return to;
   }
   // The last byte of the address, and the scope (-1: none was told).
@@ -79,11 +80,11 @@ class ResponderTest : public testing::Test {
     return {found[0].data.back(), found[1].data.empty() ? -1 : found[1].data[7]};
   }
 
-  stats::Sheet sheet_;
+  stats::ThreadCounters sheet_;
   PublishedZone zone_;
-  RateLimit limit_{1000};
-  Responder udp_{zone_, limit_, sheet_, Responder::Transport::kUdp};
-  Responder tcp_{zone_, limit_, sheet_, Responder::Transport::kTcp};
+  ResponseRateLimiter limit_{1000};
+  DnsResponder udp_{zone_, limit_, sheet_, DnsResponder::Transport::kUdp};
+  DnsResponder tcp_{zone_, limit_, sheet_, DnsResponder::Transport::kTcp};
 };
 
 Rcode code_of(const std::string& reply) { return static_cast<Rcode>(reply.at(3) & 15); }
@@ -167,7 +168,7 @@ TEST_F(ResponderTest, TheRateLimitSparesTcpAndCookies) {
   EXPECT_FALSE(
       is_cut(ask(message_of({.name = "shop.cdn.test", .edns = true, .options = option(10, cookie)}))));
   EXPECT_FALSE(is_cut(ask(asked, "198.51.101.100"))) << "another network";
-  udp_.begin(kNow_s + 1);
+  udp_.begin_batch(kNow_s + 1);
 }
 
 TEST_F(ResponderTest, AZoneMayBeReplacedAtAnyTime) {

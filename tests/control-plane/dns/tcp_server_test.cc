@@ -45,7 +45,7 @@ class TcpServerTest : public testing::Test {
     zone_.publish({std::make_shared<Zone>(long_zone()), nullptr});
     sockets_.push_back(*ListenSocket::open(*SocketAddress::from_ip("127.0.0.1", 0)));
     server_ = std::make_unique<TcpServer>(*loop_, sockets_,
-                                          Responder(zone_, limit_, sheet_, Responder::Transport::kTcp),
+                                          DnsResponder(zone_, limit_, sheet_, DnsResponder::Transport::kTcp),
                                           sheet_, TcpServer::Limits{.connections = 2, .idle_ms = 60'000});
     const SocketAddress& address = sockets_.front().address();
     EXPECT_EQ(::connect(client_, address.raw(), address.raw_size()), 0);
@@ -71,9 +71,9 @@ class TcpServerTest : public testing::Test {
   }
 
   std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kDns, "1");
-  stats::Sheet& sheet_ = registry_->add_sheet();
+  stats::ThreadCounters& sheet_ = registry_->add_thread_counters();
   PublishedZone zone_;
-  RateLimit limit_{0};
+  ResponseRateLimiter limit_{0};
   std::unique_ptr<EventLoop> loop_ = test::make_loop();
   std::vector<ListenSocket> sockets_;
   std::unique_ptr<TcpServer> server_;

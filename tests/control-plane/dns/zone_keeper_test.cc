@@ -26,18 +26,18 @@ sites:
     serve_from: { countries: [DE], anycast: true }
 )";
 
-std::shared_ptr<const config::ZoneDocument> fleet(std::string_view text = kFleet) {
-  auto document = config::load_zone_text(text, "fleet.yaml");
+std::shared_ptr<const config::FleetZoneConfig> fleet(std::string_view text = kFleet) {
+  auto document = config::parse_fleet_zone_config(text, "fleet.yaml");
   EXPECT_TRUE(document) << document.error().context;
-  return std::make_shared<const config::ZoneDocument>(*std::move(document));
+  return std::make_shared<const config::FleetZoneConfig>(*std::move(document));
 }
 
 std::shared_ptr<const geo::Locator> places(std::string_view country, std::string_view region = {}) {
   geo::Place place;
   place.region = region;
   place.country = geo::Country::parse(country);
-  return std::make_shared<geo::Locator>(std::vector<std::shared_ptr<const geo::Layer>>{
-      geo::layer_by_hand({{*Cidr::parse("203.0.113.0/24"), place}})});
+  return std::make_shared<geo::Locator>(std::vector<std::shared_ptr<const geo::LocationTable>>{
+      geo::table_from_networks({{*Cidr::parse("203.0.113.0/24"), place}})});
 }
 
 std::vector<wire::Verdict> dead(std::string_view region) {
@@ -60,7 +60,7 @@ class ZoneKeeperTest : public testing::Test {
   // Lets time pass until `shop` has this address, and nothing else happen.
   bool comes_to(int address) {
     return test::drive(*loop_, [&] {
-      clock_.advance_ms(ZoneKeeper::kStepMs);
+      clock_.advance_ms(ZoneUpdater::kStepMs);
       return addresses_of("shop") == std::vector{address};
     });
   }
@@ -78,21 +78,21 @@ class ZoneKeeperTest : public testing::Test {
   ManualClock clock_;
   std::unique_ptr<EventLoop> loop_;
   std::shared_ptr<const Zone> zone_;
-  ZoneKeeper keeper_;
+  ZoneUpdater keeper_;
 };
 
 TEST_F(ZoneKeeperTest, FollowsPlacesAndVerdicts) {
-  keeper_.use(places("US"));
-  keeper_.begin();
+  keeper_.update_input(places("US"));
+  keeper_.build_first_zone();
   EXPECT_EQ(zone_, nullptr) << "there is no document yet";
-  keeper_.use(fleet());
+  keeper_.update_input(fleet());
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   EXPECT_EQ(addresses_of("bank"), (std::vector{1, 99})) << "may be served from Germany only";
-  keeper_.use(places("DE"));
+  keeper_.update_input(places("DE"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  keeper_.use(dead("eu"));
+  keeper_.update_input(dead("eu"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   EXPECT_EQ(addresses_of("bank"), (std::vector{1, 99})) << "nobody else may serve it";
@@ -102,90 +102,91 @@ TEST_F(ZoneKeeperTest, ASiteHasNamesInRegions) {
   std::string text(kFleet);
   const std::string_view bank = "    hosts: [bank.test]\n";
   text.insert(text.find(bank), "    region_redirect: { host: \"{region}.{host}\" }\n");
-  keeper_.use(places("DE"));
-  keeper_.use(fleet(text));
-  keeper_.begin();
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet(text));
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("eu.bank"), std::vector{1});
   EXPECT_EQ(addresses_of("us.bank"), (std::vector{1, 99})) << "may not be served from there";
   EXPECT_EQ(zone_->find(dns::Name::parse("eu.shop.cdn.test")->wire()), nullptr);
 
   text.replace(text.find("countries: [DE], "), 17, "");
-  keeper_.use(fleet(text));
+  keeper_.update_input(fleet(text));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("us.bank"), std::vector{2}) << "whoever asks";
-  keeper_.use(dead("us"));
+  keeper_.update_input(dead("us"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("us.bank"), (std::vector{1, 99})) << "who has been sent there must not be lost";
 }
 
 TEST_F(ZoneKeeperTest, ARegionThatHasRecoveredGetsItsClientsBack) {
-  keeper_.use(places("DE"));
-  keeper_.use(fleet());
-  keeper_.begin();
-  keeper_.use(dead("eu"));
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet());
+  keeper_.build_first_zone();
+  keeper_.update_input(dead("eu"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
-  keeper_.use(std::vector<wire::Verdict>());
+  keeper_.update_input(std::vector<wire::Verdict>());
   ASSERT_TRUE(gets_zone());
   // The first look at the map finds nobody moving yet. A new document's zone comes after it.
-  clock_.advance_ms(2 * ZoneKeeper::kStepMs);
+  clock_.advance_ms(2 * ZoneUpdater::kStepMs);
   loop_->run_once();
-  keeper_.use(fleet());
+  keeper_.update_input(fleet());
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   EXPECT_TRUE(comes_to(1));
 }
 
 TEST_F(ZoneKeeperTest, ClientsLeaveARegionThatDrains) {
-  keeper_.use(places("DE"));
-  keeper_.use(fleet());
-  keeper_.begin();
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet());
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  keeper_.drain({"eu"});
+  keeper_.set_draining_regions({"eu"});
   EXPECT_TRUE(comes_to(2));
-  keeper_.drain({});
+  keeper_.set_draining_regions({});
   EXPECT_TRUE(comes_to(1));
 }
 
 TEST_F(ZoneKeeperTest, ClientsSentByHandLeaveARegionThatServesNobodyElse) {
   std::string text(kFleet);
   text.replace(text.find("country: US"), 11, "country: US, weight: 0");
-  keeper_.use(places("DE", "us"));
-  keeper_.use(fleet(text));
-  keeper_.begin();
+  keeper_.update_input(places("DE", "us"));
+  keeper_.update_input(fleet(text));
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
-  keeper_.use(dead("us"));
+  keeper_.update_input(dead("us"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  keeper_.use(std::vector<wire::Verdict>());
+  keeper_.update_input(std::vector<wire::Verdict>());
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
-  keeper_.drain({"us"});
+  keeper_.set_draining_regions({"us"});
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
 }
 
 TEST_F(ZoneKeeperTest, GoesByTheLeadersMap) {
-  keeper_.use(places("DE"));
-  keeper_.use(fleet());
-  keeper_.begin();
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet());
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  const std::vector<std::vector<steering::Share>> to_us(geo::areas().size(), {{1, 100}});
-  keeper_.follow(std::make_shared<const steering::Map>(std::vector<steering::Map::Region>{{"eu"}, {"us"}},
-                                                       std::vector<steering::Fence>{{}}, to_us, 0));
+  const std::vector<std::vector<steering::SteeringShare>> to_us(geo::areas().size(), {{1, 100}});
+  keeper_.set_leader_map(std::make_shared<const steering::SteeringMap>(
+      std::vector<steering::SteeringMap::Region>{{"eu"}, {"us"}}, std::vector<steering::RegionConstraint>{{}},
+      to_us, 0));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   EXPECT_EQ(addresses_of("bank"), (std::vector{1, 99}))
       << "its class is new, and may be served from Germany only";
   // The leader may have died with the region.
-  keeper_.use(dead("us"));
+  keeper_.update_input(dead("us"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
-  keeper_.use(std::vector<wire::Verdict>());
+  keeper_.update_input(std::vector<wire::Verdict>());
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
   // A control plane without maps: nobody moves at once.
-  keeper_.follow(nullptr);
+  keeper_.set_leader_map(nullptr);
   EXPECT_TRUE(comes_to(1));
 }
 
@@ -195,42 +196,42 @@ TEST_F(ZoneKeeperTest, TheNextRegionComesSecond) {
   text.replace(text.find("steering:"), 9,
                R"(  - { name: ap, country: SG, addresses: [192.0.2.3, "2001:db8::3"] }
 steering:)");
-  keeper_.use(places("DE"));
-  keeper_.use(fleet(text));
-  keeper_.begin();
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet(text));
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), (std::vector{1, 2}));
-  keeper_.use(dead("us"));
+  keeper_.update_input(dead("us"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), (std::vector{1, 3}));
-  keeper_.use(dead("eu"));
+  keeper_.update_input(dead("eu"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop").size(), 2U);
   EXPECT_NE(addresses_of("shop"), (std::vector{1, 3}));
 }
 
 TEST_F(ZoneKeeperTest, WhenAllRegionsAreDeadAllAreUsed) {
-  keeper_.use(places("DE"));
-  keeper_.use(fleet());
-  keeper_.begin();
+  keeper_.update_input(places("DE"));
+  keeper_.update_input(fleet());
+  keeper_.build_first_zone();
   std::vector<wire::Verdict> both = dead("eu");
   both.push_back(dead("us").front());
-  keeper_.use(dead("eu"));
+  keeper_.update_input(dead("eu"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
-  keeper_.use(both);
+  keeper_.update_input(both);
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{1}) << "as if both were well";
   // The first that returns serves everybody at once.
-  keeper_.use(dead("eu"));
+  keeper_.update_input(dead("eu"));
   ASSERT_TRUE(gets_zone());
   EXPECT_EQ(addresses_of("shop"), std::vector{2});
 }
 
 TEST_F(ZoneKeeperTest, AVerdictThatWasKeptCountsFromTheFirstAnswerOn) {
-  keeper_.use(dead("us"));
-  keeper_.use(places("US"));
-  keeper_.use(fleet());
-  keeper_.begin();
+  keeper_.update_input(dead("us"));
+  keeper_.update_input(places("US"));
+  keeper_.update_input(fleet());
+  keeper_.build_first_zone();
   EXPECT_EQ(addresses_of("shop"), std::vector{1});
 }
 

@@ -23,24 +23,24 @@ class CredentialsTest : public testing::Test {
   }
   ~CredentialsTest() override { std::filesystem::remove(file_); }
 
-  std::string signed_target(const signing::Wish& wish) {
+  std::string signed_target(const signing::SigningRequest& wish) {
     const signing::Key& key = requirement_.signature_keys->content()->keys.front().key;
     return std::string(wish.url.target) + "?__token__=" + signing::sign_akamai(wish, key).value();
   }
-  Credentials::Refusal check(std::string_view target, std::int64_t now_s) {
+  CredentialChecker::Refusal check(std::string_view target, std::int64_t now_s) {
     http::RequestHead head;
     head.path = target;
     std::optional<Cidr> network;
-    credentials_.admission().clear();
+    credentials_.admitted_request().clear();
     return credentials_.check_signature(requirement_, {head, "https", "shop.test", now_s, 1 << 20}, network);
   }
 
   const std::string file_ = testing::TempDir() + "/secret-" + std::to_string(random_u64());
-  KeyBook book_;
-  Requirement requirement_;
-  VerifiedMemory memory_;
+  KeySourceRegistry book_;
+  AccessRequirement requirement_;
+  CredentialCache memory_;
   const std::unique_ptr<stats::Registry> registry_ = stats::Registry::create(stats::Program::kEdge, "test");
-  Credentials credentials_{memory_, registry_->add_sheet()};
+  CredentialChecker credentials_{memory_, registry_->add_thread_counters()};
 };
 
 TEST_F(CredentialsTest, WhatIsRememberedExpires) {

@@ -14,43 +14,43 @@ namespace {
 TEST(VerifiedMemory, KeepsWhatIsUsedAndStaysWithinItsBytes) {
   constexpr std::uint64_t kBytes = 64 * 1024;
   const auto name = [](int number) { return std::to_string(number) + std::string(1000, 'x'); };
-  VerifiedMemory memory;
+  CredentialCache memory;
   memory.add("often", {{.expires_s = 7}}, kBytes);
   for (int i = 0; i < 1000; ++i) {
     memory.add(name(i), {}, kBytes);
-    const Verified* const often = memory.find("often", kBytes);
+    const VerifiedCredential* const often = memory.find("often", kBytes);
     ASSERT_NE(often, nullptr);
     EXPECT_EQ(often->grant.expires_s, 7);
   }
-  EXPECT_GT(memory.take_overflows(), 0U);
+  EXPECT_GT(memory.take_eviction_count(), 0U);
   EXPECT_NE(memory.find(name(999), kBytes), nullptr);
   for (int i = 0; i < 1000 - 64; ++i) EXPECT_EQ(memory.find(name(i), kBytes), nullptr);
 }
 
 TEST(FetchSchedule, UnknownKeysCauseOneFetchAMinute) {
-  FetchSchedule schedule(3'600'000);
+  KeyFetchSchedule schedule(3'600'000);
   std::vector<std::int64_t> fetches;
   for (std::int64_t now_ms = 0; now_ms < 150'000; now_ms += 250) {
-    if (!schedule.takes_turn(now_ms, now_ms >= 1000)) continue;
+    if (!schedule.should_fetch(now_ms, now_ms >= 1000)) continue;
     fetches.push_back(now_ms);
-    schedule.end(now_ms, true);
+    schedule.record_result(now_ms, true);
   }
   EXPECT_EQ(fetches, (std::vector<std::int64_t>{0, 1000, 61'000, 121'000}));
 }
 
 TEST(FetchSchedule, FailuresBackOffAndOldKeysLastADay) {
-  FetchSchedule schedule(300'000);
-  EXPECT_FALSE(schedule.may_keep(0));
-  schedule.end(0, true);
+  KeyFetchSchedule schedule(300'000);
+  EXPECT_FALSE(schedule.may_keep_old_keys(0));
+  schedule.record_result(0, true);
   std::vector<std::int64_t> fetches;
   for (std::int64_t now_s = 0; now_s < 500; ++now_s) {
-    if (!schedule.takes_turn(now_s * 1000, false)) continue;
+    if (!schedule.should_fetch(now_s * 1000, false)) continue;
     fetches.push_back(now_s);
-    schedule.end(now_s * 1000, false);
+    schedule.record_result(now_s * 1000, false);
   }
   EXPECT_EQ(fetches, (std::vector<std::int64_t>{300, 301, 303, 307, 315, 331, 363, 423, 483}));
-  EXPECT_TRUE(schedule.may_keep(FetchSchedule::kKeepMs - 1));
-  EXPECT_FALSE(schedule.may_keep(FetchSchedule::kKeepMs));
+  EXPECT_TRUE(schedule.may_keep_old_keys(KeyFetchSchedule::kMaxKeyAgeMs - 1));
+  EXPECT_FALSE(schedule.may_keep_old_keys(KeyFetchSchedule::kMaxKeyAgeMs));
 }
 
 TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
@@ -58,10 +58,11 @@ TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
   const std::filesystem::path folder =
       std::filesystem::temp_directory_path() / ("key-sets-" + std::to_string(::getpid()));
   const StoredKeySets sets(folder.string(), kKeep);
-  const KeySource::Place place{KeySource::Kind::kUrl, "https://a.test/"};
-  const KeySource::Place other{KeySource::Kind::kUrl, "https://a.test/", "ca.pem"};
+  const KeySource::Location place{KeySource::Kind::kUrl, "https://a.test/"};
+  const KeySource::Location other{KeySource::Kind::kUrl, "https://a.test/", "ca.pem"};
   ASSERT_TRUE(sets.write(place, "one\ntwo", kNow));
-  const StoredKeySets::Stored stored = sets.read(place, kNow + 1000).value_or(StoredKeySets::Stored());
+  const StoredKeySets::StoredKeySet stored =
+      sets.read(place, kNow + 1000).value_or(StoredKeySets::StoredKeySet());
   EXPECT_EQ(stored.text, "one\ntwo");
   EXPECT_EQ(stored.left_ms, kKeep - 1000);
   EXPECT_FALSE(sets.read(other, kNow));
@@ -76,18 +77,19 @@ TEST(StoredKeySets, CountForTheirPlaceAndTimeAndAreRemovedThen) {
 constexpr std::string_view kSha1 = "{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=";
 
 TEST(Users, AnUnknownNameGetsTheHashOfAUser) {
-  const Users users = Users::read("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
+  const HtpasswdUsers users =
+      HtpasswdUsers::read("# admins\r\n\r\nann:" + std::string(kSha1) + ":a comment\r\n").value();
   EXPECT_TRUE(users.find("ann").is_user);
   EXPECT_FALSE(users.find("Ann").is_user);
   EXPECT_EQ(users.find("Ann").hash, kSha1);
-  EXPECT_EQ(Users::read("").value().find("ann").hash, "");
+  EXPECT_EQ(HtpasswdUsers::read("").value().find("ann").hash, "");
   for (const char* line : {"ann", "ann:", "ann:secret", ":abcdefghijklm", "ann:$2y$05$short", "ann:$apr1$",
                            "ann:$9$x", "m\xFCller:abcdefghijklm"})
-    EXPECT_TRUE(Users::read(std::string("\n") + line).error().context.starts_with("line 2:")) << line;
+    EXPECT_TRUE(HtpasswdUsers::read(std::string("\n") + line).error().context.starts_with("line 2:")) << line;
 }
 
 TEST(PasswordChecker, SharesChecksAndBoundsItsQueue) {
-  using Answer = PasswordChecker::Answer;
+  using Answer = PasswordChecker::SubmitResult;
   const std::unique_ptr<EventLoop> loop = EventLoop::create().value();
   PasswordChecker checker;
   config::AccessConfig limits;
@@ -96,24 +98,24 @@ TEST(PasswordChecker, SharesChecksAndBoundsItsQueue) {
   limits.hash_threads = 0;
   std::string verdicts;
   const auto ask = [&](const char* password, std::uint64_t client) {
-    return checker.ask({password, std::string(kSha1), password, true, client}, limits, *loop,
-                       [&](bool is_right) {
-                         verdicts += is_right ? '+' : '-';
-                         if (verdicts.size() == 6) loop->stop();
-                       });
+    return checker.submit_check({password, std::string(kSha1), password, true, client}, limits, *loop,
+                                [&](bool is_right) {
+                                  verdicts += is_right ? '+' : '-';
+                                  if (verdicts.size() == 6) loop->stop();
+                                });
   };
-  EXPECT_EQ(ask("password", 1), Answer::kLater);
-  EXPECT_EQ(ask("password", 1), Answer::kLater);
+  EXPECT_EQ(ask("password", 1), Answer::kPending);
+  EXPECT_EQ(ask("password", 1), Answer::kPending);
   EXPECT_EQ(ask("a", 1), Answer::kFull);
   for (const char* wrong : {"b", "c", "d"})
-    EXPECT_EQ(ask(wrong, static_cast<std::uint64_t>(*wrong)), Answer::kLater);
+    EXPECT_EQ(ask(wrong, static_cast<std::uint64_t>(*wrong)), Answer::kPending);
   EXPECT_EQ(ask("e", 2), Answer::kFull);
   limits.hash_queue = 5;
   limits.hash_threads = 1;
-  EXPECT_EQ(ask("e", 2), Answer::kLater);
+  EXPECT_EQ(ask("e", 2), Answer::kPending);
   loop->run();
   EXPECT_EQ(verdicts, "++----");
-  EXPECT_EQ(ask("password", 3), Answer::kRight);
+  EXPECT_EQ(ask("password", 3), Answer::kAlreadyVerified);
 }
 
 }  // namespace

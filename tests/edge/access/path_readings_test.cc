@@ -12,9 +12,9 @@ namespace {
 
 // An ambiguous path is refused, which protects too.
 bool is_protected(std::string_view pattern, std::string_view path) {
-  PathReadings readings;
-  if (!readings.read(path)) return true;
-  const std::vector<std::string> patterns = patterns_to_protect(pattern);
+  PathInterpretations readings;
+  if (!readings.interpret(path)) return true;
+  const std::vector<std::string> patterns = patterns_with_subpaths(pattern);
   return std::any_of(readings.all().begin(), readings.all().end(), [&](std::string_view reading) {
     return std::any_of(patterns.begin(), patterns.end(),
                        [&](const std::string& each) { return http::matches_pattern(each, reading); });

@@ -17,7 +17,7 @@
 namespace meridian::edge {
 namespace {
 
-using config::Preference;
+using config::RoutePreference;
 
 SocketAddress ip(std::string_view text) { return *SocketAddress::from_ip(text, 0); }
 
@@ -29,8 +29,9 @@ config::AnnounceConfig announcing(std::initializer_list<std::string_view> addres
   return config;
 }
 
-Wishes wish_for(const config::AnnounceConfig& config, Preference preference = Preference::kNormal) {
-  Wishes wishes;
+DesiredAnnouncements wish_for(const config::AnnounceConfig& config,
+                              RoutePreference preference = RoutePreference::kNormal) {
+  DesiredAnnouncements wishes;
   for (const SocketAddress& address : config.addresses) wishes.all.push_back({address, preference});
   return wishes;
 }
@@ -41,18 +42,18 @@ struct AnnouncingEdge {
   // "192.0.2.10 normal, ..." by what the kernel has.
   std::string told() const {
     std::string text;
-    for (const Announcer::Announced& each : announcer.announced())
+    for (const RouteAnnouncer::AnnouncedAddress& each : announcer.announced_addresses())
       text += (text.empty() ? "" : ", ") + each.address.ip() + " " +
               std::string(names_of(each.preference)[static_cast<std::size_t>(each.preference)]);
     return text;
   }
-  bool serve(const config::AnnounceConfig& config, Preference preference = Preference::kNormal) {
-    return announcer.prepare(config) && announcer.announce(config, wish_for(config, preference));
+  bool serve(const config::AnnounceConfig& config, RoutePreference preference = RoutePreference::kNormal) {
+    return announcer.add_local_addresses(config) && announcer.announce(config, wish_for(config, preference));
   }
 
   std::unique_ptr<EventLoop> loop;
   std::vector<std::string> said;
-  Announcer announcer{*loop, [this](const std::string& line) { said.push_back(line); }};
+  RouteAnnouncer announcer{*loop, [this](const std::string& line) { said.push_back(line); }};
 };
 
 // On a thread with a network of its own, which goes with it.
@@ -77,7 +78,7 @@ TEST_F(AnnouncerTest, AnAddressIsLocalBeforeItIsAnnounced) {
   on_machine([this] {
     AnnouncingEdge edge(clock);
     const auto config = announcing({"192.0.2.10", "2001:db8::1"});
-    ASSERT_TRUE(edge.announcer.prepare(config));
+    ASSERT_TRUE(edge.announcer.add_local_addresses(config));
     EXPECT_EQ(edge.told(), "192.0.2.10 none, 2001:db8::1 none");
     EXPECT_TRUE(ListenSocket::open(*SocketAddress::parse("192.0.2.10:80")));
     EXPECT_EQ(::if_nametoindex("meridian0"), 0U);
@@ -94,28 +95,28 @@ TEST_F(AnnouncerTest, AddressesExpireWhileAWorkerHangsAndReturnWhenItProgresses)
     std::atomic<bool> is_busy = false;
     std::atomic<unsigned> polls = 0;
     const std::unique_ptr<EventLoop> main_loop = *EventLoop::create(clock);
-    Announcer announcer(*main_loop, [](const std::string&) {});
+    RouteAnnouncer announcer(*main_loop, [](const std::string&) {});
     const auto progress = [&] {
       const unsigned count = ++polls;
       polls.notify_all();
       return is_busy ? count : 0U;
     };
-    announcer.watch({{worker.get(), progress}});
+    announcer.watch_workers({{worker.get(), progress}});
     const auto config = announcing({"192.0.2.10", "192.0.2.11", "2001:db8::1"});
-    ASSERT_TRUE(announcer.prepare(config) && announcer.announce(config, wish_for(config)));
-    const auto all_become = [&](Preference preference) {
+    ASSERT_TRUE(announcer.add_local_addresses(config) && announcer.announce(config, wish_for(config)));
+    const auto all_become = [&](RoutePreference preference) {
       for (int tries = 0; tries < 200; ++tries) {
-        const auto all = announcer.announced();
+        const auto all = announcer.announced_addresses();
         if (std::all_of(all.begin(), all.end(), [&](auto& each) { return each.preference == preference; }))
           return true;
         polls.wait(polls.load());
       }
       return false;
     };
-    EXPECT_TRUE(all_become(Preference::kNone));
+    EXPECT_TRUE(all_become(RoutePreference::kNone));
     EXPECT_TRUE(ListenSocket::open(*SocketAddress::parse("192.0.2.10:80")));
     is_busy = true;
-    EXPECT_TRUE(all_become(Preference::kNormal));
+    EXPECT_TRUE(all_become(RoutePreference::kNormal));
   });
 }
 
@@ -124,7 +125,7 @@ TEST_F(AnnouncerTest, AnEndGoesByWayOfTheLowerPreference) {
     AnnouncingEdge edge(clock);
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10"})));
     bool is_done = false;
-    edge.announcer.retreat([&] { is_done = true; });
+    edge.announcer.withdraw_gracefully([&] { is_done = true; });
     EXPECT_EQ(edge.told(), "192.0.2.10 low");
     pass_ms(edge, 500);
     EXPECT_EQ(edge.told(), "192.0.2.10 low");
@@ -142,9 +143,9 @@ TEST_F(AnnouncerTest, ASuccessorThatServesMeanwhileEndsTheRetreat) {
     AnnouncingEdge edge(clock);
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10"})));
     bool is_done = false;
-    edge.announcer.retreat([&] { is_done = true; });
+    edge.announcer.withdraw_gracefully([&] { is_done = true; });
     EXPECT_FALSE(is_done);
-    edge.announcer.let_go();
+    edge.announcer.hand_over_devices();
     EXPECT_TRUE(is_done);
   });
 }
@@ -153,13 +154,13 @@ TEST_F(AnnouncerTest, WhatIsNotAnnouncedNeedsNoTime) {
   on_machine([this] {
     AnnouncingEdge edge(clock);
     bool is_done = false;
-    edge.announcer.retreat([&] { is_done = true; });
+    edge.announcer.withdraw_gracefully([&] { is_done = true; });
     EXPECT_TRUE(is_done);
     // One that has been the last resort for long is withdrawn at once.
     AnnouncingEdge drained(clock);
-    ASSERT_TRUE(drained.serve(announcing({"192.0.2.10"}), Preference::kLow));
+    ASSERT_TRUE(drained.serve(announcing({"192.0.2.10"}), RoutePreference::kLow));
     pass_ms(drained, 5000);
-    drained.announcer.retreat([] {});
+    drained.announcer.withdraw_gracefully([] {});
     pass_ms(drained, 20);
     EXPECT_EQ(drained.told(), "192.0.2.10 none");
   });
@@ -171,9 +172,9 @@ TEST_F(AnnouncerTest, AnAddressThatIsTakenAwayIsServedUntilRoutersKnow) {
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.10", "192.0.2.11", "2001:db8::1"})));
     ASSERT_TRUE(edge.serve(announcing({"192.0.2.11", "2001:db8::1"})));
     EXPECT_EQ(edge.told(), "192.0.2.11 normal, 2001:db8::1 normal");
-    EXPECT_TRUE(ListenSocket::check_free(*SocketAddress::parse("192.0.2.10:80")));
+    EXPECT_TRUE(ListenSocket::check_port_unused(*SocketAddress::parse("192.0.2.10:80")));
     pass_ms(edge, 1100);
-    EXPECT_FALSE(ListenSocket::check_free(*SocketAddress::parse("192.0.2.10:80")));
+    EXPECT_FALSE(ListenSocket::check_port_unused(*SocketAddress::parse("192.0.2.10:80")));
     EXPECT_EQ(edge.told(), "192.0.2.11 normal, 2001:db8::1 normal");
   });
 }
@@ -185,7 +186,7 @@ TEST_F(AnnouncerTest, AnotherNetworkForTheSameAddressIsTaken) {
     ASSERT_TRUE(edge.serve(config));
     config.networks.clear();
     ASSERT_TRUE(edge.serve(config));
-    const auto found = addresses_of(::if_nametoindex("meridian0"));
+    const auto found = list_device_addresses(::if_nametoindex("meridian0"));
     ASSERT_TRUE(found);
     EXPECT_THAT(*found, testing::UnorderedElementsAre(DeviceAddress{ip("192.0.2.10"), 32},
                                                       DeviceAddress{ip("2001:db8::1"), 128}));
@@ -199,18 +200,18 @@ TEST_F(AnnouncerTest, ASuccessorTakesOverWithoutAGap) {
     {
       AnnouncingEdge first(clock);
       ASSERT_TRUE(first.serve(config));
-      const auto refused = stranger.announcer.prepare(config);
+      const auto refused = stranger.announcer.add_local_addresses(config);
       ASSERT_FALSE(refused);
       EXPECT_THAT(refused.error().context, testing::HasSubstr("exists already"));
-      successor.announcer.follow_predecessor();
+      successor.announcer.share_with_predecessor();
       ASSERT_TRUE(successor.serve(config));
-      first.announcer.let_go();
+      first.announcer.hand_over_devices();
       bool is_done = false;
-      first.announcer.retreat([&] { is_done = true; });
+      first.announcer.withdraw_gracefully([&] { is_done = true; });
       EXPECT_TRUE(is_done);
     }
     EXPECT_EQ(successor.told(), "192.0.2.10 normal");
-    successor.announcer.let_go();
+    successor.announcer.hand_over_devices();
     EXPECT_EQ(::if_nametoindex("meridian0"), 0U);
   });
 }
@@ -222,13 +223,13 @@ TEST_F(AnnouncerTest, WhatAFailedSuccessorHasChangedIsMended) {
     ASSERT_TRUE(first.serve(config));
     {
       AnnouncingEdge successor(clock);
-      successor.announcer.follow_predecessor();
+      successor.announcer.share_with_predecessor();
       ASSERT_TRUE(successor.serve(announcing({"192.0.2.11"})));
     }
     EXPECT_EQ(first.told(), "192.0.2.10 none");
     ASSERT_TRUE(first.announcer.announce(config, wish_for(config)));
     EXPECT_EQ(first.told(), "192.0.2.10 normal");
-    EXPECT_FALSE(ListenSocket::check_free(*SocketAddress::parse("192.0.2.11:80")));
+    EXPECT_FALSE(ListenSocket::check_port_unused(*SocketAddress::parse("192.0.2.11:80")));
   });
 }
 

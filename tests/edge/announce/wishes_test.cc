@@ -6,7 +6,7 @@
 namespace meridian::edge {
 namespace {
 
-using config::Preference;
+using config::RoutePreference;
 
 struct WishesTest : testing::Test {
   WishesTest() {
@@ -19,19 +19,19 @@ struct WishesTest : testing::Test {
     news.probed["us"] = {"https://203.0.113.7:443"};
   }
   static SocketAddress ip(std::string_view text) { return *SocketAddress::from_ip(text, 0); }
-  Wishes wishes() const { return wishes_of(config, news); }
+  DesiredAnnouncements wishes() const { return compute_announcements(config, news); }
 
-  const Wish own{ip("192.0.2.10"), Preference::kNormal};
-  const Wish other{ip("198.51.100.1"), Preference::kLow};
+  const DesiredAnnouncement own{ip("192.0.2.10"), RoutePreference::kNormal};
+  const DesiredAnnouncement other{ip("198.51.100.1"), RoutePreference::kLow};
   config::EdgeConfig config;
-  FleetNews news;
+  FleetAnnounceState news;
 };
 
 TEST_F(WishesTest, ADrainedEdgeIsTheLastResort) {
   EXPECT_EQ(wishes().all, std::vector{own});
   news.is_drained = true;
   news.dead = {"us"};
-  EXPECT_EQ(wishes().all, (std::vector{Wish{own.address, Preference::kLow}}));
+  EXPECT_EQ(wishes().all, (std::vector{DesiredAnnouncement{own.address, RoutePreference::kLow}}));
   config.announce.reset();
   EXPECT_TRUE(wishes().all.empty());
 }
@@ -39,7 +39,7 @@ TEST_F(WishesTest, ADrainedEdgeIsTheLastResort) {
 TEST_F(WishesTest, ARegionThatDrainsIsTheLastResortAndStillStandsIn) {
   news.region_drains = true;
   news.dead = {"us"};
-  EXPECT_EQ(wishes().all, (std::vector{Wish{own.address, Preference::kLow}, other}));
+  EXPECT_EQ(wishes().all, (std::vector{DesiredAnnouncement{own.address, RoutePreference::kLow}, other}));
 }
 
 TEST_F(WishesTest, ItStandsInForADeadRegionAlone) {
@@ -56,7 +56,7 @@ TEST_F(WishesTest, ItSaysWhyItCannotStandIn) {
   const auto refusal = [this](const auto& spoil) {
     const auto kept = std::pair(config, news);
     spoil();
-    const Wishes made = wishes();
+    const DesiredAnnouncements made = wishes();
     std::tie(config, news) = kept;
     EXPECT_EQ(made.all, std::vector{own});
     return made.refused.size() == 1 ? made.refused[0] : "";

@@ -21,10 +21,10 @@ class BodySourceTest : public WorkerTest {
   void SetUp() override {
     workers.clear();
     start();
-    context = std::make_unique<LoopContext>(*loop, shared(), registry->add_sheet(), config::ResolverConfig(),
-                                            [] {});
-    context->sites().use(sites);
-    context->store().use_ssd();
+    context = std::make_unique<LoopContext>(*loop, shared(), registry->add_thread_counters(),
+                                            config::ResolverConfig(), [] {});
+    context->sites().set_site_table(sites);
+    context->store().attach_ssd_tier();
   }
   // Every line holds its own offset, so that any misplaced byte shows.
   static const std::string& numbered_body() {
@@ -137,7 +137,7 @@ TEST_F(BodySourceTest, ResumingSourceMeetsTheContractAfterEviction) {
 
 TEST_F(BodySourceTest, ResumingSourceEndsA206WhereItsRangeEnds) {
   for_each_seed([](SourceRig& rig) {
-    const Span part{1000, rig.body.size() - 1000};
+    const ByteSpan part{1000, rig.body.size() - 1000};
     rig.start_fill(part, Buffering::kDropsSlowReaders);
     rig.advance();
     rig.resuming.open_fill();
@@ -215,10 +215,10 @@ TEST_F(BodySourceTest, EncodingSourceMeetsTheContractAroundEverySource) {
     EncoderPool& pool = context->encoders();
     constexpr coding::Coding kCoding = coding::Coding::kZstd;
     EncodingSource source(*context, rig.client, rig.resuming,
-                          std::make_shared<StreamedForm>(pool, kCoding, pool.take(kCoding, 100)));
+                          std::make_shared<StreamingVariant>(pool, kCoding, pool.acquire(kCoding, 100)));
     ASSERT_EQ(rig.client.run(source, std::nullopt, [&] { rig.advance(); }), WriterProgress::kComplete)
         << rig.client.writer.error();
-    EXPECT_TRUE(coding::Coder().decode(kCoding, rig.client.exchange.body, rig.body.size()) == rig.body);
+    EXPECT_TRUE(coding::BodyCodec().decode(kCoding, rig.client.exchange.body, rig.body.size()) == rig.body);
   });
 }
 
@@ -230,10 +230,10 @@ class ScriptedSource final : public BodySource {
   BodyRead read(const ReadRequest&) override {
     if (next_ == pieces_.size()) return BodyRead::end(pieces_.back().first + pieces_.back().second.size());
     const auto [offset, bytes] = pieces_[next_++];
-    return {BodyRead::Status::kData, false, offset, Slice::of_static(bytes)};
+    return {BodyRead::Status::kData, false, offset, SharedBytes::from_static(bytes)};
   }
   QueueLimits limits() const override { return {QueueLimits::kSharedBytes}; }
-  Release release(const Stall&) override { return Release::kKeep; }
+  ReleaseAction release(const ClientStall&) override { return ReleaseAction::kKeep; }
 
  private:
   const std::vector<std::pair<std::uint64_t, std::string_view>> pieces_;
@@ -244,7 +244,7 @@ TEST_F(BodySourceTest, WriterAbortsAndCountsAPieceAtTheWrongOffset) {
   for (const std::uint64_t offset : {0U, 2U, 4U}) {
     QueueExchange exchange(*loop);
     ScriptedSource source({{0, "abc"}, {offset, "def"}});
-    BodyWriter writer(context->sheet());
+    BodyWriter writer(context->counters());
     writer.start(exchange, source, std::nullopt);
     const std::uint64_t bugs = bug_count();
     EXPECT_EQ(writer.write(), WriterProgress::kAborted);
@@ -258,7 +258,7 @@ TEST_F(BodySourceTest, WriterAbortsABodyThatContradictsItsLength) {
   for (const std::uint64_t length : {5U, 7U}) {
     QueueExchange exchange(*loop);
     ScriptedSource source({{0, "abc"}, {3, "def"}});
-    BodyWriter writer(context->sheet());
+    BodyWriter writer(context->counters());
     writer.start(exchange, source, length);
     EXPECT_EQ(writer.write(), WriterProgress::kAborted);
     EXPECT_LT(exchange.queued_bytes(), length);

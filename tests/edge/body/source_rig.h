@@ -12,7 +12,7 @@
 namespace meridian::edge::test {
 
 // The surroundings of one body source: the real store, fills and loop, and an origin that the test steps.
-class SourceRig final : public SliceSupplier, public RestSupplier {
+class SourceRig final : public SliceSupplier, public RemainderSupplier {
  public:
   static constexpr std::uint64_t kSliceBytes = 128 << 10;
 
@@ -20,7 +20,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
       : context(loop_context),
         body(std::move(whole_body)),
         random(seed),
-        client(context.loop(), context.sheet(), random),
+        client(context.loop(), context.counters(), random),
         subscription(context, client),
         resuming({context, client, subscription, *this, *this}),
         key_("http://a.test/" + std::to_string(seed)) {
@@ -29,7 +29,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   ~SourceRig() { resuming.reset(); }
 
   Ref<const Object> object_in_memory() {
-    std::vector<Slice> pieces;
+    std::vector<SharedBytes> pieces;
     for (std::size_t at = 0; at < body.size(); at += pieces.back().size)
       pieces.push_back(piece(body, at, body.size()));
     return Object::make_large(key_, meta(), fields(), pieces);
@@ -40,14 +40,14 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
     store.remove(key_);
     const auto valid = [] { return true; };
     Ref<const Object> object =
-        store.begin_sliced(key_, meta(), fields(), body.size(), kSliceBytes, nullptr, valid);
+        store.begin_sliced_object(key_, meta(), fields(), body.size(), kSliceBytes, nullptr, valid);
     for (std::size_t at = 0; at < body.size(); at += kSliceBytes) {
-      const Slice slice = Slice::copy_of(std::string_view(body).substr(at, kSliceBytes));
+      const SharedBytes slice = SharedBytes::copy_of(std::string_view(body).substr(at, kSliceBytes));
       const auto draw = random() % 4;
       if (draw < in_ram) {
         store.put_slice(*object, at, meta(), {&slice, 1}, valid);
       } else if (draw < in_ram + on_ssd) {
-        while (!ssd.put_chunks(Store::large_of(*object), at, {&slice, 1})) context.loop().run_once();
+        while (!ssd.put_chunks(Store::ssd_object_of(*object), at, {&slice, 1})) context.loop().run_once();
       }
     }
     return object;
@@ -55,10 +55,10 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
 
   enum class Buffering { kRetained, kWindow, kDropsSlowReaders };
   // Subscribes to a new fill of `span`, which is a 206 unless it is the whole body.
-  void start_fill(Span span, Buffering buffering, const Ref<const Object>& backing = {},
+  void start_fill(ByteSpan span, Buffering buffering, const Ref<const Object>& backing = {},
                   std::uint64_t skip = 0) {
     auto producer = std::make_unique<Producer>();
-    producer->fill = std::make_shared<Fill>(key_, context.board());
+    producer->fill = std::make_shared<Fill>(key_, context.fill_dispatcher());
     producer->rest = span;
     producer->body = body;
     producer->buffering = buffering;
@@ -74,7 +74,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
     }
     if (has_length) head.length = span.size();
     head.stored = buffering == Buffering::kRetained || backing;
-    EXPECT_TRUE(subscription.lead(producer->fill, skip));
+    EXPECT_TRUE(subscription.join_as_leader(producer->fill, skip));
     producers_.push_back(std::move(producer));
   }
   // Lets each fill publish its head, append a piece or finish, and runs the loop once.
@@ -87,18 +87,18 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
 
   // SliceSupplier
   bool can_fetch(const Object&) const override { return true; }
-  SliceGrid grid(const Object& object) const override {
-    return {object.body_size(), kSliceBytes, Store::large_of(object).chunk_bytes};
+  SliceGrid slice_grid(const Object& object) const override {
+    return {object.body_size(), kSliceBytes, Store::ssd_object_of(object).chunk_bytes};
   }
   bool will_store(const Object&) const override { return true; }
-  void subscribe(const Ref<const Object>& object, const Span& wanted) override {
-    slice_ = grid(*object).around(wanted.begin);
+  void subscribe(const Ref<const Object>& object, const ByteSpan& wanted) override {
+    slice_ = slice_grid(*object).slice_containing(wanted.begin);
     ++fetches;
     start_fill(slice_, random() % 2 == 0 ? Buffering::kRetained : Buffering::kWindow);
   }
-  Span subscribed() const override { return slice_; }
-  void leave_shared() override { subscription.leave(); }
-  void prefetch(const Ref<const Object>&, const Span&) override {}
+  ByteSpan subscribed_range() const override { return slice_; }
+  void leave_shared_fetch() override { subscription.leave(); }
+  void prefetch(const Ref<const Object>&, const ByteSpan&) override {}
 
   // RestSupplier
   const config::EdgeConfig& config() const override { return config_; }
@@ -108,8 +108,8 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
     if (before_resuming) before_resuming();
     return random() % 3 == 0 ? object_in_memory() : Ref<const Object>();
   }
-  bool may_share() const override { return false; }
-  void subscribe(const Fetch& fetch) override {
+  bool may_share_fetch() const override { return false; }
+  void subscribe(const FetchParams& fetch) override {
     ++fetches;
     const bool honours_range = honours_ranges && fetch.is_range && random() % 4 != 0;
     start_fill({honours_range ? fetch.begin : 0, body.size()},
@@ -132,15 +132,15 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   struct Producer {
     std::shared_ptr<Fill> fill;
     std::string body;
-    Span rest;
+    ByteSpan rest;
     Buffering buffering = Buffering::kRetained;
     Ref<const Object> backing;
     FanoutBuffer::Cursor fast_reader;
   };
   static ObjectMeta meta() { return {.status = 200}; }
   std::string fields() const { return etag.empty() ? "" : "ETag: " + etag + "\r\n"; }
-  Slice piece(std::string_view of, std::uint64_t at, std::uint64_t end) {
-    return Slice::copy_of(of.substr(at, std::min<std::uint64_t>(1 + random() % 70'000, end - at)));
+  SharedBytes piece(std::string_view of, std::uint64_t at, std::uint64_t end) {
+    return SharedBytes::copy_of(of.substr(at, std::min<std::uint64_t>(1 + random() % 70'000, end - at)));
   }
   void publish(Producer& producer) {
     FanoutBuffer& buffer = producer.fill->body();
@@ -148,8 +148,9 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
     if (producer.buffering == Buffering::kWindow) buffer.stop_retaining();
     if (producer.buffering != Buffering::kDropsSlowReaders) return;
     EXPECT_TRUE(buffer.add_cursor(producer.fast_reader));
-    buffer.stop_retaining(std::make_unique<SlowReaderBudget>(used_budget_, 0),
-                          etag.empty() ? FanoutBuffer::Proof::kDigest : FanoutBuffer::Proof::kValidator);
+    buffer.stop_retaining(
+        std::make_unique<SlowReaderBudget>(used_budget_, 0),
+        etag.empty() ? FanoutBuffer::ResumeCheck::kDigest : FanoutBuffer::ResumeCheck::kValidator);
   }
   void step(Producer& producer) {
     Fill& fill = *producer.fill;
@@ -160,7 +161,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
       return fill.finish({});
     }
     if (fill.body().should_pause()) return;
-    Slice next = piece(producer.body, producer.rest.begin, producer.rest.end);
+    SharedBytes next = piece(producer.body, producer.rest.begin, producer.rest.end);
     producer.rest.begin += next.size;
     fill.append(std::move(next));
     if (has_fast_reader) fill.body().seek(producer.fast_reader, fill.body().size());
@@ -172,7 +173,7 @@ class SourceRig final : public SliceSupplier, public RestSupplier {
   config::EdgeConfig config_;
   std::atomic<std::uint64_t> used_budget_{1};
   std::vector<std::unique_ptr<Producer>> producers_;
-  Span slice_;
+  ByteSpan slice_;
 };
 
 }  // namespace meridian::edge::test

@@ -40,10 +40,10 @@ class StalledClients : public WorkerTest {
   // What was read from the disk for clients that take nothing. Time passes slowly, as the disk's threads take
   // the time that they are given.
   bool is_held() {
-    return drive([&] { return tier().reading_bytes() > 0; });
+    return drive([&] { return tier().used_read_buffer_bytes() > 0; });
   }
   bool is_given_back() {
-    return drive_on([&] { return tier().reading_bytes() == 0; });
+    return drive_on([&] { return tier().used_read_buffer_bytes() == 0; });
   }
   bool drive_on(const std::function<bool()>& done) {
     int turn = 0;
@@ -68,7 +68,8 @@ TEST_F(StalledClients, GiveBackTheMemoryOfTheDiskAndGetEveryByteLater) {
     clients.back()->reads(false);
     clients.back()->ask("/film", asked[static_cast<std::size_t>(i) % asked.size()]);
   }
-  EXPECT_TRUE(drive([&] { return tier().reading_bytes() >= clients.size() * tier().chunk_bytes(); }));
+  EXPECT_TRUE(
+      drive([&] { return tier().used_read_buffer_bytes() >= clients.size() * tier().chunk_bytes(); }));
   EXPECT_TRUE(is_given_back());
   // Some time and again a little is taken.
   for (int i = 0; i < 3; ++i) {
@@ -145,7 +146,7 @@ TEST_F(StalledClients, AreNotReadForAgainBeforeTheyTakeMore) {
   for (std::size_t come = at_first; come < body.size(); come += kStep) {
     origin.at(0).send(body.substr(come, kStep));
     ASSERT_TRUE(drive([&] { return fast->body().size() == come + kStep; }));
-    EXPECT_EQ(tier().reading_bytes(), 0U) << come;
+    EXPECT_EQ(tier().used_read_buffer_bytes(), 0U) << come;
   }
   slow->reads(true);
   EXPECT_TRUE(drive([&] { return slow->body() == body; }));

@@ -127,7 +127,7 @@ TEST_F(StalledSources, ABodyOfUnknownLengthOnItsWayToTheDisk) {
     turns(3);
     slow->reads(false);
     ASSERT_TRUE(let_go(before + 1));
-    EXPECT_EQ(tier().reading_bytes(), 0U);
+    EXPECT_EQ(tier().used_read_buffer_bytes(), 0U);
   }
   EXPECT_TRUE(gets_chunks(*slow)) << slow->body().size();
   EXPECT_EQ(asked.size(), 1U);
@@ -148,7 +148,7 @@ TEST_F(StalledSources, SeveralRangesOfABodyOnTheDisk) {
   ranges += '\n';
   const auto slow = stalled("/film", ranges);
   ASSERT_TRUE(let_go(1));
-  EXPECT_TRUE(drive([&] { return tier().reading_bytes() == 0; }));
+  EXPECT_TRUE(drive([&] { return tier().used_read_buffer_bytes() == 0; }));
   slow->reads(true);
   ASSERT_TRUE(drive([&] { return slow->body().ends_with("--\r\n"); }));
   for (std::size_t i = 0; i < 12; ++i) {
@@ -172,9 +172,9 @@ TEST_F(StalledSources, ASmallBodyFromTheDisk) {
     ASSERT_TRUE(drive([&] { return first->body() == body; }));
     evict();
     const auto slow = stalled(path);
-    ASSERT_TRUE(drive([&] { return tier().reading_bytes() > 0; }));
+    ASSERT_TRUE(drive([&] { return tier().used_read_buffer_bytes() > 0; }));
     ASSERT_TRUE(let_go(said.empty() ? 1 : 2));
-    EXPECT_EQ(tier().reading_bytes(), 0U);
+    EXPECT_EQ(tier().used_read_buffer_bytes(), 0U);
     EXPECT_TRUE(gets(*slow, body)) << slow->body().size();
   }
   // The clock runs faster here than the disk, which then seems to hang: the origin may be asked once more.
@@ -255,7 +255,7 @@ TEST_F(StalledSources, ASliceThatIsFetchedForThem) {
   // Before time passes: a disk that is slower than the clock would not be asked.
   flush();
   ASSERT_TRUE(let_go(5));
-  EXPECT_EQ(tier().reading_bytes(), 0U);
+  EXPECT_EQ(tier().used_read_buffer_bytes(), 0U);
   for (std::size_t i = 0; i < slow.size(); ++i)
     EXPECT_TRUE(gets(*slow[i], std::string_view(body).substr(i * 524'288))) << i;
   EXPECT_LE(asked.size(), 8U) << "each slice once";

@@ -23,15 +23,15 @@ struct StatefulEdge {
     state.subscribe(subscriber);
     state.open();
   }
-  ControlState::Taken take(const wire::Event& event, bool is_first = false) {
-    return state.take({&event, 1}, is_first);
+  ControlState::ApplyResult take(const wire::Event& event, bool is_first = false) {
+    return state.apply_events({&event, 1}, is_first);
   }
   meridian::test::Sink sink;
   meridian::test::Subscriber subscriber;
   ControlState state;
 };
 
-Position end_of(const History& history) { return {history.seq(), history.chain()}; }
+LogPosition end_of(const History& history) { return {history.seq(), history.chain()}; }
 
 History some(unsigned count) {
   History history;
@@ -50,15 +50,15 @@ TEST(ControlState, ComesBackFromARealDiskAsItWas) {
   History history = some(20);
   {
     StatefulEdge edge(ssd::system_disk(), path);
-    EXPECT_TRUE(edge.state.owns());
-    EXPECT_FALSE(edge.state.ask_from());
-    EXPECT_TRUE(edge.take(history.snapshot(10), true).was_all);
-    EXPECT_TRUE(edge.state.take(std::span(history.deltas()).subspan(10), false).was_all);
-    EXPECT_EQ(edge.state.durable(), end_of(history));
+    EXPECT_TRUE(edge.state.owns_journal());
+    EXPECT_FALSE(edge.state.resume_position());
+    EXPECT_TRUE(edge.take(history.snapshot(10), true).all_applied);
+    EXPECT_TRUE(edge.state.apply_events(std::span(history.deltas()).subspan(10), false).all_applied);
+    EXPECT_EQ(edge.state.durable_position(), end_of(history));
   }
   StatefulEdge edge(ssd::system_disk(), path, true);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
-  EXPECT_EQ(edge.state.ask_from(), end_of(history));
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
+  EXPECT_EQ(edge.state.resume_position(), end_of(history));
   EXPECT_EQ(edge.sink.applied.size(), 16U);
   EXPECT_EQ(edge.sink.applied_seq, history.seq());
   EXPECT_FALSE(edge.sink.distrusts);
@@ -68,8 +68,8 @@ TEST(ControlState, ComesBackFromARealDiskAsItWas) {
   EXPECT_EQ(edge.subscriber.members[0].second, R"({"version":10})");
   EXPECT_EQ(edge.subscriber.changes.size(), 2U);
   // And it goes on.
-  EXPECT_TRUE(edge.take(history.purge("more")).was_all);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_TRUE(edge.take(history.purge("more")).all_applied);
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
 }
 
 // Whatever the order, however often, and from whichever epoch: the same state.
@@ -90,7 +90,7 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
     StatefulEdge straight(disk), shaken(other_disk);
     straight.take(history.snapshot(1), true);
     shaken.take(history.snapshot(1), true);
-    straight.state.take(history.deltas(), false);
+    straight.state.apply_events(history.deltas(), false);
     std::vector<wire::Event> events;
     for (int times = 0; times < 3; ++times)
       events.insert(events.end(), history.deltas().begin(), history.deltas().end());
@@ -101,8 +101,8 @@ TEST(ControlState, OrderDuplicatesAndOldEpochsChangeNothing) {
                   : std::shuffle(events.begin(), events.end(), random);
     for (const wire::Event& event : events) shaken.take(event);
     // What was missing is asked for again.
-    shaken.state.take(history.deltas(), false);
-    EXPECT_EQ(shaken.state.durable(), end_of(history)) << seed;
+    shaken.state.apply_events(history.deltas(), false);
+    EXPECT_EQ(shaken.state.durable_position(), end_of(history)) << seed;
     EXPECT_EQ(shaken.sink.applied_seq, history.seq()) << seed;
     EXPECT_EQ(shaken.state.counts().other_histories, 0U) << seed;
     // Where the snapshot had forgotten purges the floor stands for them; none came that was not said.
@@ -121,27 +121,28 @@ TEST(ControlState, NothingIsAcknowledgedThatIsNotDurableButItIsApplied) {
     History history = some(3);
     StatefulEdge edge(disk);
     edge.take(history.snapshot(), true);
-    const Position before = edge.state.durable();
+    const LogPosition before = edge.state.durable_position();
     (is_sync ? disk.fail_sync : disk.fail_write) = ENOSPC;
     edge.take(history.purge("one"));
     edge.take(history.purge("two"));
     EXPECT_EQ(edge.sink.applied.size(), 5U);
     EXPECT_EQ(edge.sink.applied_seq, history.seq());
-    EXPECT_EQ(edge.state.durable(), before);
-    EXPECT_NE(edge.state.trouble().find("No space left"), std::string::npos) << edge.state.trouble();
-    EXPECT_TRUE(edge.state.is_ahead());
-    EXPECT_FALSE(edge.state.try_to_save());
+    EXPECT_EQ(edge.state.durable_position(), before);
+    EXPECT_NE(edge.state.journal_error().find("No space left"), std::string::npos)
+        << edge.state.journal_error();
+    EXPECT_TRUE(edge.state.has_unsaved_events());
+    EXPECT_FALSE(edge.state.retry_journal_write());
     (is_sync ? disk.fail_sync : disk.fail_write) = 0;
     // What follows is not written behind a gap.
     edge.take(history.purge("three"));
-    EXPECT_EQ(edge.state.durable(), before);
-    EXPECT_TRUE(edge.state.try_to_save());
-    EXPECT_EQ(edge.state.ask_from(), before);
-    EXPECT_TRUE(edge.state.take(history.deltas(), false).was_all);
-    EXPECT_EQ(edge.state.durable(), end_of(history));
-    EXPECT_EQ(edge.state.trouble(), "");
+    EXPECT_EQ(edge.state.durable_position(), before);
+    EXPECT_TRUE(edge.state.retry_journal_write());
+    EXPECT_EQ(edge.state.resume_position(), before);
+    EXPECT_TRUE(edge.state.apply_events(history.deltas(), false).all_applied);
+    EXPECT_EQ(edge.state.durable_position(), end_of(history));
+    EXPECT_EQ(edge.state.journal_error(), "");
     const StatefulEdge again(disk);
-    EXPECT_EQ(again.state.durable(), end_of(history));
+    EXPECT_EQ(again.state.durable_position(), end_of(history));
     EXPECT_EQ(again.sink.applied.size(), 6U);
   }
 }
@@ -153,12 +154,12 @@ TEST(ControlState, ASnapshotThatCannotBeWrittenIsAppliedAndAskedForAgain) {
   disk.fail_sync = EIO;
   edge.take(history.snapshot(), true);
   EXPECT_EQ(edge.sink.applied.size(), 8U);
-  EXPECT_EQ(edge.state.durable().seq, 0U);
+  EXPECT_EQ(edge.state.durable_position().seq, 0U);
   disk.fail_sync = 0;
-  EXPECT_TRUE(edge.state.try_to_save());
-  EXPECT_FALSE(edge.state.ask_from());
+  EXPECT_TRUE(edge.state.retry_journal_write());
+  EXPECT_FALSE(edge.state.resume_position());
   edge.take(history.snapshot(), true);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
 }
 
 TEST(ControlState, AFolderThatCannotBeHadIsTriedAgain) {
@@ -170,11 +171,11 @@ TEST(ControlState, AFolderThatCannotBeHadIsTriedAgain) {
   edge.take(history.snapshot(), true);
   EXPECT_EQ(edge.sink.applied.size(), 8U);
   EXPECT_FALSE(edge.sink.distrusts) << "all is known, even if it will not last";
-  EXPECT_EQ(edge.state.durable().seq, 0U);
+  EXPECT_EQ(edge.state.durable_position().seq, 0U);
   disk.fail_open = 0;
-  EXPECT_TRUE(edge.state.try_to_own());
+  EXPECT_TRUE(edge.state.try_lock_journal());
   edge.take(history.snapshot(), true);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
 }
 
 // Wherever a crash cuts, and whatever of the last writes is lost: what was acknowledged is there.
@@ -190,10 +191,10 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
     edge.take(history.snapshot(), true);
     base = disk.bytes("d/journal");
     const std::size_t begun = disk.event_count("d/journal");
-    acknowledged.emplace_back(begun, edge.state.durable().seq);
+    acknowledged.emplace_back(begun, edge.state.durable_position().seq);
     for (int i = 0; i < 12; ++i) {
       edge.take(history.purge(std::string(random() % 3000, 'x')));
-      acknowledged.emplace_back(disk.event_count("d/journal"), edge.state.durable().seq);
+      acknowledged.emplace_back(disk.event_count("d/journal"), edge.state.durable_position().seq);
     }
   }
   meridian::test::CrashStates states({}, disk.events("d/journal"));
@@ -204,11 +205,11 @@ TEST(ControlState, ACrashTakesNothingBackThatWasAcknowledged) {
       FaultDisk crashed;
       crashed.set_bytes("d/journal", states.state_at(cut, random));
       StatefulEdge edge(crashed, "d", true);
-      ASSERT_GE(edge.state.durable().seq, least);
+      ASSERT_GE(edge.state.durable_position().seq, least);
       // Once it knows everything again it is as if nothing had been.
-      edge.take(edge.state.ask_from() ? history.heartbeat() : history.snapshot(), true);
-      edge.state.take(history.deltas(), false);
-      ASSERT_EQ(edge.state.durable(), end_of(history));
+      edge.take(edge.state.resume_position() ? history.heartbeat() : history.snapshot(), true);
+      edge.state.apply_events(history.deltas(), false);
+      ASSERT_EQ(edge.state.durable_position(), end_of(history));
       ASSERT_FALSE(edge.sink.distrusts);
       ASSERT_EQ(edge.sink.applied.size(), 17U);
     }
@@ -232,7 +233,7 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
     {
       StatefulEdge edge(damaged);
       EXPECT_TRUE(edge.sink.distrusts) << at;
-      EXPECT_FALSE(edge.state.ask_from()) << at;
+      EXPECT_FALSE(edge.state.resume_position()) << at;
       EXPECT_EQ(edge.state.counts().damaged, 1U);
       // What still comes is kept, and does not make it whole.
       edge.take(history.deltas()[4]);
@@ -241,13 +242,13 @@ TEST(ControlState, DamageMakesEverythingDoubtfulUntilASnapshotComes) {
     {
       StatefulEdge edge(damaged);
       EXPECT_TRUE(edge.sink.distrusts) << at;
-      EXPECT_FALSE(edge.state.ask_from()) << at;
+      EXPECT_FALSE(edge.state.resume_position()) << at;
       edge.take(history.snapshot(), true);
       EXPECT_FALSE(edge.sink.distrusts) << at;
     }
     StatefulEdge edge(damaged);
     EXPECT_FALSE(edge.sink.distrusts) << at;
-    EXPECT_EQ(edge.state.durable(), end_of(history)) << at;
+    EXPECT_EQ(edge.state.durable_position(), end_of(history)) << at;
     EXPECT_EQ(edge.sink.applied.size(), 7U) << at;
     if (HasFailure()) return;
   }
@@ -273,14 +274,14 @@ TEST(ControlState, AnotherHistoryRaisesTheFloorForGood) {
   {
     StatefulEdge edge(disk);
     edge.take(mine.snapshot(), true);
-    EXPECT_TRUE(edge.take(other.snapshot(), true).was_all);
+    EXPECT_TRUE(edge.take(other.snapshot(), true).all_applied);
     EXPECT_EQ(edge.sink.floor, mine.seq() + 1);
-    EXPECT_EQ(edge.state.durable(), end_of(other));
+    EXPECT_EQ(edge.state.durable_position(), end_of(other));
     EXPECT_EQ(edge.subscriber.other_histories, 1);
   }
   StatefulEdge edge(disk);
   EXPECT_EQ(edge.sink.floor, mine.seq() + 1);
-  EXPECT_EQ(edge.state.ask_from(), end_of(other));
+  EXPECT_EQ(edge.state.resume_position(), end_of(other));
   EXPECT_EQ(edge.sink.applied.size(), 3U);
 }
 
@@ -300,8 +301,8 @@ TEST(ControlState, ALaterLogIsNewerThanAllThatWasStored) {
     History later(1, 1, 2'000'000);
     later.purge("new");
     StatefulEdge edge(has_journal ? disk : empty, "d", true);
-    EXPECT_TRUE(edge.take(later.snapshot(), has_journal).was_all);
-    EXPECT_EQ(edge.state.durable(), end_of(later));
+    EXPECT_TRUE(edge.take(later.snapshot(), has_journal).all_applied);
+    EXPECT_EQ(edge.state.durable_position(), end_of(later));
     EXPECT_GT(edge.sink.floor, stored) << "what purged it is not known any more";
     EXPECT_GT(edge.sink.applied.rbegin()->first, stored);
     EXPECT_GE(edge.sink.applied_seq, edge.sink.floor) << "what is fetched now is trusted at once";
@@ -318,16 +319,16 @@ TEST(ControlState, WhoHasLostSomethingSaysWhereItIs) {
     EXPECT_EQ(edge.state.stream_query(false), "");
     edge.take(history.snapshot(4));
     edge.take(history.deltas()[4]);
-    EXPECT_EQ(edge.state.stream_query(false), "?after=" + std::to_string(history.deltas()[4].seq) +
-                                                  "&chain=" + wire::chain_text(history.deltas()[4].chain) +
-                                                  "&epoch=1&era=0");
+    EXPECT_EQ(edge.state.stream_query(false),
+              "?after=" + std::to_string(history.deltas()[4].seq) +
+                  "&chain=" + wire::format_chain_checksum(history.deltas()[4].chain) + "&epoch=1&era=0");
   }
   disk.set_bytes("d/journal", disk.bytes("d/journal") + "torn");
   StatefulEdge edge(disk);
   EXPECT_TRUE(edge.state.stream_query(false).ends_with("&epoch=1&era=0&snapshot=true"));
   // A node that lags behind is asked by nobody who has said so; what it sends does not take the edge back.
-  EXPECT_EQ(edge.take(history.snapshot(3)).follows, Follows::kBehind);
-  EXPECT_EQ(edge.take(history.snapshot(8), true).follows, Follows::kSnapshot);
+  EXPECT_EQ(edge.take(history.snapshot(3)).follows, EventRelation::kBehind);
+  EXPECT_EQ(edge.take(history.snapshot(8), true).follows, EventRelation::kSnapshot);
   EXPECT_EQ(edge.state.counts().other_histories, 0U);
 }
 
@@ -359,7 +360,7 @@ TEST(ControlState, WhatWasNeverSavedAndIsForgottenLeavesAFloor) {
     disk.fail_write = 0;
     history.purge("nine");
     edge.take(history.snapshot(9, history.seq() - 1));
-    EXPECT_EQ(edge.state.durable(), end_of(history));
+    EXPECT_EQ(edge.state.durable_position(), end_of(history));
     // The next one knows of that by the journal alone.
     history.purge("ten");
     edge.take(history.snapshot(10, 1));
@@ -383,7 +384,7 @@ TEST(ControlState, TheJournalIsMadeSmaller) {
     EXPECT_LT(disk.bytes("d/journal").size(), 110'000U);
   }
   const StatefulEdge edge(disk);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
   EXPECT_EQ(edge.sink.applied.size(), 501U);
   EXPECT_EQ(edge.subscriber.changes.size(), 1U);
 }
@@ -405,7 +406,7 @@ TEST(ControlState, AJournalFullOfChangesWantsASnapshot) {
   edge.take(history.snapshot(), true);
   EXPECT_FALSE(edge.state.wants_snapshot());
   EXPECT_LT(disk.bytes("d/journal").size(), before - 40'000);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
 }
 
 TEST(ControlState, OnlyOneProcessWrites) {
@@ -415,27 +416,27 @@ TEST(ControlState, OnlyOneProcessWrites) {
   StatefulEdge first(ssd::system_disk(), path);
   first.take(history.snapshot(), true);
   StatefulEdge second(ssd::system_disk(), path);
-  EXPECT_FALSE(second.state.owns());
+  EXPECT_FALSE(second.state.owns_journal());
   EXPECT_TRUE(second.sink.distrusts);
   EXPECT_EQ(second.sink.applied_seq, history.seq());
   // Both follow; one acknowledges.
   const wire::Event& next = history.purge("next");
   second.take(next);
   EXPECT_EQ(second.sink.applied_seq, next.seq);
-  EXPECT_LT(second.state.durable().seq, next.seq);
-  EXPECT_FALSE(second.state.try_to_own());
+  EXPECT_LT(second.state.durable_position().seq, next.seq);
+  EXPECT_FALSE(second.state.try_lock_journal());
   first.take(next);
   first.take(history.purge("seen by the first alone"));
-  first.state.let_go();
+  first.state.release_journal();
   EXPECT_TRUE(first.sink.distrusts);
-  EXPECT_TRUE(second.state.try_to_own());
+  EXPECT_TRUE(second.state.try_lock_journal());
   EXPECT_FALSE(second.sink.distrusts);
-  EXPECT_EQ(second.state.durable(), end_of(history));
+  EXPECT_EQ(second.state.durable_position(), end_of(history));
   EXPECT_EQ(second.sink.applied.size(), first.sink.applied.size());
   // The first one follows still, without a word on the disk.
-  const std::uint64_t acknowledged = first.state.durable().seq;
+  const std::uint64_t acknowledged = first.state.durable_position().seq;
   first.take(history.purge("last"));
-  EXPECT_EQ(first.state.durable().seq, acknowledged);
+  EXPECT_EQ(first.state.durable_position().seq, acknowledged);
   EXPECT_EQ(first.sink.applied_seq, history.seq());
 }
 
@@ -447,39 +448,40 @@ TEST(ControlState, WhatCannotBeReadIsWidenedAndListed) {
   history.add("purge", R"({"mode":"hard","unless":{},"targets":[{"tag":"t"}]})");
   history.add("purge", R"({"mode":"freeze","targets":[{"tag":"t"}]})");
   StatefulEdge edge(disk);
-  EXPECT_TRUE(edge.state.take(history.deltas(), true).was_all);
-  EXPECT_EQ(edge.state.durable(), end_of(history));
+  EXPECT_TRUE(edge.state.apply_events(history.deltas(), true).all_applied);
+  EXPECT_EQ(edge.state.durable_position(), end_of(history));
   EXPECT_EQ(edge.sink.applied[1], R"({"mode":"hard","targets":[{"site":"shop"},{"tag":"t"}]})");
   EXPECT_EQ(edge.sink.applied[2], R"({"mode":"hard","targets":[{"all":true}]})");
   EXPECT_EQ(edge.sink.applied[3], R"({"mode":"hard","targets":[{"all":true}]})");
   EXPECT_EQ(edge.sink.applied[4], R"({"mode":"hard","targets":[{"tag":"t"}]})");
-  ASSERT_EQ(edge.state.widened().size(), 4U);
-  EXPECT_EQ(edge.state.widened()[0].to, "site shop");
-  EXPECT_EQ(edge.state.widened()[1].to, "all");
-  EXPECT_EQ(edge.state.widened()[3].to, "hard");
-  edge.state.forget_widened(3);
-  EXPECT_EQ(edge.state.widened().size(), 1U);
+  ASSERT_EQ(edge.state.widened_purges().size(), 4U);
+  EXPECT_EQ(edge.state.widened_purges()[0].to, "site shop");
+  EXPECT_EQ(edge.state.widened_purges()[1].to, "all");
+  EXPECT_EQ(edge.state.widened_purges()[3].to, "hard");
+  edge.state.erase_widened_purges(3);
+  EXPECT_EQ(edge.state.widened_purges().size(), 1U);
 }
 
 TEST(RecentEvents, GoOnFromAnyPlaceThatIsKept) {
   const History history = some(10);
   RecentEvents recent(100'000);
-  recent.restart({});
+  recent.reset_to({});
   for (const wire::Event& delta : history.deltas()) recent.add(delta);
   for (std::size_t had = 0; had <= 10; ++had) {
-    const Position from =
-        had == 0 ? Position() : Position{history.deltas()[had - 1].seq, history.deltas()[had - 1].chain};
+    const LogPosition from =
+        had == 0 ? LogPosition()
+                 : LogPosition{history.deltas()[had - 1].seq, history.deltas()[had - 1].chain};
     std::string expected;
     for (std::size_t i = had; i < 10; ++i) expected += serialize(history.deltas()[i]) + "\n";
-    EXPECT_EQ(recent.after(from, 100'000), expected);
-    EXPECT_FALSE(recent.after({from.seq, from.chain ^ 1}, 100'000));
+    EXPECT_EQ(recent.lines_after(from, 100'000), expected);
+    EXPECT_FALSE(recent.lines_after({from.seq, from.chain ^ 1}, 100'000));
   }
-  EXPECT_EQ(std::ranges::count(*recent.after({}, 1), '\n'), 1);
+  EXPECT_EQ(std::ranges::count(*recent.lines_after({}, 1), '\n'), 1);
   RecentEvents small(500);
   for (const wire::Event& delta : history.deltas()) small.add(delta);
-  EXPECT_FALSE(small.after({}, 1000));
+  EXPECT_FALSE(small.lines_after({}, 1000));
   EXPECT_LT(small.size(), 4U);
-  EXPECT_EQ(small.after(end_of(history), 1000), "");
+  EXPECT_EQ(small.lines_after(end_of(history), 1000), "");
 }
 
 }  // namespace

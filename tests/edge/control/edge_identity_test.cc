@@ -20,13 +20,13 @@ class Node {
  public:
   Node(EventLoop& loop, const Clock& clock, const std::string& name, std::uint16_t port = 0)
       : clock_(clock),
-        authority_(make_authority(name, validity(3650)).value()),
+        authority_(make_self_signed_ca(name, validity(3650)).value()),
         socket_(ListenSocket::open(SocketAddress::from_ip("127.0.0.1", port).value()).value()) {
     TlsServerOptions options;
     options.key_pem = make_private_key().value();
     options.certificate_pem = sign(options.key_pem, "node", "127.0.0.1") + authority_.certificate;
     options.client_ca_pem = authority_.certificate;
-    options.client_may_be_unknown = true;
+    options.allow_unverified_clients = true;
     listener_ =
         std::make_unique<Listener>(loop, socket_, TlsServerContext::create(options).value(),
                                    [this](std::unique_ptr<Stream> stream) { peer_.take(std::move(stream)); });
@@ -52,15 +52,17 @@ class Node {
     ++joins;
     const std::string chain =
         sign_certificate(authority_, asked->request, {"fra-1", {"fra-1"}, validity(30)}).value();
-    const std::string body =
-        serialize(wire::JoinAnswer{"fra-1", "eu", chain, authority_.certificate, validity(30).not_after_ms});
+    const std::string body = serialize(
+        wire::JoinResponse{"fra-1", "eu", chain, authority_.certificate, validity(30).not_after_ms});
     peer_.send("HTTP/1.1 201 Created\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) +
                "\r\n\r\n" + body);
     peer_.drop();
   }
 
  private:
-  Validity validity(int days) const { return {clock_.wall_ms() - kDayMs, clock_.wall_ms() + days * kDayMs}; }
+  ValidityPeriod validity(int days) const {
+    return {clock_.wall_ms() - kDayMs, clock_.wall_ms() + days * kDayMs};
+  }
   std::string sign(const std::string& key, const std::string& common_name, const std::string& name) const {
     return sign_certificate(authority_, make_certificate_request(key, common_name).value(),
                             {common_name, {name}, validity(30)})
@@ -68,7 +70,7 @@ class Node {
   }
 
   const Clock& clock_;
-  const SigningAuthority authority_;
+  const SigningCa authority_;
   ListenSocket socket_;
   meridian::test::Peer peer_;
   std::unique_ptr<Listener> listener_;
@@ -85,8 +87,8 @@ class EdgeIdentityTest : public testing::Test {
         *loop_, *resolver_,
         {.servers = {node.url()}, .folder = folder_.path(), .ca_file = "", .token_file = folder_ / "token"},
         {.changed = [this] { ++changes_; },
-         .shown_changed = [] {},
-         .trouble = [this](const std::string& sentence) { troubles_.push_back(sentence); }});
+         .peer_identity_changed = [] {},
+         .on_error = [this](const std::string& sentence) { troubles_.push_back(sentence); }});
     ASSERT_TRUE(opened) << opened.error().context;
     identity_ = *std::move(opened);
     identity_->start();
@@ -129,7 +131,7 @@ TEST_F(EdgeIdentityTest, ATokenThatHasBeenUsedIsRarelyTriedAgain) {
   begin(node);
   ASSERT_TRUE(drive(node, [&] { return identity_->has_joined(); }));
   EXPECT_EQ(changes_, 1U);
-  identity_->on_refused();
+  identity_->on_certificate_rejected();
   for (int i = 0; i < 1000; ++i) (void)drive(node, [] { return true; });
   EXPECT_EQ(node.joins, 1U);
   EXPECT_FALSE(std::filesystem::exists(folder_ / "joining.key"));
@@ -137,7 +139,7 @@ TEST_F(EdgeIdentityTest, ATokenThatHasBeenUsedIsRarelyTriedAgain) {
   // A log that was restored from before that knows it as good.
   clock_.advance_ms(EdgeIdentity::kUsedTokenPauseMs);
   (void)drive(node, [] { return true; });
-  identity_->on_refused();
+  identity_->on_certificate_rejected();
   EXPECT_TRUE(drive(node, [&] { return node.joins == 2; }));
 }
 
@@ -151,9 +153,9 @@ TEST_F(EdgeIdentityTest, AnotherTokenLeadsToAnotherCluster) {
   node.reset();
   node = std::make_unique<Node>(*loop_, clock_, "two", port);
   put_token(node->token());
-  identity_->on_refused();
+  identity_->on_certificate_rejected();
   ASSERT_TRUE(drive(*node, [&] { return changes_ == 2; }));
-  EXPECT_EQ(identity_->authorities(), node->certificate());
+  EXPECT_EQ(identity_->trusted_cas_pem(), node->certificate());
   EXPECT_EQ(seen_by(*node), "fra-1");
 }
 

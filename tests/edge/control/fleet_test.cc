@@ -25,7 +25,7 @@ wire::Event delta(std::uint64_t seq, std::string kind, std::string body) {
   return event;
 }
 wire::Event version(std::uint64_t seq, std::uint64_t number, std::string_view text,
-                    std::vector<wire::Stage> stages = {{}}) {
+                    std::vector<wire::RolloutStage> stages = {{}}) {
   wire::ConfigEntry entry;
   entry.version = number, entry.text = text, entry.digest = sha256_hex(text),
   entry.plan.stages = std::move(stages);
@@ -42,18 +42,18 @@ constexpr std::string_view kEdge =
 
 class FleetFollowerTest : public ::testing::Test {
  protected:
-  std::vector<std::shared_ptr<const FleetOverlay>> told_;
-  FleetFollower follower_{"eu-1", "home", [this](auto overlay) { told_.push_back(std::move(overlay)); }};
+  std::vector<std::shared_ptr<const FleetConfigOverlay>> told_;
+  FleetConfigTracker follower_{"eu-1", "home", [this](auto overlay) { told_.push_back(std::move(overlay)); }};
 };
 
 TEST_F(FleetFollowerTest, TellsWhatThisEdgeIsToRun) {
-  follower_.on_change(version(1, 1, "one"));
+  follower_.on_delta(version(1, 1, "one"));
   ASSERT_EQ(told_.size(), 1U);
   EXPECT_EQ(told_.back()->document.version, 1U);
   EXPECT_EQ(told_.back()->region, "home");
-  follower_.on_change(step(2, 1, RolloutStep::kFinish));
+  follower_.on_delta(step(2, 1, RolloutStep::kFinish));
   EXPECT_EQ(told_.size(), 1U);  // nothing new for this one
-  follower_.on_change(delta(3, "edge", std::string(kEdge)));
+  follower_.on_delta(delta(3, "edge", std::string(kEdge)));
   ASSERT_EQ(told_.size(), 2U);
   EXPECT_EQ(told_.back()->region, "eu");
   ASSERT_EQ(told_.back()->members.size(), 1U);
@@ -62,12 +62,12 @@ TEST_F(FleetFollowerTest, TellsWhatThisEdgeIsToRun) {
 }
 
 TEST_F(FleetFollowerTest, StagesAreForWhomTheyName) {
-  follower_.on_change(delta(1, "edge", std::string(kEdge)));
-  follower_.on_change(version(2, 1, "one"));
-  follower_.on_change(step(3, 1, RolloutStep::kFinish));
-  follower_.on_change(version(4, 2, "two", {{{"us"}, {}, 0}, {{}, {{"canary", "yes"}}, 0}, {}}));
+  follower_.on_delta(delta(1, "edge", std::string(kEdge)));
+  follower_.on_delta(version(2, 1, "one"));
+  follower_.on_delta(step(3, 1, RolloutStep::kFinish));
+  follower_.on_delta(version(4, 2, "two", {{{"us"}, {}, 0}, {{}, {{"canary", "yes"}}, 0}, {}}));
   EXPECT_EQ(told_.back()->document.version, 1U);
-  follower_.on_change(step(5, 2, RolloutStep::kStage, 1));
+  follower_.on_delta(step(5, 2, RolloutStep::kStage, 1));
   EXPECT_EQ(told_.back()->document.version, 2U);
 }
 
@@ -75,14 +75,14 @@ TEST_F(FleetFollowerTest, TwiceAndLateChangesNothing) {
   const std::vector<wire::Event> events = {version(1, 1, "one"), step(2, 1, RolloutStep::kFinish),
                                            version(3, 2, "two")};
   for (std::size_t i = 0; i < events.size(); ++i) {
-    for (std::size_t j = 0; j <= i; ++j) follower_.on_change(events[j]);
+    for (std::size_t j = 0; j <= i; ++j) follower_.on_delta(events[j]);
   }
   EXPECT_EQ(told_.size(), 2U);
   EXPECT_EQ(told_.back()->document.version, 2U);
   // A node that is behind takes nothing back; another history does.
-  follower_.on_members(1, {}, false);
+  follower_.on_snapshot(1, {}, false);
   EXPECT_EQ(told_.back()->document.version, 2U);
-  follower_.on_members(1, {}, true);
+  follower_.on_snapshot(1, {}, true);
   EXPECT_FALSE(told_.back()->has_document());
 }
 
@@ -92,12 +92,12 @@ TEST_F(FleetFollowerTest, ASnapshotSaysTheSameAsTheDeltas) {
   std::string config;
   wire::JsonWriter writer(config);
   fleet.write(writer);
-  follower_.on_members(7, {{"config", config}, {"edges", "[" + std::string(kEdge) + "]"}, {"novelty", "{}"}},
-                       false);
+  follower_.on_snapshot(7, {{"config", config}, {"edges", "[" + std::string(kEdge) + "]"}, {"novelty", "{}"}},
+                        false);
   ASSERT_EQ(told_.size(), 1U);
   EXPECT_EQ(told_[0]->document.version, 1U);
   EXPECT_EQ(told_[0]->region, "eu");
-  follower_.on_change(delta(8, "edge", R"({"name":"eu-1","was":3,"removed":true})"));
+  follower_.on_delta(delta(8, "edge", R"({"name":"eu-1","was":3,"removed":true})"));
   EXPECT_TRUE(told_.back()->members.empty());
   EXPECT_EQ(told_.back()->region, "home");
 }
@@ -106,15 +106,15 @@ TEST_F(FleetFollowerTest, WhatIsToldAnewLeadsToTheSame) {
   const std::vector<wire::Event> events = {version(1, 1, "one"), step(2, 1, RolloutStep::kFinish),
                                            version(3, 2, "two")};
   // As after a restart: what a snapshot had, under the newest number, and then everything since.
-  follower_.on_members(3, {}, false);
-  for (const wire::Event& event : events) follower_.on_change(event);
+  follower_.on_snapshot(3, {}, false);
+  for (const wire::Event& event : events) follower_.on_delta(event);
   EXPECT_EQ(told_.back()->document.version, 2U);
   const std::size_t count = told_.size();
-  follower_.on_members(3, {}, false);
-  for (const wire::Event& event : events) follower_.on_change(event);
+  follower_.on_snapshot(3, {}, false);
+  for (const wire::Event& event : events) follower_.on_delta(event);
   EXPECT_EQ(told_.size(), count);
-  follower_.on_change(step(4, 2, RolloutStep::kFinish));
-  follower_.on_change(version(5, 3, "three"));
+  follower_.on_delta(step(4, 2, RolloutStep::kFinish));
+  follower_.on_delta(version(5, 3, "three"));
   EXPECT_EQ(told_.back()->document.version, 3U);
 }
 
@@ -128,7 +128,7 @@ TEST_F(FleetFollowerTest, KnowsSinceWhenEdgesTakeKeys) {
   const auto tell = [&](std::int64_t time_ms, std::string body) {
     wire::Event event = delta(1, "edge", std::move(body));
     event.time_ms = time_ms;
-    follower_.on_change(event);
+    follower_.on_delta(event);
   };
   const auto member = [&](std::string_view name) {
     const auto& all = told_.back()->members;
@@ -138,7 +138,7 @@ TEST_F(FleetFollowerTest, KnowsSinceWhenEdgesTakeKeys) {
   };
   const std::string known = edge("eu-1", false) + "," + edge("eu-2", false, R"(,"since_ms":70)") + "," +
                             edge("eu-3", true, R"(,"since_ms":80)") + "," + edge("eu-4", true);
-  follower_.on_members(7, {{"edges", "[" + known + "]"}}, false);
+  follower_.on_snapshot(7, {{"edges", "[" + known + "]"}}, false);
   EXPECT_EQ(member("eu-1").since_ms, 0);
   EXPECT_EQ(member("eu-2").since_ms, 70);
   EXPECT_EQ(member("eu-3").until_ms, 80);
@@ -167,18 +167,18 @@ class FleetSourceTest : public ::testing::Test {
   ~FleetSourceTest() override { std::filesystem::remove_all(folder_); }
 
   Result<config::EdgeConfig> own() const {
-    return config::load_edge_text(
+    return config::parse_edge_config(
         "listen: [ { address: 127.0.0.1:8080 } ]\npeers: { self: eu-1 }\n"
         "control: { servers: [\"http://127.0.0.1:1\"], data: " +
             folder_.string() + " }\n",
         "edge.yaml");
   }
-  FleetSource source() {
-    return FleetSource(ssd::system_disk(), [this] { return own(); });
+  FleetConfigLoader source() {
+    return FleetConfigLoader(ssd::system_disk(), [this] { return own(); });
   }
-  static std::shared_ptr<const FleetOverlay> overlay(std::uint64_t number,
-                                                     std::string_view text = kDocument) {
-    auto made = std::make_shared<FleetOverlay>();
+  static std::shared_ptr<const FleetConfigOverlay> overlay(std::uint64_t number,
+                                                           std::string_view text = kDocument) {
+    auto made = std::make_shared<FleetConfigOverlay>();
     made->document = {number, sha256_hex(text), std::make_shared<const std::string>(text)};
     made->self = "eu-1", made->region = "eu";
     made->members = {{"eu-1", "eu", *SocketAddress::parse("127.0.1.1:80"), 2},
@@ -192,17 +192,17 @@ class FleetSourceTest : public ::testing::Test {
 };
 
 TEST_F(FleetSourceTest, WaitsUntilThereIsAVersion) {
-  FleetSource source = this->source();
+  FleetConfigLoader source = this->source();
   const auto config = source.load();
   ASSERT_TRUE(config) << config.error().context;
-  EXPECT_TRUE(source.is_waiting());
+  EXPECT_TRUE(source.awaits_first_config());
   EXPECT_TRUE(config->sites.empty());
   EXPECT_FALSE(config->peers);
   EXPECT_EQ(config->name, "eu-1");
   ASSERT_TRUE(source.apply(overlay(3), good));
   const auto with = source.load();
   ASSERT_TRUE(with) << with.error().context;
-  EXPECT_FALSE(source.is_waiting());
+  EXPECT_FALSE(source.awaits_first_config());
   EXPECT_EQ(with->sites.at(0).name, "www");
   EXPECT_EQ(with->region, "eu");
   EXPECT_EQ(with->peers->members.size(), 1U);
@@ -211,9 +211,9 @@ TEST_F(FleetSourceTest, WaitsUntilThereIsAVersion) {
 }
 
 TEST_F(FleetSourceTest, AnotherProcessStartsWithTheLastGoodVersion) {
-  FleetSource first = source();
+  FleetConfigLoader first = source();
   ASSERT_TRUE(first.load() && first.apply(overlay(3), good));
-  FleetSource second = source();
+  FleetConfigLoader second = source();
   const auto config = second.load();
   ASSERT_TRUE(config) << config.error().context;
   EXPECT_EQ(config->sites.at(0).name, "www");
@@ -223,7 +223,7 @@ TEST_F(FleetSourceTest, AnotherProcessStartsWithTheLastGoodVersion) {
 }
 
 TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
-  FleetSource source = this->source();
+  FleetConfigLoader source = this->source();
   ASSERT_TRUE(source.load() && source.apply(overlay(3), good));
   bool was_swapped = false;
   const auto spy = [&]() -> Result<void> {
@@ -241,7 +241,7 @@ TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
   other.replace(other.find("www.example"), 3, "two");
   EXPECT_FALSE(source.apply(overlay(5, other), bad));
   EXPECT_EQ(source.status().refused->why, "no listener");
-  FleetSource again = this->source();
+  FleetConfigLoader again = this->source();
   ASSERT_TRUE(again.load());
   EXPECT_EQ(again.status().version, 3U);
   ASSERT_TRUE(source.apply(overlay(6, other), good));
@@ -250,22 +250,22 @@ TEST_F(FleetSourceTest, WhatIsRefusedLeavesEverythingAsItWas) {
 }
 
 TEST_F(FleetSourceTest, ADamagedFileIsNoConfiguration) {
-  FleetSource first = source();
+  FleetConfigLoader first = source();
   ASSERT_TRUE(first.load() && first.apply(overlay(3), good));
   std::ifstream file(folder_ / "fleet.json", std::ios::binary);
   const std::string whole((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   for (std::size_t cut = 0; cut < whole.size(); cut += 97) {
     std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << whole.substr(0, cut);
-    FleetSource again = source();
+    FleetConfigLoader again = source();
     ASSERT_TRUE(again.load());
-    EXPECT_TRUE(again.is_waiting()) << cut;
+    EXPECT_TRUE(again.awaits_first_config()) << cut;
   }
   std::string flipped = whole;
   flipped[flipped.find("www.example")] ^= 1;
   std::ofstream(folder_ / "fleet.json", std::ios::binary | std::ios::trunc) << flipped;
-  FleetSource again = source();
+  FleetConfigLoader again = source();
   ASSERT_TRUE(again.load());
-  EXPECT_TRUE(again.is_waiting());
+  EXPECT_TRUE(again.awaits_first_config());
 }
 
 }  // namespace

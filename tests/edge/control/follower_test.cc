@@ -14,16 +14,16 @@ StreamSnapshot read(const wire::Event& event) {
   EXPECT_TRUE(snapshot) << snapshot.error().context;
   return *std::move(snapshot);
 }
-Follows decide(const Follower& follower, const wire::Event& event, bool is_first = false) {
-  if (event.type != wire::Event::Type::kSnapshot) return follower.decide(event, nullptr, is_first);
+EventRelation decide(const EventLogCursor& follower, const wire::Event& event, bool is_first = false) {
+  if (event.type != wire::Event::Type::kSnapshot) return follower.classify_event(event, nullptr, is_first);
   const StreamSnapshot snapshot = read(event);
-  return follower.decide(event, &snapshot, is_first);
+  return follower.classify_event(event, &snapshot, is_first);
 }
-Follower after(const History& history, std::size_t count) {
-  Follower follower;
+EventLogCursor after(const History& history, std::size_t count) {
+  EventLogCursor follower;
   for (std::size_t i = 0; i < count; ++i) {
-    EXPECT_EQ(decide(follower, history.deltas()[i]), Follows::kNext);
-    follower.accept(history.deltas()[i]);
+    EXPECT_EQ(decide(follower, history.deltas()[i]), EventRelation::kNext);
+    follower.apply_delta(history.deltas()[i]);
   }
   return follower;
 }
@@ -31,56 +31,58 @@ Follower after(const History& history, std::size_t count) {
 TEST(Follower, TakesDeltasInTheirOrderOnly) {
   History history;
   for (unsigned i = 0; i < 6; ++i) history.purge("t" + std::to_string(i), i % 2);
-  Follower follower = after(history, 3);
-  EXPECT_EQ(decide(follower, history.deltas()[0]), Follows::kKnown);
-  EXPECT_EQ(decide(follower, history.deltas()[2]), Follows::kKnown);
-  EXPECT_EQ(decide(follower, history.deltas()[4]), Follows::kGap);
-  EXPECT_EQ(decide(follower, history.deltas()[3]), Follows::kNext);
+  EventLogCursor follower = after(history, 3);
+  EXPECT_EQ(decide(follower, history.deltas()[0]), EventRelation::kKnown);
+  EXPECT_EQ(decide(follower, history.deltas()[2]), EventRelation::kKnown);
+  EXPECT_EQ(decide(follower, history.deltas()[4]), EventRelation::kGap);
+  EXPECT_EQ(decide(follower, history.deltas()[3]), EventRelation::kNext);
 }
 
 TEST(Follower, AnotherPayloadChainOrLeaderIsNotTaken) {
   History history;
   history.purge("a");
-  const Follower follower = after(history, 1);
+  const EventLogCursor follower = after(history, 1);
   wire::Event next = history.purge("b");
   next.body = R"({"mode":"hard","targets":[{"tag":"c"}]})";
-  EXPECT_EQ(decide(follower, next), Follows::kWrongChain);
+  EXPECT_EQ(decide(follower, next), EventRelation::kWrongChain);
   next = history.deltas()[1];
   next.chain ^= 1;
-  EXPECT_EQ(decide(follower, next), Follows::kWrongChain);
+  EXPECT_EQ(decide(follower, next), EventRelation::kWrongChain);
   next = history.deltas()[1];
   next.epoch = 0;
-  EXPECT_EQ(decide(follower, next), Follows::kBehind);
+  EXPECT_EQ(decide(follower, next), EventRelation::kBehind);
   History other;
   other.purge("x");
   other.purge("y");
   other.purge("z");
-  EXPECT_EQ(decide(follower, other.deltas()[1]), Follows::kWrongChain);
-  EXPECT_EQ(decide(follower, other.deltas()[0]), Follows::kWrongChain) << "this edge has another one there";
+  EXPECT_EQ(decide(follower, other.deltas()[1]), EventRelation::kWrongChain);
+  EXPECT_EQ(decide(follower, other.deltas()[0]), EventRelation::kWrongChain)
+      << "this edge has another one there";
   wire::Event overlaps = history.deltas()[1];
   overlaps.prev = 0;
-  EXPECT_EQ(decide(follower, overlaps), Follows::kWrongChain);
+  EXPECT_EQ(decide(follower, overlaps), EventRelation::kWrongChain);
 }
 
 TEST(Follower, AHeartbeatTellsWhetherAnythingIsMissing) {
   History history;
   history.purge("a");
   history.purge("b");
-  Follower follower = after(history, 1);
-  EXPECT_EQ(decide(follower, history.heartbeat()), Follows::kGap);
-  follower.accept(history.deltas()[1]);
-  EXPECT_EQ(decide(follower, history.heartbeat()), Follows::kKnown);
+  EventLogCursor follower = after(history, 1);
+  EXPECT_EQ(decide(follower, history.heartbeat()), EventRelation::kGap);
+  follower.apply_delta(history.deltas()[1]);
+  EXPECT_EQ(decide(follower, history.heartbeat()), EventRelation::kKnown);
   wire::Event beat = history.heartbeat();
   beat.chain ^= 1;
-  EXPECT_EQ(decide(follower, beat), Follows::kWrongChain);
+  EXPECT_EQ(decide(follower, beat), EventRelation::kWrongChain);
   beat = history.heartbeat();
   beat.seq = 1;
-  EXPECT_EQ(decide(follower, beat), Follows::kBehind);
+  EXPECT_EQ(decide(follower, beat), EventRelation::kBehind);
   beat = history.heartbeat();
   beat.epoch = 9;
-  EXPECT_EQ(decide(follower, beat), Follows::kKnown);
-  follower.learn(beat);
-  EXPECT_EQ(decide(follower, history.heartbeat()), Follows::kBehind) << "of a leader that is none any more";
+  EXPECT_EQ(decide(follower, beat), EventRelation::kKnown);
+  follower.apply_heartbeat(beat);
+  EXPECT_EQ(decide(follower, history.heartbeat()), EventRelation::kBehind)
+      << "of a leader that is none any more";
 }
 
 TEST(Follower, ASnapshotFurtherOnIsTakenAndRaisesTheFloorOnlyWhenSomethingWasMissed) {
@@ -93,25 +95,25 @@ TEST(Follower, ASnapshotFurtherOnIsTakenAndRaisesTheFloorOnlyWhenSomethingWasMis
   };
   for (const Row& row :
        {Row{0, 0, 0}, Row{0, 4, 4}, Row{3, 4, 4}, Row{4, 4, 0}, Row{8, 4, 0}, Row{10, 4, 0}}) {
-    Follower follower = after(history, row.had);
+    EventLogCursor follower = after(history, row.had);
     const wire::Event event = history.snapshot(10, row.forgotten);
-    ASSERT_EQ(decide(follower, event), Follows::kSnapshot) << row.had;
-    follower.adopt(event, read(event), false);
-    EXPECT_EQ(follower.floor(), row.floor) << row.had << " " << row.forgotten;
-    EXPECT_EQ(follower.position(), (Position{history.seq(), history.chain()}));
+    ASSERT_EQ(decide(follower, event), EventRelation::kSnapshot) << row.had;
+    follower.apply_snapshot(event, read(event), false);
+    EXPECT_EQ(follower.purge_floor(), row.floor) << row.had << " " << row.forgotten;
+    EXPECT_EQ(follower.position(), (LogPosition{history.seq(), history.chain()}));
   }
 }
 
 TEST(Follower, WhoeverLagsDoesNotTakeItBack) {
   History history;
   for (int i = 0; i < 10; ++i) history.purge("t" + std::to_string(i));
-  const Follower follower = after(history, 8);
-  EXPECT_EQ(decide(follower, history.snapshot(5)), Follows::kBehind);
-  EXPECT_EQ(decide(follower, history.snapshot(5), true), Follows::kOtherHistory)
+  const EventLogCursor follower = after(history, 8);
+  EXPECT_EQ(decide(follower, history.snapshot(5)), EventRelation::kBehind);
+  EXPECT_EQ(decide(follower, history.snapshot(5), true), EventRelation::kOtherHistory)
       << "a node that was told where we are has looked, and has lost what came behind";
   wire::Event old = history.snapshot(9);
   old.epoch = 0;
-  EXPECT_EQ(decide(follower, old), Follows::kBehind) << "further on, under an old epoch";
+  EXPECT_EQ(decide(follower, old), EventRelation::kBehind) << "further on, under an old epoch";
 }
 
 TEST(Follower, AnotherHistoryIsSeenByItsPurgesAndMakesAllThatIsStoredDoubtful) {
@@ -120,14 +122,15 @@ TEST(Follower, AnotherHistoryIsSeenByItsPurgesAndMakesAllThatIsStoredDoubtful) {
   for (const std::size_t count : {std::size_t{3}, std::size_t{8}, std::size_t{20}}) {
     History other;
     for (std::size_t i = 0; i < count; ++i) other.purge("o" + std::to_string(i));
-    Follower follower = after(mine, 8);
-    ASSERT_EQ(decide(follower, other.snapshot(), true), Follows::kOtherHistory) << count;
-    follower.adopt(other.snapshot(), read(other.snapshot()), true);
-    EXPECT_EQ(follower.floor(), 9U);
+    EventLogCursor follower = after(mine, 8);
+    ASSERT_EQ(decide(follower, other.snapshot(), true), EventRelation::kOtherHistory) << count;
+    follower.apply_snapshot(other.snapshot(), read(other.snapshot()), true);
+    EXPECT_EQ(follower.purge_floor(), 9U);
     EXPECT_EQ(follower.position().seq, count);
-    EXPECT_EQ(follower.highest(), std::max<std::uint64_t>(count, 8));
-    EXPECT_EQ(decide(follower, mine.snapshot(), true), Follows::kOtherHistory);
-    EXPECT_EQ(decide(follower, mine.snapshot()), count == 3 ? Follows::kOtherHistory : Follows::kBehind);
+    EXPECT_EQ(follower.max_global_seq(), std::max<std::uint64_t>(count, 8));
+    EXPECT_EQ(decide(follower, mine.snapshot(), true), EventRelation::kOtherHistory);
+    EXPECT_EQ(decide(follower, mine.snapshot()),
+              count == 3 ? EventRelation::kOtherHistory : EventRelation::kBehind);
   }
   // One purge less in the middle is another history too.
   History less;
@@ -137,8 +140,8 @@ TEST(Follower, AnotherHistoryIsSeenByItsPurgesAndMakesAllThatIsStoredDoubtful) {
     else
       less.purge("t" + std::to_string(i));
   }
-  EXPECT_EQ(decide(after(mine, 8), less.snapshot()), Follows::kOtherHistory);
-  EXPECT_EQ(decide(after(mine, 8), less.snapshot(12, 4)), Follows::kSnapshot) << "neither remembers";
+  EXPECT_EQ(decide(after(mine, 8), less.snapshot()), EventRelation::kOtherHistory);
+  EXPECT_EQ(decide(after(mine, 8), less.snapshot(12, 4)), EventRelation::kSnapshot) << "neither remembers";
 }
 
 TEST(StreamSnapshot, IsReadStrictly) {

@@ -31,7 +31,7 @@ class History {
     event.time_ms = time_of(event.seq);
     event.kind = kind;
     event.body = body;
-    event.chain = wire::next_chain(chain(), event.seq, event.time_ms, kind, body);
+    event.chain = wire::next_chain_checksum(chain(), event.seq, event.time_ms, kind, body);
     deltas_.push_back(event);
     return deltas_.back();
   }
@@ -80,15 +80,15 @@ class History {
 // What an index would know.
 class Sink final : public edge::PurgeSink {
  public:
-  void apply(std::span<const edge::SeqPurge> purges) override {
-    for (const edge::SeqPurge& purge : purges) {
+  void apply(std::span<const edge::SequencedPurge> purges) override {
+    for (const edge::SequencedPurge& purge : purges) {
       applied[purge.seq] = serialize(purge.purge);
       times_s[purge.seq] = purge.time_s;
     }
   }
   void raise_floor(std::uint64_t seq) override { floor = std::max(floor, seq); }
-  void note_applied(std::uint64_t seq) override { applied_seq = std::max(applied_seq, seq); }
-  void distrust(bool on) override { distrusts = on; }
+  void record_applied(std::uint64_t seq) override { applied_seq = std::max(applied_seq, seq); }
+  void set_revalidate_all(bool on) override { distrusts = on; }
 
   std::map<std::uint64_t, std::string> applied;
   std::map<std::uint64_t, std::int64_t> times_s;
@@ -99,14 +99,14 @@ class Sink final : public edge::PurgeSink {
 
 class Subscriber final : public edge::ControlSubscriber {
  public:
-  void on_members(std::uint64_t, const Members& all, bool is_other) override {
+  void on_snapshot(std::uint64_t, const SnapshotSections& all, bool is_other) override {
     members = all;
     changes.clear();
     other_histories += is_other ? 1 : 0;
   }
-  void on_change(const wire::Event& delta) override { changes.insert(delta.seq); }
+  void on_delta(const wire::Event& delta) override { changes.insert(delta.seq); }
 
-  Members members;
+  SnapshotSections members;
   std::set<std::uint64_t> changes;
   int other_histories = 0;
 };

@@ -14,13 +14,14 @@ struct MapSightTest : testing::Test {
     wire::Event delta;
     delta.kind = kind;
     delta.body = std::move(body);
-    sight.on_change(delta);
+    sight.on_delta(delta);
   }
   void map(std::string_view text) {
-    for (std::string& entry : wire::LoggedMap::entries(text)) change("map", std::move(entry));
+    for (std::string& entry : wire::SteeringMapAssembler::make_entry_payloads(text))
+      change("map", std::move(entry));
   }
   int changes = 0;
-  MapSight sight{[this] { ++changes; }};
+  SteeringMapTracker sight{[this] { ++changes; }};
 };
 
 TEST_F(MapSightTest, SaysWhichRegionsTakeClients) {
@@ -30,22 +31,22 @@ TEST_F(MapSightTest, SaysWhichRegionsTakeClients) {
   EXPECT_TRUE(sight.has_map());
   const auto first = sight.regions();
   ASSERT_NE(first, nullptr);
-  EXPECT_TRUE(first->takes_clients("eu", "us", true));
-  EXPECT_FALSE(first->takes_clients("us", "eu", true)) << "it has just recovered";
-  EXPECT_FALSE(first->takes_clients("ap", "eu", true));
+  EXPECT_TRUE(first->accepts_clients("eu", "us", true));
+  EXPECT_FALSE(first->accepts_clients("us", "eu", true)) << "it has just recovered";
+  EXPECT_FALSE(first->accepts_clients("ap", "eu", true));
   EXPECT_EQ(sight.regions(), first);
 
   change("region-drain", R"({"region":"eu","draining":true})");
-  EXPECT_FALSE(sight.regions()->takes_clients("eu", "us", true));
+  EXPECT_FALSE(sight.regions()->accepts_clients("eu", "us", true));
   EXPECT_EQ(sight.regions()->map, first->map) << "the same map is not read twice";
   change("region-drain", R"({"region":"eu","draining":false})");
   change("verdict", R"({"region":"eu","state":"ill","unreachable_from":[],"relapses":0,"votes":[]})");
-  EXPECT_FALSE(sight.regions()->takes_clients("eu", "us", true));
-  EXPECT_TRUE(sight.regions()->takes_clients("eu", "us", false));
+  EXPECT_FALSE(sight.regions()->accepts_clients("eu", "us", true));
+  EXPECT_TRUE(sight.regions()->accepts_clients("eu", "us", false));
   change("verdict", R"({"region":"eu","state":"up","unreachable_from":[],"relapses":0,"votes":[]})");
-  EXPECT_TRUE(sight.regions()->takes_clients("eu", "us", true));
+  EXPECT_TRUE(sight.regions()->accepts_clients("eu", "us", true));
   change("edge", R"({"name":"eu-1","region":"eu","draining":true,"serials":["1"]})");
-  EXPECT_FALSE(sight.regions()->takes_clients("eu", "us", true)) << "all of its edges drain";
+  EXPECT_FALSE(sight.regions()->accepts_clients("eu", "us", true)) << "all of its edges drain";
   EXPECT_EQ(changes, 6);
   change("purge", "{}");
   change("map", R"({"part":1,"parts":3,"text":"x"})");
@@ -53,20 +54,20 @@ TEST_F(MapSightTest, SaysWhichRegionsTakeClients) {
 }
 
 TEST_F(MapSightTest, BeginsAnewWithASnapshot) {
-  wire::LoggedMap logged;
-  for (const std::string& entry : wire::LoggedMap::entries(kMap))
+  wire::SteeringMapAssembler logged;
+  for (const std::string& entry : wire::SteeringMapAssembler::make_entry_payloads(kMap))
     ASSERT_TRUE(logged.apply(wire::Json::parse(entry).value()));
   std::string member;
   wire::JsonWriter writer(member);
   writer.begin_object();
   logged.write_members(writer);
   writer.end_object();
-  sight.on_members(7, {{"map", member}, {"drains", R"([{"region":"eu","draining":true}])"}}, false);
+  sight.on_snapshot(7, {{"map", member}, {"drains", R"([{"region":"eu","draining":true}])"}}, false);
   ASSERT_NE(sight.regions(), nullptr);
-  EXPECT_FALSE(sight.regions()->takes_clients("eu", "us", true));
-  sight.on_members(8, {{"map", member}}, false);
-  EXPECT_TRUE(sight.regions()->takes_clients("eu", "us", true));
-  sight.on_members(9, {}, true);
+  EXPECT_FALSE(sight.regions()->accepts_clients("eu", "us", true));
+  sight.on_snapshot(8, {{"map", member}}, false);
+  EXPECT_TRUE(sight.regions()->accepts_clients("eu", "us", true));
+  sight.on_snapshot(9, {}, true);
   EXPECT_EQ(sight.regions(), nullptr);
   map("{}");
   EXPECT_EQ(sight.regions(), nullptr) << "a map that cannot be read is none";

@@ -28,8 +28,8 @@ struct Identity {
   std::string first, second;  // keys with their certificates
 };
 Identity make_identity() {
-  const Validity validity{kNow - 1000, kNow + 1'000'000};
-  const auto authority = make_authority("cluster", validity);
+  const ValidityPeriod validity{kNow - 1000, kNow + 1'000'000};
+  const auto authority = make_self_signed_ca("cluster", validity);
   Identity made{authority->certificate, {}, {}};
   for (std::string* const to : {&made.first, &made.second}) {
     const auto key = make_private_key();
@@ -41,49 +41,49 @@ Identity make_identity() {
 
 TEST(PeerCredentials, WhoeverShowsACertificateOfTheRecordIsAnEdge) {
   const auto credentials = *PeerCredentials::create();
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a1"), kNow)) << "nobody is known yet";
-  credentials->on_members(
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a1"), kNow)) << "nobody is known yet";
+  credentials->on_snapshot(
       1, {{"edges", R"([{"name":"eu-1","serials":["a1","a2"]},{"name":"eu-2","serials":[]}])"}}, false);
-  EXPECT_TRUE(credentials->is_edge(shown("eu-1", "a1"), kNow));
-  EXPECT_TRUE(credentials->is_edge(shown("eu-1", "a2"), kNow));
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a3"), kNow));
-  EXPECT_FALSE(credentials->is_edge(shown("eu-2", "a1"), kNow)) << "another edge's";
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a1"), kNow + 1000)) << "it has run out";
-  EXPECT_FALSE(credentials->is_edge(TlsInfo(), kNow));
+  EXPECT_TRUE(credentials->is_edge_certificate(shown("eu-1", "a1"), kNow));
+  EXPECT_TRUE(credentials->is_edge_certificate(shown("eu-1", "a2"), kNow));
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a3"), kNow));
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-2", "a1"), kNow)) << "another edge's";
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a1"), kNow + 1000)) << "it has run out";
+  EXPECT_FALSE(credentials->is_edge_certificate(TlsInfo(), kNow));
 }
 
 TEST(PeerCredentials, RevokedRemovedAndRenewed) {
   const auto credentials = *PeerCredentials::create();
-  credentials->on_change(edge_event(R"({"name":"eu-1","serials":["a1"]})"));
-  EXPECT_TRUE(credentials->is_edge(shown("eu-1", "a1"), kNow));
-  credentials->on_change(edge_event(R"({"name":"eu-1","serials":["a2","a1"]})"));
-  EXPECT_TRUE(credentials->is_edge(shown("eu-1", "a1"), kNow)) << "the one before stays good";
-  credentials->on_change(edge_event(R"({"name":"eu-1","serials":[]})"));
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a2"), kNow)) << "revoked";
-  credentials->on_change(edge_event(R"({"name":"eu-1","serials":["a3"]})"));
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a2"), kNow));
-  EXPECT_TRUE(credentials->is_edge(shown("eu-1", "a3"), kNow));
-  credentials->on_change(edge_event(R"({"name":"eu-1","was":7,"removed":true})"));
-  EXPECT_FALSE(credentials->is_edge(shown("eu-1", "a3"), kNow));
+  credentials->on_delta(edge_event(R"({"name":"eu-1","serials":["a1"]})"));
+  EXPECT_TRUE(credentials->is_edge_certificate(shown("eu-1", "a1"), kNow));
+  credentials->on_delta(edge_event(R"({"name":"eu-1","serials":["a2","a1"]})"));
+  EXPECT_TRUE(credentials->is_edge_certificate(shown("eu-1", "a1"), kNow)) << "the one before stays good";
+  credentials->on_delta(edge_event(R"({"name":"eu-1","serials":[]})"));
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a2"), kNow)) << "revoked";
+  credentials->on_delta(edge_event(R"({"name":"eu-1","serials":["a3"]})"));
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a2"), kNow));
+  EXPECT_TRUE(credentials->is_edge_certificate(shown("eu-1", "a3"), kNow));
+  credentials->on_delta(edge_event(R"({"name":"eu-1","was":7,"removed":true})"));
+  EXPECT_FALSE(credentials->is_edge_certificate(shown("eu-1", "a3"), kNow));
 }
 
 TEST(PeerCredentials, ConnectionsBeginAnewWithAnotherCertificateOnly) {
   const Identity identity = make_identity();
   const auto credentials = *PeerCredentials::create();
-  const auto server = credentials->server();
-  const auto client = credentials->client();
-  EXPECT_EQ(credentials->use("", identity.authority), false) << "it has not joined yet";
-  EXPECT_EQ(credentials->use(identity.first, ""), false) << "everybody would be trusted";
+  const auto server = credentials->server_tls();
+  const auto client = credentials->client_tls();
+  EXPECT_EQ(credentials->set_identity("", identity.authority), false) << "it has not joined yet";
+  EXPECT_EQ(credentials->set_identity(identity.first, ""), false) << "everybody would be trusted";
   EXPECT_EQ(server->new_connection(), nullptr) << "nobody is let in yet";
-  EXPECT_EQ(credentials->admin()->new_connection(), nullptr);
-  EXPECT_EQ(credentials->use(identity.first, identity.authority), false);
-  EXPECT_EQ(credentials->client(), client);
-  EXPECT_EQ(credentials->use(identity.first, identity.authority + make_identity().authority), false);
-  EXPECT_EQ(credentials->client(), client);
-  EXPECT_EQ(credentials->use(identity.second, identity.authority), true);
-  EXPECT_NE(credentials->client(), client);
-  EXPECT_EQ(credentials->server(), server);
-  EXPECT_EQ(credentials->admin()->certificate_validity().not_after_ms,
+  EXPECT_EQ(credentials->admin_tls()->new_connection(), nullptr);
+  EXPECT_EQ(credentials->set_identity(identity.first, identity.authority), false);
+  EXPECT_EQ(credentials->client_tls(), client);
+  EXPECT_EQ(credentials->set_identity(identity.first, identity.authority + make_identity().authority), false);
+  EXPECT_EQ(credentials->client_tls(), client);
+  EXPECT_EQ(credentials->set_identity(identity.second, identity.authority), true);
+  EXPECT_NE(credentials->client_tls(), client);
+  EXPECT_EQ(credentials->server_tls(), server);
+  EXPECT_EQ(credentials->admin_tls()->certificate_validity().not_after_ms,
             server->certificate_validity().not_after_ms);
 }
 

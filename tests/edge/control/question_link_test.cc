@@ -29,7 +29,7 @@ class AskingNode {
 
   int status = 200;
   std::vector<std::string> targets;
-  std::vector<live::Answer> answers;
+  std::vector<live::QueryResult> answers;
 
  private:
   // True: it is answered.
@@ -37,7 +37,7 @@ class AskingNode {
     const std::string& all = peer.received();
     const std::size_t body = all.find("\r\n\r\n");
     if (body == std::string::npos) return false;
-    const auto answer = live::parse_answer(all.substr(body + 4));
+    const auto answer = live::parse_query_result(all.substr(body + 4));
     if (!answer) return false;
     targets.push_back(all.substr(0, all.find(" HTTP")));
     answers.push_back(*answer);
@@ -51,28 +51,28 @@ class AskingNode {
 };
 
 // Workers that have answered some requests each time they are asked.
-class Workers final : public live::Source {
+class Workers final : public live::LiveRequestSource {
  public:
-  void use(const live::OpenQuestions& questions) override { asked = questions; }
-  void collect(EventLoop& loop, Done done) override {
-    std::vector<live::PartialAnswer> parts;
+  void set_queries(const live::ActiveQueries& questions) override { asked = questions; }
+  void collect_results(EventLoop& loop, Done done) override {
+    std::vector<live::PartialQueryResult> parts;
     for (const auto& question : asked) {
       parts.emplace_back(question->question, 1);
       for (; requests > 0; --requests) {
-        if (parts.back().lines.count()) parts.back().lines.keep({0, "{}"});
+        if (parts.back().lines.count_request()) parts.back().lines.store_line({0, "{}"});
       }
     }
     loop.post([done = std::move(done), parts = std::move(parts)] { done(parts); });
   }
 
-  live::OpenQuestions asked;
+  live::ActiveQueries asked;
   int requests = 0;
 };
 
 class QuestionLinkTest : public testing::Test {
  protected:
   static std::string questions(const std::vector<std::string>& ids) {
-    std::vector<live::Question> all;
+    std::vector<live::LiveQuery> all;
     for (const std::string& id : ids)
       all.push_back({std::string(15, '0') + id, std::nullopt, {{"status", "5xx"}}, 10});
     return serialize(all);
@@ -89,7 +89,7 @@ class QuestionLinkTest : public testing::Test {
     EXPECT_TRUE(drive([&] { return clock_.mono_ms() >= end_ms; }));
   }
   // Waits for the next answer.
-  live::Answer answer() {
+  live::QueryResult answer() {
     const std::size_t before = node_.answers.size();
     EXPECT_TRUE(drive([&] { return node_.answers.size() > before; }));
     return node_.answers.back();
@@ -102,30 +102,30 @@ class QuestionLinkTest : public testing::Test {
   const std::unique_ptr<ControlServers> servers_ =
       ControlServers::create(*loop_, *resolver_, {node_.url()}, "fra-1", nullptr).value();
   Workers workers_;
-  QuestionLink link_{*loop_, *servers_, workers_, {.most = 2}};
+  LiveQueryResponder link_{*loop_, *servers_, workers_, {.max_queries = 2}};
 };
 
 TEST_F(QuestionLinkTest, AnswersUntilTheNodeNoLongerAsks) {
-  link_.take(0, questions({"1"}));
+  link_.update_queries(0, questions({"1"}));
   ASSERT_EQ(workers_.asked.size(), 1U);
   EXPECT_EQ(answer().requests, 0U) << "the first answer says that this edge answers";
   EXPECT_EQ(node_.targets.back(), "POST /v1/edges/self/answers/0000000000000001");
   workers_.requests = 25;
-  const live::Answer lines = answer();
+  const live::QueryResult lines = answer();
   EXPECT_EQ(lines.requests, 25U);
   EXPECT_EQ(lines.lines.size(), 10U);
   const auto asked = workers_.asked;
-  link_.take(0, questions({"1"}));
+  link_.update_queries(0, questions({"1"}));
   EXPECT_EQ(workers_.asked, asked) << "a question that goes on is the same one";
-  link_.take(0, "");
+  link_.update_queries(0, "");
   EXPECT_TRUE(workers_.asked.empty());
 }
 
 TEST_F(QuestionLinkTest, EndsSoonAfterTheNodeHasGone) {
-  link_.take(0, questions({"1"}));
+  link_.update_queries(0, questions({"1"}));
   pass_ms(9000);
   EXPECT_EQ(workers_.asked.size(), 1U);
-  link_.take(0, questions({"1"}));
+  link_.update_queries(0, questions({"1"}));
   pass_ms(9000);
   EXPECT_EQ(workers_.asked.size(), 1U) << "it was heard again";
   pass_ms(2000);
@@ -133,37 +133,37 @@ TEST_F(QuestionLinkTest, EndsSoonAfterTheNodeHasGone) {
 }
 
 TEST_F(QuestionLinkTest, WhatANodeDidNotTakeCountsLater) {
-  link_.take(0, questions({"1"}));
+  link_.update_queries(0, questions({"1"}));
   answer();
   node_.status = 503;
   workers_.requests = 7;
   EXPECT_EQ(answer().requests, 7U);
   node_.status = 204;
   workers_.requests = 30;
-  const live::Answer later = answer();
+  const live::QueryResult later = answer();
   EXPECT_EQ(later.requests, 37U);
   EXPECT_EQ(later.lines.size(), 10U);
 }
 
 TEST_F(QuestionLinkTest, EndsAtOnceWhenTheViewerHasGone) {
   node_.status = 404;
-  link_.take(0, questions({"1", "2"}));
+  link_.update_queries(0, questions({"1", "2"}));
   EXPECT_TRUE(drive([&] { return workers_.asked.empty(); }));
 }
 
 TEST_F(QuestionLinkTest, TellsWhyItDoesNotAnswer) {
-  link_.take(0, questions({"1", "2", "3"}));
+  link_.update_queries(0, questions({"1", "2", "3"}));
   EXPECT_EQ(workers_.asked.size(), 2U);
   EXPECT_TRUE(drive([&] { return node_.answers.size() >= 3; }));
   const auto refused = std::count_if(
       node_.answers.begin(), node_.answers.end(),
-      [](const live::Answer& each) { return each.problem == "this edge already answers 2 questions"; });
+      [](const live::QueryResult& each) { return each.problem == "this edge already answers 2 questions"; });
   EXPECT_EQ(refused, 1);
-  EXPECT_EQ(link_.refused(), 1U);
+  EXPECT_EQ(link_.rejected_queries(), 1U);
   // Of a later version.
-  link_.take(0, R"({"questions":[{"id":"0000000000000004","ask":"traces","filter":{},"most":1}]})");
+  link_.update_queries(0, R"({"questions":[{"id":"0000000000000004","ask":"traces","filter":{},"most":1}]})");
   EXPECT_NE(answer().problem.find("ask"), std::string::npos);
-  link_.take(0, "[]");
+  link_.update_queries(0, "[]");
   EXPECT_TRUE(workers_.asked.empty());
 }
 

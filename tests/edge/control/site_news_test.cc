@@ -13,9 +13,9 @@ class SiteNewsTest : public testing::Test {
   // What a report has that is made after so long: "a 3 in 10000, ...".
   std::string report_after(std::int64_t ms, bool has_areas = false) {
     now_ms_ += ms;
-    wire::Report report;
+    wire::EdgeStatusReport report;
     if (has_areas) report.areas = {{"DE", 1, 0, 0}};
-    news_.add_to(
+    news_.add_to_report(
         report, [this] { return totals(); }, now_ms_);
     std::string text;
     for (const wire::SiteTraffic& site : report.sites) {
@@ -36,20 +36,20 @@ class SiteNewsTest : public testing::Test {
 
   std::map<std::string, std::uint64_t> totals_;
   std::int64_t now_ms_ = 5000;
-  SiteNews news_{now_ms_};
+  PendingSiteCounts news_{now_ms_};
 };
 
 TEST_F(SiteNewsTest, SaysWhatIsNewAndOnlyNowAndThen) {
   count("a", 3);
   EXPECT_EQ(report_after(1000), "");
   EXPECT_EQ(report_after(9000), "a 3 in 10000");
-  news_.on_taken();
+  news_.on_report_accepted();
   EXPECT_EQ(report_after(1000), "");
   count("a", 2);
   count("b", 1);
   // Each report goes on behind the last one.
   EXPECT_EQ(report_after(9000), "b 1 in 10000, a 2 in 10000");
-  news_.on_taken();
+  news_.on_report_accepted();
   EXPECT_EQ(report_after(10'000), "");
 }
 
@@ -59,7 +59,7 @@ TEST_F(SiteNewsTest, WhatWasLostComesAgainWithTheRest) {
   EXPECT_EQ(report_after(1000), "a 3 in 11000");
   count("a", 4);
   EXPECT_EQ(report_after(9000), "a 7 in 20000");
-  news_.on_taken();
+  news_.on_report_accepted();
   EXPECT_EQ(report_after(10'000), "");
 }
 
@@ -72,7 +72,7 @@ TEST_F(SiteNewsTest, NoSiteIsLeftOutForLong) {
     EXPECT_NE(text, last);
     last = text;
     told += static_cast<std::size_t>(std::count(text.begin(), text.end(), 'n'));  // of "in"
-    news_.on_taken();
+    news_.on_report_accepted();
   }
   EXPECT_EQ(told, 500U);
   EXPECT_EQ(report_after(1000), "");
@@ -81,7 +81,7 @@ TEST_F(SiteNewsTest, NoSiteIsLeftOutForLong) {
 TEST_F(SiteNewsTest, ASiteThatCountsAnewLosesNothing) {
   count("a", 5);
   report_after(10'000);
-  news_.on_taken();
+  news_.on_report_accepted();
   totals_["a"] = 2;
   EXPECT_EQ(report_after(10'000), "a 2 in 10000");
 }
@@ -89,7 +89,7 @@ TEST_F(SiteNewsTest, ASiteThatCountsAnewLosesNothing) {
 TEST_F(SiteNewsTest, ASiteThatComesBackIsNotCountedTwice) {
   count("a", 5);
   report_after(10'000);
-  news_.on_taken();
+  news_.on_report_accepted();
   const auto gone = totals_.extract("a");
   EXPECT_EQ(report_after(10'000), "");
   totals_["a"] = gone.mapped() + 2;
@@ -99,7 +99,7 @@ TEST_F(SiteNewsTest, ASiteThatComesBackIsNotCountedTwice) {
 TEST_F(SiteNewsTest, ALongReportHasNoRoom) {
   count("a", 1);
   EXPECT_EQ(report_after(10'000, true), "");
-  news_.on_taken();
+  news_.on_report_accepted();
   EXPECT_EQ(report_after(1000), "a 1 in 11000");
 }
 

@@ -20,7 +20,7 @@ std::string number_line(int i) { return "line " + std::to_string(i) + "\n"; }
 // Reads all it can whenever it is told to.
 class Collector final : public FillReader {
  public:
-  Collector(FillBoard& board, std::shared_ptr<Fill> fill) : board_(board), fill_(std::move(fill)) {
+  Collector(FillDispatcher& board, std::shared_ptr<Fill> fill) : board_(board), fill_(std::move(fill)) {
     EXPECT_TRUE(board_.join(fill_, *this, cursor_));
   }
   ~Collector() {
@@ -34,13 +34,13 @@ class Collector final : public FillReader {
   }
   FanoutBuffer::Cursor& cursor() { return cursor_; }
   void read() {
-    Slice pieces[3];
+    SharedBytes pieces[3];
     for (;;) {
       progress = fill_->body().read(cursor_, pieces, 3);
       view.body = progress.state;
       const std::size_t count = progress.pieces;
       for (std::size_t i = 0; i < count; ++i) body.append(pieces[i].view());
-      if (progress.should_wake_producer) FillBoard::wake_producer(fill_, board_);
+      if (progress.should_wake_producer) FillDispatcher::wake_producer(fill_, board_);
       if (count == 0) return;
     }
   }
@@ -51,11 +51,11 @@ class Collector final : public FillReader {
   bool reads = true;
   int calls = 0;
   std::string body;
-  Fill::View view;
-  FanoutBuffer::Progress progress;
+  Fill::Status view;
+  FanoutBuffer::ReadResult progress;
 
  private:
-  FillBoard& board_;
+  FillDispatcher& board_;
   std::shared_ptr<Fill> fill_;
   FanoutBuffer::Cursor cursor_;
 };
@@ -68,25 +68,26 @@ class Producer final : public FillProducer {
 
 struct FillTest : testing::Test {
   std::unique_ptr<EventLoop> loop = *EventLoop::create();
-  FillBoard board{*loop};
+  FillDispatcher board{*loop};
   std::atomic<std::uint64_t> in_all{0};  // of SlowReaderBudget
   std::shared_ptr<Fill> fill = std::make_shared<Fill>("key", board);
 
   // A body that turns out not to be stored, with so much room for slow readers.
   void begin_lagging(int status, std::uint64_t most_bytes = FanoutBuffer::kWindow,
-                     SlowReaderBudget::For readers = SlowReaderBudget::For::kAll) {
+                     SlowReaderBudget::Audience readers = SlowReaderBudget::Audience::kAll) {
     FillHead head;
     head.status = status;
     fill->publish_head(std::move(head), true, true);
-    fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, most_bytes, readers),
-                                status == 206 ? FanoutBuffer::Proof::kNone : FanoutBuffer::Proof::kDigest);
+    fill->body().stop_retaining(
+        std::make_unique<SlowReaderBudget>(in_all, most_bytes, readers),
+        status == 206 ? FanoutBuffer::ResumeCheck::kNone : FanoutBuffer::ResumeCheck::kDigest);
   }
   // How much has come when the producer has to wait.
   std::size_t send_until_paused() {
     const std::string block(64 * 1024, 'x');
     std::size_t sent = 0;
     while (!fill->body().should_pause() && sent < 8 * FanoutBuffer::kWindow) {
-      fill->append(Slice::copy_of(block));
+      fill->append(SharedBytes::copy_of(block));
       sent += block.size();
     }
     return sent;
@@ -96,9 +97,9 @@ struct FillTest : testing::Test {
 TEST_F(FillTest, EveryReaderGetsEveryByteWhenItJoins) {
   Collector early(board, fill);
   fill->publish_head({}, true, true);
-  fill->append(Slice::copy_of("one "));
+  fill->append(SharedBytes::copy_of("one "));
   Collector middle(board, fill);
-  fill->append(Slice::copy_of("two "));
+  fill->append(SharedBytes::copy_of("two "));
   fill->finish({});
   Collector late(board, fill);
   late.on_fill_progress();
@@ -115,11 +116,11 @@ TEST_F(FillTest, ASoleReaderThatIsFurtherOnDoesNotHoldUpTheProducer) {
   fill->body().seek(reader.cursor(), 300'000);
   const std::string block(100'000, 'x');
   for (int i = 0; i < 3; ++i) {
-    fill->append(Slice::copy_of(block));
+    fill->append(SharedBytes::copy_of(block));
     EXPECT_FALSE(fill->body().should_pause()) << i;
   }
   EXPECT_EQ(reader.body, "");
-  fill->append(Slice::copy_of("rest"));
+  fill->append(SharedBytes::copy_of("rest"));
   EXPECT_EQ(reader.body, "rest");
 }
 
@@ -132,7 +133,7 @@ TEST_F(FillTest, ErrorBeforeTheHeadFailsAndAfterItBreaks) {
   auto second = std::make_shared<Fill>("key", board);
   Collector other(board, second);
   second->publish_head({}, true, true);
-  second->append(Slice::copy_of("half"));
+  second->append(SharedBytes::copy_of("half"));
   second->publish_error({});
   EXPECT_EQ(other.body, "half");
   EXPECT_EQ(other.view.result, Fill::Result::kShared);
@@ -145,11 +146,11 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   Collector slow(board, fill);
   slow.reads = false;
   fill->publish_head({}, true, true);
-  const Slice elsewhere = Slice::copy_of("where");
+  const SharedBytes elsewhere = SharedBytes::copy_of("where");
   const std::string block(64 * 1024, 'x');
   std::uint64_t sent = 0;
   while (sent < 8 * FanoutBuffer::kWindow) {
-    fill->append(Slice::copy_of(block));
+    fill->append(SharedBytes::copy_of(block));
     sent += block.size();
     fill->body().set_backing(elsewhere.owner, sent - block.size());
     EXPECT_FALSE(fill->body().should_pause());
@@ -157,8 +158,8 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
   EXPECT_EQ(fast.body.size(), sent);
 
   FanoutBuffer::Cursor cursor;
-  Slice piece;
-  FanoutBuffer::Progress progress;
+  SharedBytes piece;
+  FanoutBuffer::ReadResult progress;
   progress = fill->body().read(cursor, &piece, 1);
   EXPECT_EQ(progress.pieces, 0U);
   EXPECT_TRUE(progress.is_in_backing);
@@ -183,14 +184,14 @@ TEST_F(FillTest, WhatCanBeReadElsewhereWaitsForNobody) {
 
 TEST_F(FillTest, WhatIsNotKeptWaitsForItsReaderWhoWakesTheProducer) {
   Producer producer;
-  board.produce(*fill, producer);
+  board.set_producer(*fill, producer);
   Collector reader(board, fill);
   reader.reads = false;
   fill->publish_head({}, false, false);
   const std::string block(64 * 1024, 'x');
   std::size_t sent = 0;
   while (!fill->body().should_pause()) {
-    fill->append(Slice::copy_of(block));
+    fill->append(SharedBytes::copy_of(block));
     sent += block.size();
     ASSERT_LE(sent, 2 * FanoutBuffer::kWindow) << "nothing bounds the backlog";
   }
@@ -199,7 +200,7 @@ TEST_F(FillTest, WhatIsNotKeptWaitsForItsReaderWhoWakesTheProducer) {
   EXPECT_EQ(reader.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
   EXPECT_FALSE(fill->body().should_pause());
-  board.stop_producing(*fill);
+  board.clear_producer(*fill);
 }
 
 // A body that turns out too large to be stored, with a reader that stands still.
@@ -210,7 +211,7 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
   Collector fast(board, fill);
   auto slow = std::make_unique<Collector>(board, fill);
   const auto send = [&] {
-    fill->append(Slice::copy_of(block));
+    fill->append(SharedBytes::copy_of(block));
     whole += block;
     EXPECT_FALSE(fill->body().should_pause());
   };
@@ -233,7 +234,7 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
   slow->read();
   EXPECT_TRUE(slow->progress.is_dropped);
   EXPECT_EQ(slow->cursor().offset, read);
-  RunningHash hash;
+  IncrementalHash hash;
   hash.add(std::string_view(whole).substr(0, read));
   EXPECT_EQ(slow->cursor().digest, (PrefixDigest{read, hash.value()}));
   EXPECT_EQ(fill->body().reader_count(), 1U);
@@ -244,7 +245,7 @@ TEST_F(FillTest, NobodyWaitsForASlowReader) {
 // A part of a body cannot be gone on with.
 TEST_F(FillTest, AReaderThatCannotAskForTheRestIsWaitedFor) {
   Producer producer;
-  board.produce(*fill, producer);
+  board.set_producer(*fill, producer);
   Collector fast(board, fill);
   Collector slow(board, fill);
   slow.reads = false;
@@ -257,12 +258,13 @@ TEST_F(FillTest, AReaderThatCannotAskForTheRestIsWaitedFor) {
   EXPECT_EQ(slow.body.size(), sent);
   EXPECT_EQ(producer.calls, 1);
   EXPECT_FALSE(fill->body().should_pause());
-  board.stop_producing(*fill);
+  board.clear_producer(*fill);
 }
 
 TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
   constexpr std::size_t kSlow = 16;
-  for (const SlowReaderBudget::For readers : {SlowReaderBudget::For::kAll, SlowReaderBudget::For::kSlow}) {
+  for (const SlowReaderBudget::Audience readers :
+       {SlowReaderBudget::Audience::kAll, SlowReaderBudget::Audience::kSlow}) {
     fill = std::make_shared<Fill>("key", board);
     Collector fast(board, fill);
     std::vector<std::unique_ptr<Collector>> slow;
@@ -274,7 +276,7 @@ TEST_F(FillTest, NobodyWaitsForManySlowReadersButThoseWhoAreSlowThemselves) {
     const std::size_t sent = send_until_paused();
     const auto is_dropped = [](const auto& reader) { return reader->cursor().is_dropped; };
     const auto left = static_cast<std::size_t>(std::count_if(slow.begin(), slow.end(), is_dropped));
-    if (readers == SlowReaderBudget::For::kAll) {
+    if (readers == SlowReaderBudget::Audience::kAll) {
       EXPECT_EQ(left, kSlow);
       EXPECT_EQ(sent, 8 * FanoutBuffer::kWindow);
       continue;
@@ -301,7 +303,7 @@ TEST_F(FillTest, AReaderThatTakesNothingIsLeftWhereItHoldsUpOthersOrMemory) {
   FillHead head;
   head.status = 200;
   fill->publish_head(std::move(head), true, true);
-  fill->append(Slice::copy_of(std::string(FanoutBuffer::kWindow / 2, 'x')));
+  fill->append(SharedBytes::copy_of(std::string(FanoutBuffer::kWindow / 2, 'x')));
   EXPECT_FALSE(fill->body().drop_if_blocking(cursor, true)) << "all of it is kept for others";
   fill->body().stop_retaining(std::make_unique<SlowReaderBudget>(in_all, 8 * FanoutBuffer::kWindow));
   EXPECT_FALSE(fill->body().drop_if_blocking(cursor, false)) << "nobody waits for it yet";
@@ -318,16 +320,16 @@ TEST_F(FillTest, AReaderMayJoinFurtherOnAndWaitsForNobody) {
   FanoutBuffer::Cursor cursor{.offset = 8};
   ASSERT_TRUE(board.join(fill, late, cursor));
   fill->publish_head({}, true, false);
-  fill->append(Slice::copy_of("0123"));
+  fill->append(SharedBytes::copy_of("0123"));
   EXPECT_FALSE(fill->body().should_pause());
-  fill->append(Slice::copy_of("456789"));
-  Slice piece;
-  FanoutBuffer::Progress progress;
+  fill->append(SharedBytes::copy_of("456789"));
+  SharedBytes piece;
+  FanoutBuffer::ReadResult progress;
   progress = fill->body().read(cursor, &piece, 1);
   ASSERT_EQ(progress.pieces, 1U);
   EXPECT_EQ(piece.view(), "89");
-  EXPECT_FALSE(fill->body().has_from(2));
-  EXPECT_TRUE(fill->body().has_from(10));
+  EXPECT_FALSE(fill->body().can_start_at(2));
+  EXPECT_TRUE(fill->body().can_start_at(10));
   board.leave(*fill, late, cursor);
 }
 
@@ -338,7 +340,8 @@ TEST_F(FillTest, ASlowReaderOfAWholeBodyHoldsNoMemoryThatOthersNeed) {
     Collector fast(board, fill);
     slow.reads = false;
     begin_lagging(200, kMost);
-    for (std::size_t i = 0; i < 3; ++i) fill->append(Slice::copy_of(std::string(FanoutBuffer::kWindow, 'x')));
+    for (std::size_t i = 0; i < 3; ++i)
+      fill->append(SharedBytes::copy_of(std::string(FanoutBuffer::kWindow, 'x')));
     EXPECT_FALSE(fill->body().should_pause());
     fill->finish({});
   }
@@ -356,20 +359,20 @@ TEST_F(FillTest, AKeptBodyNeverPausesItsProducer) {
   std::string whole;
   for (int i = 0; i < 100; ++i) {
     const std::string part(32 * 1024, static_cast<char>('a' + i % 26));
-    fill->append(Slice::copy_of(part));
+    fill->append(SharedBytes::copy_of(part));
     whole += part;
     EXPECT_FALSE(fill->body().should_pause());
   }
   fill->finish({});
   std::string kept;
-  for (const Slice& slice : fill->body().retained_pieces()) kept.append(slice.view());
+  for (const SharedBytes& slice : fill->body().retained_pieces()) kept.append(slice.view());
   EXPECT_EQ(kept, whole);
 }
 
 TEST_F(FillTest, NobodyJoinsWhenTheBeginningIsGone) {
   Collector reader(board, fill);
   fill->publish_head({}, true, true);
-  fill->append(Slice::copy_of("gone"));
+  fill->append(SharedBytes::copy_of("gone"));
   fill->body().stop_retaining();
   struct Idle final : FillReader {
     void on_fill_progress() override {}
@@ -387,11 +390,11 @@ TEST_F(FillTest, WhoJoinsAnAbandonedFillIsToldToAskAlone) {
 
 TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
   struct Leaver final : FillReader {
-    explicit Leaver(FillBoard& board, std::shared_ptr<Fill> fill) : board(board), fill(std::move(fill)) {
+    explicit Leaver(FillDispatcher& board, std::shared_ptr<Fill> fill) : board(board), fill(std::move(fill)) {
       EXPECT_TRUE(board.join(this->fill, *this, cursor));
     }
     void on_fill_progress() override { board.leave(*fill, *this, cursor); }
-    FillBoard& board;
+    FillDispatcher& board;
     std::shared_ptr<Fill> fill;
     FanoutBuffer::Cursor cursor;
   };
@@ -399,7 +402,7 @@ TEST_F(FillTest, AReaderMayLeaveInsideItsCall) {
   Collector second(board, fill);
   Leaver third(board, fill);
   fill->publish_head({}, true, true);
-  fill->append(Slice::copy_of("still here"));
+  fill->append(SharedBytes::copy_of("still here"));
   EXPECT_EQ(second.body, "still here");
   EXPECT_EQ(fill->body().reader_count(), 1U);
 }
@@ -410,7 +413,7 @@ TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
   for (int i = 0; i < 2000; ++i) expected += number_line(i);
   std::string got;
   {
-    FillBoard other_board(*other_loop);
+    FillDispatcher other_board(*other_loop);
     std::unique_ptr<Collector> follower;
     struct Ends final : FillReader {
       void on_fill_progress() override {
@@ -431,7 +434,7 @@ TEST_F(FillTest, FollowersOnAnotherWorkerGetTheSameBytes) {
     });
     std::thread thread([&] { other_loop->run(); });
     fill->publish_head({}, true, true);
-    for (int i = 0; i < 2000; ++i) fill->append(Slice::copy_of(number_line(i)));
+    for (int i = 0; i < 2000; ++i) fill->append(SharedBytes::copy_of(number_line(i)));
     fill->finish({});
     thread.join();
     other_board.leave(*fill, ends, unused);
@@ -453,12 +456,12 @@ TEST_F(FillTest, TheTableGivesOneFillForAKeyUntilItIsClosed) {
   EXPECT_FALSE(joined);
   EXPECT_EQ(table.join_or_start(7, "key", 7, joined, make), first);
   EXPECT_TRUE(joined);
-  table.close(7, "key", *first);
+  table.close_to_joiners(7, "key", *first);
   const auto second = table.join_or_start(7, "key", 7, joined, make);
   EXPECT_FALSE(joined);
   EXPECT_EQ(made, 2);
   // A fill that has ended does not close its successor.
-  table.close(7, "key", *first);
+  table.close_to_joiners(7, "key", *first);
   EXPECT_EQ(table.join_or_start(7, "key", 7, joined, make), second);
 }
 

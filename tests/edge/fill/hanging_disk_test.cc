@@ -155,22 +155,23 @@ TEST_F(HangingDisk, TakesNothingMoreUntilItAnswers) {
   start();
   const ObjectMeta meta;
   disk.hold_writes(true);
-  auto fill = tier().begin("a", meta, "", std::nullopt);
+  auto fill = tier().begin_fill("a", meta, "", std::nullopt);
   ASSERT_TRUE(fill);
-  while (fill->append(Slice::copy_of(meridian::test::letters(64 << 10))) == SsdFill::Write::kDone) {
+  while (fill->append(SharedBytes::copy_of(meridian::test::letters(64 << 10))) ==
+         SsdFill::WriteResult::kDone) {
   }
-  EXPECT_FALSE(fill->disk_hangs());
+  EXPECT_FALSE(fill->is_disk_stalled());
   ASSERT_TRUE(drive([&] { return disk.holds_write(); }));
   clock.advance_ms(SsdOptions().read_timeout_ms);
-  EXPECT_TRUE(fill->disk_hangs());
-  EXPECT_EQ(tier().state(), ssd::Health::State::kReadOnly);
+  EXPECT_TRUE(fill->is_disk_stalled());
+  EXPECT_EQ(tier().state(), ssd::DiskHealth::State::kReadOnly);
   EXPECT_EQ(tier().reason(), "writes to the disk do not complete");
-  EXPECT_FALSE(tier().begin("b", meta, "", std::nullopt));
-  EXPECT_FALSE(tier().prepare_chunks("b", meta, "", 1 << 20));
+  EXPECT_FALSE(tier().begin_fill("b", meta, "", std::nullopt));
+  EXPECT_FALSE(tier().prepare_chunked_object("b", meta, "", 1 << 20));
   fill.reset();
   disk.hold_writes(false);
-  EXPECT_TRUE(drive([&] { return tier().state() == ssd::Health::State::kOk; }));
-  EXPECT_TRUE(tier().begin("b", meta, "", std::nullopt));
+  EXPECT_TRUE(drive([&] { return tier().state() == ssd::DiskHealth::State::kOk; }));
+  EXPECT_TRUE(tier().begin_fill("b", meta, "", std::nullopt));
 }
 
 }  // namespace

@@ -37,8 +37,7 @@ class RegionPrefetchTest : public WorkerTest {
             " }\nregions: [ { name: eu, edges: [ { name: eu-1, address: 127.0.0.1:" +
             std::to_string(other.port()) + " } ] } ]\n";
     start();
-    workers[0]->prefetch_from({DrainedPlace{"eu"}},
-                              [this](const std::string& text) { said.push_back(text); });
+    workers[0]->prefetch_from({DrainTarget{"eu"}}, [this](const std::string& text) { said.push_back(text); });
   }
   void answer(OriginConnection& to, const std::string& request) {
     const std::size_t begin = request.find(' ') + 1;
@@ -54,10 +53,10 @@ class RegionPrefetchTest : public WorkerTest {
   }
   void answer_from_store(OriginConnection& to, const std::string& path) {
     const Kept& kept = stored[path];
-    wire::HopFill fill;
+    wire::PeerResponseHeader fill;
     fill.lifetime_s = 600;
     fill.age_s = 60;
-    fill.may_keep = !kept.is_gone;
+    fill.may_store = !kept.is_gone;
     fill.key_hash = hash_of_key("http://a.test" + path);
     to.send(std::string("HTTP/1.1 ") + (kept.is_gone ? "504 Gateway Timeout" : "200 OK") +
             "\r\nCache-Control: max-age=600\r\nMeridian-Fill: " + wire::serialize(fill) + "\r\n" +
@@ -66,7 +65,7 @@ class RegionPrefetchTest : public WorkerTest {
   void add(const std::string& path, Kept kept, std::uint64_t bytes = 1000,
            std::vector<std::pair<std::string, std::string>> fields = {}) {
     stored[path] = std::move(kept);
-    EXPECT_TRUE(wire::append_line({"http://a.test" + path, std::move(fields), bytes}, list));
+    EXPECT_TRUE(wire::append_hot_object_line({"http://a.test" + path, std::move(fields), bytes}, list));
   }
   bool until(const std::function<bool()>& done) {
     return drive([&] {
@@ -155,7 +154,7 @@ TEST_F(RegionPrefetchTest, APurgeIsNotUndone) {
   add("/a", {"", "from eu"});
   begin();
   purges.apply(5, {wire::PurgeMode::kHard, {{wire::PurgeScope::kUrl, "http://a.test/a", ""}}}, 0);
-  purges.note_applied(5);
+  purges.set_applied_seq(5);
   ASSERT_TRUE(until([&] { return !said.empty(); }));
   EXPECT_EQ(get("/a"), "origin asked");
 }

@@ -13,21 +13,21 @@ constexpr std::string_view kWhole = "0123456789";
 std::string joined(std::uint64_t old_first, std::uint64_t old_last, std::uint64_t first, std::uint64_t last,
                    std::uint64_t most_bytes = 100, std::string_view tag = "\"a\"") {
   const auto bytes = [](std::uint64_t from, std::uint64_t to) {
-    return Slice::of_static(kWhole.substr(from, to - from + 1));
+    return SharedBytes::from_static(kWhole.substr(from, to - from + 1));
   };
   std::string head = "ETag: \"a\"\r\nContent-Range: bytes ";
   head.append(std::to_string(old_first)).append("-").append(std::to_string(old_last)).append("/10\r\n");
-  const Slice old_body[] = {bytes(old_first, old_last)};
+  const SharedBytes old_body[] = {bytes(old_first, old_last)};
   ObjectMeta meta;
   meta.status = 206;
   const Ref<Object> old = Object::make("http://a/", meta, head, old_body);
   http::FieldList fields;
   fields.add(http::FieldId::kEtag, tag);
-  Part part{{true, {first, last}, kWhole.size()}, {bytes(first, last)}};
-  std::string text(join_parts(*old, fields, most_bytes, part) ? "joined " : "apart ");
+  PartialBody part{{true, {first, last}, kWhole.size()}, {bytes(first, last)}};
+  std::string text(merge_partial_bodies(*old, fields, most_bytes, part) ? "joined " : "apart ");
   text.append(std::to_string(part.range.range.first)).append("-");
   text.append(std::to_string(part.range.range.last)).append(" ");
-  for (const Slice& slice : part.body) text.append(slice.view());
+  for (const SharedBytes& slice : part.body) text.append(slice.view());
   return text;
 }
 

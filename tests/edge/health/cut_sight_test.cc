@@ -17,14 +17,14 @@ struct Look {
 constexpr Look kAnswers = {RegionState::kUp}, kSilent = {RegionState::kDead};
 constexpr Look kAnswersAgain = {RegionState::kDead, true};
 
-bool ends(CutSight& sight, std::initializer_list<Look> regions) {
-  std::vector<probe::Observer::Seen> seen;
+bool ends(PartitionDetector& sight, std::initializer_list<Look> regions) {
+  std::vector<probe::RegionObserver::RegionStatus> seen;
   for (const Look& each : regions) seen.push_back({{"", each.state, ""}, {}, each.is_in_doubt});
-  return sight.ends(seen);
+  return sight.check_partition_ended(seen);
 }
 
 TEST(CutSight, EndsWithTheFirstAnswer) {
-  CutSight sight;
+  PartitionDetector sight;
   EXPECT_FALSE(ends(sight, {kAnswers, kAnswers}));
   EXPECT_FALSE(ends(sight, {kSilent, kSilent}));
   EXPECT_FALSE(ends(sight, {kSilent, kSilent}));
@@ -33,13 +33,13 @@ TEST(CutSight, EndsWithTheFirstAnswer) {
 }
 
 TEST(CutSight, IsNoneWhileMostRegionsAnswer) {
-  CutSight sight;
+  PartitionDetector sight;
   EXPECT_FALSE(ends(sight, {kAnswers, {RegionState::kIll}, kSilent}));
   EXPECT_FALSE(ends(sight, {kAnswers, kAnswers, kAnswers}));
 }
 
 TEST(CutSight, AnEdgeThatObservesNobodyHasNone) {
-  CutSight sight;
+  PartitionDetector sight;
   EXPECT_FALSE(ends(sight, {}));
   EXPECT_FALSE(ends(sight, {kAnswers}));
 }

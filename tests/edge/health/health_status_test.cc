@@ -19,7 +19,7 @@ struct HealthStatusTest : testing::Test {
     wire::Event delta;
     delta.kind = kind;
     delta.body = std::move(body);
-    fleet.on_change(delta);
+    fleet.on_delta(delta);
   }
   void set_verdict(std::string region, wire::RegionState state, std::vector<wire::AddressFault> faults = {}) {
     wire::Verdict verdict;
@@ -69,13 +69,14 @@ TEST_F(HealthStatusTest, DrainsCountEvenIfVerdictsAreStale) {
 TEST_F(HealthStatusTest, FaultCountsForItsSiteAndAddressOnly) {
   const wire::AddressFault at_ip{"192.0.2.1", "shop", wire::AddressState::kFailing};
   set_verdict("eu", wire::RegionState::kUp, {at_ip});
-  EXPECT_EQ(status({.site = shop(), .asked_at = {"shop.test", "192.0.2.1"}}), HealthStatus::kSiteFailing);
-  EXPECT_EQ(status({.asked_at = {"192.0.2.1"}}), HealthStatus::kServing);
-  EXPECT_EQ(status({.site = shop(), .asked_at = {"lb.test"}}), HealthStatus::kServing);
-  EXPECT_EQ(status({.site = shop(), .asked_at = {"10.0.0.1"}}), HealthStatus::kServing);
+  EXPECT_EQ(status({.site = shop(), .checked_addresses = {"shop.test", "192.0.2.1"}}),
+            HealthStatus::kSiteFailing);
+  EXPECT_EQ(status({.checked_addresses = {"192.0.2.1"}}), HealthStatus::kServing);
+  EXPECT_EQ(status({.site = shop(), .checked_addresses = {"lb.test"}}), HealthStatus::kServing);
+  EXPECT_EQ(status({.site = shop(), .checked_addresses = {"10.0.0.1"}}), HealthStatus::kServing);
   set_verdict("eu", wire::RegionState::kUp, {{"lb.test", "", wire::AddressState::kDead}, at_ip});
-  EXPECT_EQ(status({.site = shop(), .asked_at = {"10.0.0.1"}}), HealthStatus::kSiteFailing);
-  EXPECT_EQ(status({.asked_at = {"lb.test"}}), HealthStatus::kAddressFailing);
+  EXPECT_EQ(status({.site = shop(), .checked_addresses = {"10.0.0.1"}}), HealthStatus::kSiteFailing);
+  EXPECT_EQ(status({.checked_addresses = {"lb.test"}}), HealthStatus::kAddressFailing);
 }
 
 TEST(HostOfUrl, StripsSchemePortAndBrackets) {

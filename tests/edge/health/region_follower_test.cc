@@ -11,18 +11,18 @@ using testing::ElementsAre;
 
 TEST(RegionFollower, KnowsTheEdgesThatServe) {
   std::vector<probe::ObservedEdge> edges;
-  RegionFollower follower([&](std::vector<probe::ObservedEdge> now) { edges = std::move(now); });
+  ObservedEdgeTracker follower([&](std::vector<probe::ObservedEdge> now) { edges = std::move(now); });
   const auto record = [](const std::string& name, const std::string& more) {
     return R"({"name":")" + name + R"(","region":"eu","addresses":["http://192.0.2.1:80"])" + more + "}";
   };
   const std::string joined = R"(,"serials":["1"])";
-  follower.on_members(1, {{"edges", "[" + record("a", joined) + "," + record("b", "") + "]"}}, false);
+  follower.on_snapshot(1, {{"edges", "[" + record("a", joined) + "," + record("b", "") + "]"}}, false);
   EXPECT_THAT(edges, ElementsAre(probe::ObservedEdge{"a", "eu", {"http://192.0.2.1:80"}}));
   const auto change = [&](const std::string& body) {
     wire::Event event;
     event.kind = "edge";
     event.body = body;
-    follower.on_change(event);
+    follower.on_delta(event);
   };
   change(record("b", joined));
   EXPECT_EQ(edges.size(), 2U);
@@ -37,23 +37,23 @@ TEST(RegionFollower, KnowsTheEdgesThatServe) {
 }
 
 TEST(OriginSight, IsOfTheLastSeconds) {
-  OriginSight sight;
-  EXPECT_EQ(sight.take(0, 5, 5), std::nullopt);
-  EXPECT_EQ(sight.take(1000, 6, 7), true);
-  EXPECT_EQ(sight.take(12'000, 6, 7), std::nullopt);
-  EXPECT_EQ(sight.take(13'000, 6, 8), false);
-  EXPECT_EQ(sight.take(90'000, 6, 8), false) << "nobody asks any more";
-  EXPECT_EQ(sight.take(91'000, 7, 9), true);
-  EXPECT_EQ(sight.take(99'000, 7, 9), std::nullopt);
+  OriginReachability sight;
+  EXPECT_EQ(sight.update(0, 5, 5), std::nullopt);
+  EXPECT_EQ(sight.update(1000, 6, 7), true);
+  EXPECT_EQ(sight.update(12'000, 6, 7), std::nullopt);
+  EXPECT_EQ(sight.update(13'000, 6, 8), false);
+  EXPECT_EQ(sight.update(90'000, 6, 8), false) << "nobody asks any more";
+  EXPECT_EQ(sight.update(91'000, 7, 9), true);
+  EXPECT_EQ(sight.update(99'000, 7, 9), std::nullopt);
 }
 
 // An edge that is cut off finds other regions dead after three timeouts of two seconds.
 TEST(OriginSight, NoticesACutBeforeTheRegionsSeemDead) {
-  OriginSight sight;
+  OriginReachability sight;
   std::uint64_t answers = 0, failures = 0;
   std::optional<bool> reaches;
   for (std::int64_t now_ms = 0; now_ms <= 26'000; now_ms += 1000)
-    reaches = sight.take(now_ms, now_ms <= 20'000 ? ++answers : answers, now_ms > 23'000 ? ++failures : 0);
+    reaches = sight.update(now_ms, now_ms <= 20'000 ? ++answers : answers, now_ms > 23'000 ? ++failures : 0);
   EXPECT_EQ(reaches, false);
 }
 

@@ -9,13 +9,13 @@ namespace meridian::edge::limits {
 namespace {
 
 // The times at which requests pass, of one every `gap_ms`.
-std::vector<std::int64_t> passing(const wire::Quota& quota, std::int64_t gap_ms, std::int64_t end_ms,
+std::vector<std::int64_t> passing(const wire::RateLimitQuota& quota, std::int64_t gap_ms, std::int64_t end_ms,
                                   double share = 1) {
-  KeyCount count;
+  KeyRateCounter count;
   std::vector<std::int64_t> passed;
   for (std::int64_t now_ms = 0; now_ms < end_ms; now_ms += gap_ms) {
     count.advance(quota, share, now_ms);
-    if (count.standing().remaining == 0) continue;
+    if (count.quota_status().remaining == 0) continue;
     count.add(1);
     passed.push_back(now_ms);
   }
@@ -50,21 +50,21 @@ TEST(KeyCount, TheWaitIsExact) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
     const auto below = [&](std::uint32_t bound) { return static_cast<std::uint32_t>(random() % bound); };
-    const wire::Quota quota{1 + below(100), 1 + below(10), seed % 2 == 0 ? 0 : 1 + below(20)};
-    KeyCount count;
+    const wire::RateLimitQuota quota{1 + below(100), 1 + below(10), seed % 2 == 0 ? 0 : 1 + below(20)};
+    KeyRateCounter count;
     std::int64_t now_ms = 5000;
     for (int i = 0; i < 300; ++i) {
       now_ms += below(20);
       count.advance(quota, 1, now_ms);
       if (below(30) == 0) count.add(static_cast<std::int32_t>(below(10)), below(2000));
-      const Standing standing = count.standing();
-      ASSERT_EQ(standing.remaining == 0, count.fullness() >= 1);
+      const QuotaStatus standing = count.quota_status();
+      ASSERT_EQ(standing.remaining == 0, count.used_fraction() >= 1);
       if (standing.wait_ms > 0) {
-        KeyCount later = count;
+        KeyRateCounter later = count;
         later.advance(now_ms + standing.wait_ms - 1);
-        ASSERT_EQ(later.standing().remaining, standing.remaining);
+        ASSERT_EQ(later.quota_status().remaining, standing.remaining);
         later.advance(now_ms + standing.wait_ms);
-        ASSERT_GT(later.standing().remaining, standing.remaining);
+        ASSERT_GT(later.quota_status().remaining, standing.remaining);
       }
       if (standing.remaining > 0) count.add(1);
     }
@@ -72,33 +72,33 @@ TEST(KeyCount, TheWaitIsExact) {
 }
 
 TEST(KeyCount, WhatPassedElsewhereCountsFromWhenItPassed) {
-  KeyCount count;
+  KeyRateCounter count;
   count.advance({5, 60, 0}, 1, 100'000);
   count.add(9, 60'000);
-  EXPECT_EQ(count.standing().remaining, 5U);
+  EXPECT_EQ(count.quota_status().remaining, 5U);
   count.add(5, 50'000);
-  EXPECT_EQ(count.standing().remaining, 0U);
-  EXPECT_EQ(count.standing().wait_ms, 10'000);
+  EXPECT_EQ(count.quota_status().remaining, 0U);
+  EXPECT_EQ(count.quota_status().wait_ms, 10'000);
   count.add(-2);
-  EXPECT_EQ(count.standing().remaining, 2U);
+  EXPECT_EQ(count.quota_status().remaining, 2U);
 }
 
 TEST(KeyCount, ABucketOwesWhatPassedBeyondItButNotForEver) {
-  KeyCount count;
+  KeyRateCounter count;
   count.advance({1, 1, 5}, 1, 100'000);
   count.add(500, 30'000);
-  EXPECT_EQ(count.standing().remaining, 5U);
+  EXPECT_EQ(count.quota_status().remaining, 5U);
   count.add(8, 20);
-  EXPECT_EQ(count.standing().wait_ms, 4000);
+  EXPECT_EQ(count.quota_status().wait_ms, 4000);
 }
 
 TEST(KeyCount, AWorkerWhoseTimeIsBehindFreesNothing) {
-  KeyCount count;
+  KeyRateCounter count;
   count.advance({1, 1, 1}, 1, 5000);
   count.add(1);
   count.advance(4000);
   count.advance(5000);
-  EXPECT_EQ(count.standing().wait_ms, 1000);
+  EXPECT_EQ(count.quota_status().wait_ms, 1000);
 }
 
 }  // namespace

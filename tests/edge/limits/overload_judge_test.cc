@@ -9,14 +9,14 @@ namespace {
 
 class Overload : public testing::Test {
  protected:
-  Pressure rounds(int count, std::int64_t work_ms, std::uint64_t requests = 5000) {
+  ShedLevel rounds(int count, std::int64_t work_ms, std::uint64_t requests = 5000) {
     while (count-- > 0) {
       now_ms += std::max<std::int64_t>(work_ms, 20);
-      judge.take({work_ms * 1000, requests}, {50'000, 200}, now_ms);
+      judge.record_sample({work_ms * 1000, requests}, {50'000, 200}, now_ms);
     }
-    return judge.pressure();
+    return judge.shed_level();
   }
-  OverloadJudge judge;
+  LoadShedPolicy judge;
   std::int64_t now_ms = 0;
 };
 
@@ -31,11 +31,11 @@ TEST_F(Overload, BurstsAndFewClientsAreNone) {
 
 TEST_F(Overload, StreamsGoFirstThenMissesThenHits) {
   EXPECT_TRUE(rounds(100, 80).fewer_streams);
-  EXPECT_EQ(judge.pressure().misses, 0);
+  EXPECT_EQ(judge.shed_level().misses, 0);
   EXPECT_NEAR(rounds(100, 200).misses, 0.5, 0.01);
   EXPECT_EQ(rounds(100, 390).misses, 1);
-  EXPECT_EQ(judge.pressure().hits, 0);
-  EXPECT_NEAR(rounds(100, 5000).hits, Pressure::kMostHits, 0.01);
+  EXPECT_EQ(judge.shed_level().hits, 0);
+  EXPECT_NEAR(rounds(100, 5000).hits, ShedLevel::kMaxHits, 0.01);
   EXPECT_EQ(rounds(10, 1).hits, 0);
   EXPECT_EQ(rounds(80, 1).misses, 1) << "hits come back first";
   EXPECT_EQ(rounds(20, 1).misses, 0);
@@ -48,7 +48,7 @@ TEST_F(Overload, HalfAsMuchAgainSettlesWithoutRefusingHits) {
   constexpr double kCapacity = 1 / 30.0, kOffered = 1.5 * kCapacity;
   double round_us = 1000, all_us = 0, answers = 0;
   for (int i = 0; i < 300; ++i) {
-    const Pressure pressure = judge.pressure();
+    const ShedLevel pressure = judge.shed_level();
     ASSERT_EQ(pressure.hits, 0) << i;
     const double requests = kOffered * round_us, misses = requests / 2 * (1 - pressure.misses);
     const double work_us = (requests - misses) * 10 + misses * 50;
@@ -62,22 +62,22 @@ TEST_F(Overload, HalfAsMuchAgainSettlesWithoutRefusingHits) {
 }
 
 TEST_F(Overload, MemoryHasTheSameSteps) {
-  const auto at = [&](double memory) { return judge.take(memory, 0), judge.pressure(); };
+  const auto at = [&](double memory) { return judge.record_sample(memory, 0), judge.shed_level(); };
   EXPECT_FALSE(at(0.89).fewer_streams);
   EXPECT_EQ(at(0.94).misses, 0);
   EXPECT_TRUE(at(0.86).fewer_streams);
   EXPECT_EQ(at(0.985).misses, 1);
   EXPECT_EQ(at(0.985).hits, 0);
   EXPECT_GT(at(1).hits, 0);
-  EXPECT_EQ(at(1).cause, Refusal::kMemory);
+  EXPECT_EQ(at(1).cause, ShedReason::kMemory);
   EXPECT_FALSE(at(0.84).fewer_streams);
 }
 
 TEST_F(Overload, DescriptorsCostNoHit) {
-  judge.take(0, 1);
-  EXPECT_EQ(judge.pressure().misses, 0.5);
-  EXPECT_EQ(judge.pressure().hits, 0);
-  EXPECT_EQ(judge.pressure().cause, Refusal::kDescriptors);
+  judge.record_sample(0, 1);
+  EXPECT_EQ(judge.shed_level().misses, 0.5);
+  EXPECT_EQ(judge.shed_level().hits, 0);
+  EXPECT_EQ(judge.shed_level().cause, ShedReason::kDescriptors);
 }
 
 }  // namespace

@@ -11,9 +11,9 @@ namespace {
 std::vector<std::uint16_t> listen_on_any_ports(Listeners& listeners, std::size_t count) {
   std::string text = "sites: [ { hosts: [a.test], origins: [ { url: \"http://127.0.0.9\" } ] } ]\nlisten:\n";
   for (std::size_t i = 0; i < count; ++i) text += "  - { address: 127.0.0.1:0 }\n";
-  const auto sites = SiteTable::make(config::load_edge_text(text, "edge.yaml").value(), nullptr).value();
+  const auto sites = SiteTable::make(config::parse_edge_config(text, "edge.yaml").value(), nullptr).value();
   InheritedSockets none;
-  listeners.use(listeners.open(sites, none).value());
+  listeners.activate(listeners.open(sites, none).value());
   std::vector<std::uint16_t> ports;
   for (const SocketAddress& address : listeners.addresses()) ports.push_back(address.port());
   return ports;

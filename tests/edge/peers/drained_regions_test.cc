@@ -14,10 +14,10 @@ struct DrainedRegionsTest : testing::Test {
     wire::Event delta;
     delta.kind = std::move(kind);
     delta.body = std::move(body);
-    follower.on_change(delta);
+    follower.on_delta(delta);
   }
   std::vector<Regions> told;
-  DrainedRegions follower{[this](const Regions& regions) { told.push_back(regions); }};
+  RegionDrainTracker follower{[this](const Regions& regions) { told.push_back(regions); }};
 };
 
 TEST_F(DrainedRegionsTest, FollowsDrainsAndTheirEnds) {
@@ -34,10 +34,10 @@ TEST_F(DrainedRegionsTest, FollowsDrainsAndTheirEnds) {
 
 TEST_F(DrainedRegionsTest, ASnapshotReplacesAll) {
   change("region-drain", R"({"region":"eu","draining":true})");
-  follower.on_members(9, {{"edges", "[]"}, {"drains", R"([{"region":"us","draining":true,"seq":7}])"}},
-                      false);
-  follower.on_members(9, {{"drains", R"([{"region":"us","draining":true,"seq":7}])"}}, false);
-  follower.on_members(1, {{"edges", "[]"}}, true);
+  follower.on_snapshot(9, {{"edges", "[]"}, {"drains", R"([{"region":"us","draining":true,"seq":7}])"}},
+                       false);
+  follower.on_snapshot(9, {{"drains", R"([{"region":"us","draining":true,"seq":7}])"}}, false);
+  follower.on_snapshot(1, {{"edges", "[]"}}, true);
   EXPECT_EQ(told, (std::vector<Regions>{{"eu"}, {"us"}, {}}));
 }
 

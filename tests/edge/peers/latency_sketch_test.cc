@@ -7,7 +7,7 @@ namespace {
 
 TEST(LatencySketch, SaysNothingWhileItKnowsLittle) {
   LatencySketch sketch;
-  for (std::uint32_t i = 0; i + 1 < LatencySketch::kLeastSamples; ++i) sketch.add(1000);
+  for (std::uint32_t i = 0; i + 1 < LatencySketch::kMinSamples; ++i) sketch.add(1000);
   EXPECT_FALSE(sketch.percentile_us(0.5));
   sketch.add(1000);
   EXPECT_TRUE(sketch.percentile_us(0.5));

@@ -19,29 +19,29 @@ class LostRegionsTest : public ::testing::Test {
     event.time_ms = clock.wall_ms() - age_ms;
     event.kind = "verdict";
     event.body = verdict(region, state);
-    lost.on_change(event);
+    lost.on_delta(event);
   }
   // As an edge that has missed the log hears of it: the last verdict alone.
   void hear_last(const std::string& region, wire::RegionState state, std::int64_t age_ms) {
     std::string item = verdict(region, state);
     item.insert(item.size() - 1, ",\"since_ms\":" + std::to_string(clock.wall_ms() - age_ms));
-    lost.on_members(5, {{"edges", "[]"}, {"verdicts", "[" + item + "]"}}, false);
+    lost.on_snapshot(5, {{"edges", "[]"}, {"verdicts", "[" + item + "]"}}, false);
   }
-  double share() { return sight->share(clock.mono_ms()); }
-  double own_share() { return sight->own_share(clock.mono_ms()); }
+  double share() { return sight->traffic_share(clock.mono_ms()); }
+  double own_share() { return sight->direct_origin_share(clock.mono_ms()); }
 
   ManualClock clock;
-  LostRegions lost{clock};
-  std::shared_ptr<const RegionSight> sight = lost.find("eu");
+  RegionOutageTracker lost{clock};
+  std::shared_ptr<const RegionAvailability> sight = lost.find("eu");
 };
 
 TEST_F(LostRegionsTest, OnlyADeadRegionIsLost) {
   EXPECT_EQ(share(), 1);
   hear("us", wire::RegionState::kDead);
   hear("eu", wire::RegionState::kIll);
-  EXPECT_FALSE(sight->is_lost());
+  EXPECT_FALSE(sight->is_unavailable());
   hear("eu", wire::RegionState::kDead);
-  EXPECT_TRUE(sight->is_lost());
+  EXPECT_TRUE(sight->is_unavailable());
   EXPECT_EQ(share(), 0);
 }
 
@@ -49,54 +49,54 @@ TEST_F(LostRegionsTest, ARegionThatIsBackGetsItsKeysBitByBit) {
   hear("eu", wire::RegionState::kDead);
   hear("eu", wire::RegionState::kUp);
   EXPECT_NEAR(share(), 0.1, 1e-9);
-  clock.advance_ms(RegionSight::kReturnMs / 2);
+  clock.advance_ms(RegionAvailability::kRampUpMs / 2);
   EXPECT_NEAR(share(), 0.55, 1e-9);
   hear("eu", wire::RegionState::kUp);
   EXPECT_NEAR(share(), 0.55, 1e-9) << "said again";
-  clock.advance_ms(RegionSight::kReturnMs / 2);
+  clock.advance_ms(RegionAvailability::kRampUpMs / 2);
   EXPECT_EQ(share(), 1);
 }
 
 // Its clients return more slowly than others ask it.
 TEST_F(LostRegionsTest, ARegionThatIsBackAsksOthersForLonger) {
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
   hear("eu", wire::RegionState::kDead);
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 0);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
   hear("eu", wire::RegionState::kUp);
-  clock.advance_ms(RegionSight::kRefillMs / 2);
+  clock.advance_ms(RegionAvailability::kRefillMs / 2);
   EXPECT_EQ(share(), 1);
-  EXPECT_NEAR(sight->own_share(clock.mono_ms()), 0.55, 1e-9);
-  clock.advance_ms(RegionSight::kRefillMs / 2);
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 1);
+  EXPECT_NEAR(sight->direct_origin_share(clock.mono_ms()), 0.55, 1e-9);
+  clock.advance_ms(RegionAvailability::kRefillMs / 2);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
 }
 
 // The journal has what happened long ago, and gives it again at each start.
 TEST_F(LostRegionsTest, ARegionThatReturnedLongAgoHasAllOfItsKeys) {
-  hear("eu", wire::RegionState::kDead, 2 * RegionSight::kRefillMs);
-  hear("eu", wire::RegionState::kUp, RegionSight::kRefillMs);
+  hear("eu", wire::RegionState::kDead, 2 * RegionAvailability::kRefillMs);
+  hear("eu", wire::RegionState::kUp, RegionAvailability::kRefillMs);
   EXPECT_EQ(share(), 1);
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
 }
 
 TEST_F(LostRegionsTest, WithoutALeaderARegionAsksOthersForTenMinutesAtMost) {
   hear("eu", wire::RegionState::kDead);
-  clock.advance_ms(RegionSight::kRefillMs - 1);
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 0);
+  clock.advance_ms(RegionAvailability::kRefillMs - 1);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 0);
   clock.advance_ms(1);
-  EXPECT_EQ(sight->own_share(clock.mono_ms()), 1);
+  EXPECT_EQ(sight->direct_origin_share(clock.mono_ms()), 1);
   EXPECT_EQ(share(), 0) << "others go by the verdict";
 }
 
 TEST_F(LostRegionsTest, AnEdgeThatStartsLearnsWhatIsLost) {
-  lost.on_members(5, {{"edges", "[]"}, {"verdicts", "[" + verdict("eu", wire::RegionState::kDead) + "]"}},
-                  false);
-  EXPECT_TRUE(sight->is_lost());
-  lost.on_members(1, {{"edges", "[]"}}, true);
-  EXPECT_FALSE(sight->is_lost()) << "another control plane knows nothing of it";
+  lost.on_snapshot(5, {{"edges", "[]"}, {"verdicts", "[" + verdict("eu", wire::RegionState::kDead) + "]"}},
+                   false);
+  EXPECT_TRUE(sight->is_unavailable());
+  lost.on_snapshot(1, {{"edges", "[]"}}, true);
+  EXPECT_FALSE(sight->is_unavailable()) << "another control plane knows nothing of it";
 }
 
 TEST_F(LostRegionsTest, AnEdgeThatHearsOnlyThatARegionIsUpKnowsThatItWasLost) {
-  hear_last("eu", wire::RegionState::kUp, RegionSight::kRefillMs / 2);
+  hear_last("eu", wire::RegionState::kUp, RegionAvailability::kRefillMs / 2);
   EXPECT_NEAR(own_share(), 0.55, 1e-9);
   EXPECT_EQ(share(), 1);
   hear_last("eu", wire::RegionState::kUp, 0);
@@ -114,29 +114,29 @@ TEST_F(LostRegionsTest, AnEdgeThatHasHeardAllKnowsBetter) {
 TEST_F(LostRegionsTest, AnEdgeThatWasAwayAsksOthersUntilItIsTold) {
   const std::int64_t heard_ms = clock.mono_ms();
   clock.advance_ms(1);
-  lost.doubt();
+  lost.mark_verdicts_uncertain();
   EXPECT_EQ(own_share(), 0);
   EXPECT_EQ(share(), 1) << "others go by the verdict";
-  lost.settle(heard_ms);
+  lost.confirm_verdicts(heard_ms);
   EXPECT_EQ(own_share(), 0) << "that was before";
   clock.advance_ms(1);
-  lost.settle(clock.mono_ms());
+  lost.confirm_verdicts(clock.mono_ms());
   EXPECT_EQ(own_share(), 1);
 }
 
 TEST_F(LostRegionsTest, WhatItIsToldCounts) {
-  lost.doubt();
+  lost.mark_verdicts_uncertain();
   hear("eu", wire::RegionState::kDead);
   clock.advance_ms(1);
-  lost.settle(clock.mono_ms());
+  lost.confirm_verdicts(clock.mono_ms());
   EXPECT_EQ(own_share(), 0);
   hear("eu", wire::RegionState::kUp);
   EXPECT_NEAR(own_share(), 0.1, 1e-9);
 }
 
 TEST_F(LostRegionsTest, WithoutAControlPlaneItAsksOthersForAMomentOnly) {
-  lost.doubt();
-  clock.advance_ms(RegionSight::kDoubtMs - 1);
+  lost.mark_verdicts_uncertain();
+  clock.advance_ms(RegionAvailability::kUncertainMs - 1);
   EXPECT_EQ(own_share(), 0);
   clock.advance_ms(1);
   EXPECT_EQ(own_share(), 1);

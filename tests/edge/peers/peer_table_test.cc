@@ -24,7 +24,7 @@ regions:
 )";
 
 config::EdgeConfig config_with(std::string_view peers) {
-  auto config = config::load_edge_text(std::string(kSites).append(peers), "edge.yaml");
+  auto config = config::parse_edge_config(std::string(kSites).append(peers), "edge.yaml");
   EXPECT_TRUE(config) << (config ? "" : config.error().context);
   return *config;
 }
@@ -40,7 +40,7 @@ std::shared_ptr<const PeerTable> made(const config::EdgeConfig& config, const Pe
 }
 
 TEST(PeerTable, WithoutOtherEdgesThereIsNone) {
-  auto config = config::load_edge_text(
+  auto config = config::parse_edge_config(
       "listen: [ { address: 127.0.0.1:80 } ]\nsites: [ { hosts: [\"*\"], origins: [ { "
       "url: \"http://127.0.0.9\" } ] } ]\n",
       "edge.yaml");
@@ -52,15 +52,15 @@ TEST(PeerTable, KnowsItselfAndTheOthers) {
   const config::EdgeConfig config = config_with(kPeers);
   const auto table = made(config);
   ASSERT_NE(table, nullptr);
-  EXPECT_EQ(table->self(), "edge-1");
+  EXPECT_EQ(table->self_name(), "edge-1");
   EXPECT_EQ(table->edges().size(), 3U) << "edge-2, edge-7, edge-8";
-  ASSERT_NE(table->own(), nullptr);
-  EXPECT_EQ(table->own()->self, 0);
-  EXPECT_EQ(table->own()->edges, (std::vector<std::uint16_t>{RegionRing::kSelf, 0}));
-  ASSERT_NE(table->shield_of(config.sites[0]), nullptr);
-  EXPECT_EQ(table->shield_of(config.sites[0])->edges, (std::vector<std::uint16_t>{1, 2}));
-  EXPECT_EQ(table->shield_of(config.sites[1]), nullptr) << "this region is the shield";
-  EXPECT_EQ(table->shield_of(config.sites[2]), nullptr) << "it has none";
+  ASSERT_NE(table->own_ring(), nullptr);
+  EXPECT_EQ(table->own_ring()->self, 0);
+  EXPECT_EQ(table->own_ring()->edges, (std::vector<std::uint16_t>{RegionRing::kSelf, 0}));
+  ASSERT_NE(table->shield_ring(config.sites[0]), nullptr);
+  EXPECT_EQ(table->shield_ring(config.sites[0])->edges, (std::vector<std::uint16_t>{1, 2}));
+  EXPECT_EQ(table->shield_ring(config.sites[1]), nullptr) << "this region is the shield";
+  EXPECT_EQ(table->shield_ring(config.sites[2]), nullptr) << "it has none";
 }
 
 TEST(PeerTable, ConnectsFromItsOwnAddress) {
@@ -87,7 +87,8 @@ TEST(PeerTable, AReloadKeepsWhatIsKnownOfEdgesThatDidNotChange) {
 TEST(PeerTable, AnEdgeWhoseBreakerIsOpenIsNotUsable) {
   const auto table = made(config_with(std::string(kPeers) + "  breaker_failures: 1\n  breaker_span: 0s\n"));
   EXPECT_TRUE(table->state_of(0, 1000).usable);
-  table->edges()[0].group->record(0, Breaker::Pass::kNormal, upstream::Outcome::kFailed, 0, 1000);
+  table->edges()[0].group->record_outcome(0, CircuitBreaker::Admission::kNormal,
+                                          upstream::AttemptOutcome::kFailed, 0, 1000);
   EXPECT_FALSE(table->state_of(0, 1001).usable);
 }
 
@@ -96,11 +97,11 @@ TEST(PeerTable, ADeadRegionGoesOnAsOne) {
   config::EdgeConfig config = config_with(kPeers);
   config.health.emplace();
   ManualClock clock;
-  LostRegions lost(clock);
+  RegionOutageTracker lost(clock);
   const auto table = *PeerTable::make(config, nullptr, nullptr, &lost);
   const auto own_share = [&](bool may_refill) {
-    RouteQuestion question;
-    table->add_shield(nullptr, may_refill, clock.mono_ms(), question);
+    RouteQuery question;
+    table->add_shield_to_query(nullptr, may_refill, clock.mono_ms(), question);
     return question.own_share;
   };
   EXPECT_EQ(own_share(true), 1);
@@ -110,7 +111,7 @@ TEST(PeerTable, ADeadRegionGoesOnAsOne) {
     verdict.region = region;
     wire::Event event;
     event.kind = "verdict", event.body = wire::serialize(verdict);
-    lost.on_change(event);
+    lost.on_delta(event);
   }
   EXPECT_TRUE(table->state_of(0, 1000).usable) << "edge-2 of this region";
   EXPECT_FALSE(table->state_of(1, 1000).usable) << "edge-7 of another one";
@@ -129,9 +130,9 @@ TEST(PeerTable, AnEdgeThatDrainsOwnsNothingAndCanBeAsked) {
   ASSERT_TRUE(number);
   EXPECT_TRUE(table->state_of(*number, 1000).usable);
   for (std::uint64_t hash = 0; hash < 100; ++hash)
-    EXPECT_NE(table->own()->edges[table->own()->ring.owner(hash, 1'000'001)], *number);
-  EXPECT_EQ(table->leaving(1'000'001), std::vector<std::string>{"edge-3"});
-  EXPECT_TRUE(table->leaving(100'000'000).empty()) << "it has had time enough";
+    EXPECT_NE(table->own_ring()->edges[table->own_ring()->ring.owner(hash, 1'000'001)], *number);
+  EXPECT_EQ(table->draining_edges(1'000'001), std::vector<std::string>{"edge-3"});
+  EXPECT_TRUE(table->draining_edges(100'000'000).empty()) << "it has had time enough";
 }
 
 TEST(PeerTable, HedgesAfterWhatIsUsual) {

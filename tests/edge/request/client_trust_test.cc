@@ -46,7 +46,7 @@ TEST(ClientTrust, WalksFromTheNearestHopAsFarAsItIsTrusted) {
     http::FieldList fields;
     for (const std::string_view line : c.lines) fields.add(http::FieldId::kXForwardedFor, line);
     const SocketAddress peer = *SocketAddress::from_ip(c.peer, 1);
-    EXPECT_EQ(client_behind(fields, peer, trusted).address.ip(), c.client) << "case " << number;
+    EXPECT_EQ(client_behind_proxy(fields, peer, trusted).address.ip(), c.client) << "case " << number;
     ++number;
   }
 }
@@ -83,7 +83,7 @@ TEST(ClientTrust, ReadsOnlyTheConfiguredHeader) {
   for (const Case& c : cases) {
     http::FieldList fields;
     for (const auto& [name, value] : c.fields) fields.add(name, value);
-    EXPECT_EQ(client_behind(fields, proxy, {{&proxies, nullptr}, c.configured}).address.ip(), c.client)
+    EXPECT_EQ(client_behind_proxy(fields, proxy, {{&proxies, nullptr}, c.configured}).address.ip(), c.client)
         << "case " << number;
     ++number;
   }

@@ -23,12 +23,12 @@ class MovedHost : public WorkerTest {
     return std::string(asker->body());
   }
   void move_host() {
-    const auto config = config::load_edge_text(
+    const auto config = config::parse_edge_config(
         "listen: [ { address: 127.0.0.1:1 } ]\nsites: [ { name: new, hosts: [a.test], origins: [ { url: '" +
             origin.url() + "' } ] } ]\n",
         "edge.yaml");
     ASSERT_TRUE(config) << config.error().context;
-    workers[0]->use_sites(SiteTable::make(*config, nullptr).value());
+    workers[0]->set_site_table(SiteTable::make(*config, nullptr).value());
   }
 };
 

@@ -24,7 +24,7 @@ struct OtherRegionTest : testing::Test {
                    {"areas":"IE US-california-south","by":"eu 10, us 90"}]},
         {"regions":"ap eu","served":[{"areas":"BE","by":"eu 100"},{"areas":"IS","by":"ap 100"}]}]})");
     EXPECT_TRUE(map) << map.error().context;
-    now.map = std::make_shared<const steering::Map>(*map);
+    now.map = std::make_shared<const steering::SteeringMap>(*map);
     edge.region = "eu";
     edge.health.emplace();
     edge.fleet_regions = {{"ap", geo::Country::parse("SG")},
@@ -33,7 +33,8 @@ struct OtherRegionTest : testing::Test {
   }
   std::string region_of(std::string_view country) {
     place.country = geo::Country::parse(country);
-    return std::string(other_region(now, edge, site, {client, place, geo::area_of(place.country, place.at)}));
+    return std::string(
+        redirect_target_region(now, edge, site, {client, place, geo::nearest_area(place.country, place.at)}));
   }
 
   const SocketAddress client = SocketAddress::from_ip("198.51.100.1", 0).value();
@@ -63,15 +64,15 @@ TEST_F(OtherRegionTest, TakesClients) {
   EXPECT_EQ(region_of("IS"), "");
   now.draining = {"ap"};
   for (const auto state : {wire::RegionState::kIll, wire::RegionState::kDead}) {
-    now.unwell["us"] = unwell_region("us", state);
+    now.unhealthy["us"] = unwell_region("us", state);
     EXPECT_EQ(region_of("IS"), "");
   }
   edge.health.reset();
   EXPECT_EQ(region_of("IS"), "us") << "without `health` old verdicts do not count";
   edge.health.emplace();
-  now.unwell["us"] = unwell_region("us", wire::RegionState::kUp, {"eu"});
+  now.unhealthy["us"] = unwell_region("us", wire::RegionState::kUp, {"eu"});
   EXPECT_EQ(region_of("IS"), "");
-  now.unwell["us"] = unwell_region("us", wire::RegionState::kUp, {"ap"});
+  now.unhealthy["us"] = unwell_region("us", wire::RegionState::kUp, {"ap"});
   EXPECT_EQ(region_of("IS"), "us");
 }
 

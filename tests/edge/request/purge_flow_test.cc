@@ -219,8 +219,8 @@ TEST_F(PurgeFlow, WhatIsBelowTheFloorIsConfirmedFirst) {
   Edge edge(origin, "stale_if_error: 1h");
   edge.get("/a");
   edge.get("/b");
-  edge.server().purges().note_applied(7);
-  edge.server().purges().raise_floor(7);
+  edge.server().purges().set_applied_seq(7);
+  edge.server().purges().mark_unknown_up_to(7);
   const Got confirmed = edge.get("/a");
   EXPECT_EQ(confirmed.body, "1");
   EXPECT_TRUE(has(confirmed.field("Cache-Status"), "unconfirmed")) << confirmed.head;

@@ -37,11 +37,11 @@ struct PurgeHop : testing::Test {
 
 TEST_F(PurgeHop, WhoIsBehindSaysSo) {
   Edge edge(origin, "", peers("1ms"));
-  edge.server().purges().note_applied(4);
+  edge.server().purges().set_applied_seq(4);
   EXPECT_EQ(edge.get("/a", hop(4)).body, "1");
   const Got refused = edge.get("/a", hop(5));
   EXPECT_EQ(refused.status, 503);
-  EXPECT_EQ(wire::parse_hop_refusal(refused.field("Meridian-Fill")), wire::HopRefusal::kBehind);
+  EXPECT_EQ(wire::parse_peer_refusal(refused.field("Meridian-Fill")), wire::PeerRefusalReason::kBehind);
 }
 
 TEST_F(PurgeHop, WhatAClientAsksForIsNoQuestionOfTheEdgeThatPassesItOn) {
@@ -67,10 +67,10 @@ TEST_F(PurgeHop, WhoIsBehindWaitsForThePurge) {
 
 TEST_F(PurgeHop, AnAnswerHasItsSeqAndTagsAndNoLifetimeThatASoftPurgeHasTaken) {
   Edge edge(origin, "", peers("1ms"));
-  edge.server().purges().note_applied(3);
+  edge.server().purges().set_applied_seq(3);
   edge.get("/a");
   const Got fresh = edge.get("/a", hop(3));
-  const auto said = wire::parse_hop_fill(fresh.field("Meridian-Fill"));
+  const auto said = wire::parse_peer_response_header(fresh.field("Meridian-Fill"));
   ASSERT_TRUE(said) << fresh.head;
   EXPECT_EQ(said->fill_seq, 3U);
   EXPECT_EQ(said->lifetime_s, 1000U);
@@ -82,7 +82,7 @@ TEST_F(PurgeHop, AnAnswerHasItsSeqAndTagsAndNoLifetimeThatASoftPurgeHasTaken) {
   edge.purge(4, PurgeMode::kSoft, PurgeScope::kTag, "blue");
   const Got stale = edge.get("/a", hop(4));
   EXPECT_EQ(stale.body, "1");
-  const auto now = wire::parse_hop_fill(stale.field("Meridian-Fill"));
+  const auto now = wire::parse_peer_response_header(stale.field("Meridian-Fill"));
   ASSERT_TRUE(now) << stale.head;
   EXPECT_EQ(now->fill_seq, 3U) << "nobody writes another one on it";
   EXPECT_LE(now->lifetime_s, now->age_s);
@@ -97,9 +97,9 @@ TEST_F(PurgeHop, A304OfAnotherEdgeMakesAnOldBodyNoYounger) {
   const Origin other([&](const std::string& head) {
     other_is_asked = true;
     const std::size_t path = head.find(' ') + 1;
-    wire::HopFill fill;
+    wire::PeerResponseHeader fill;
     fill.fill_seq = others_seq;
-    fill.may_keep = true;
+    fill.may_store = true;
     fill.key_hash = hash_of_key("http://h.test" + head.substr(path, head.find(' ', path) - path));
     const std::string fields = "ETag: W/\"e\"\r\nMeridian-Fill: " + serialize(fill) + "\r\n";
     if (head.find("If-None-Match") != std::string::npos) return response("304 Not Modified", fields, "");

@@ -24,7 +24,7 @@ struct TunnelTest : testing::Test {
         }
         eof = eof || in.kind == IoResult::Kind::kEof;
         failed = failed || in.kind == IoResult::Kind::kError;
-        if (eof || failed) stream->want(false, false);
+        if (eof || failed) stream->set_interest(false, false);
         return;
       }
     }
@@ -36,7 +36,7 @@ struct TunnelTest : testing::Test {
         if (out.kind != IoResult::Kind::kOk) break;
         to_send.erase(0, out.bytes);
       }
-      stream->want(true, !to_send.empty());
+      stream->set_interest(true, !to_send.empty());
     }
     std::unique_ptr<Stream> stream;
     std::string got, to_send;
@@ -50,18 +50,19 @@ struct TunnelTest : testing::Test {
     origin.stream = std::move(origin_far);
     client.stream->set_handler(&client);
     origin.stream->set_handler(&origin);
-    client.stream->want(true, false);
-    origin.stream->want(true, false);
+    client.stream->set_interest(true, false);
+    origin.stream->set_interest(true, false);
     near_client = std::move(client_near);
     near_origin = std::move(origin_near);
   }
   void open(std::string_view from_client = {}, std::string_view from_origin = {}) {
-    tunnel = std::make_unique<Tunnel>(
-        *loop, Tunnel::Options{}, std::move(near_client), Slice::copy_of(from_client), std::move(near_origin),
-        Slice::copy_of(from_origin), [this](Tunnel&, std::uint64_t up, std::uint64_t down) {
-          ended = {up, down};
-          tunnel.reset();
-        });
+    tunnel = std::make_unique<Tunnel>(*loop, Tunnel::Options{}, std::move(near_client),
+                                      SharedBytes::copy_of(from_client), std::move(near_origin),
+                                      SharedBytes::copy_of(from_origin),
+                                      [this](Tunnel&, std::uint64_t up, std::uint64_t down) {
+                                        ended = {up, down};
+                                        tunnel.reset();
+                                      });
   }
   void turn(int times = 200) {
     for (int i = 0; i < times; ++i) loop->run_once();
@@ -119,7 +120,7 @@ TEST_F(TunnelTest, AHalfCloseIsPassedOnAndTheOtherWayGoesOn) {
 
 TEST_F(TunnelTest, LastBytesArriveAlthoughAWriteToTheirSenderFails) {
   open();
-  client.stream->want(false, false);
+  client.stream->set_interest(false, false);
   const std::string last(20'000, 'd');
   origin.to_send = last;
   origin.send();
@@ -136,7 +137,7 @@ TEST_F(TunnelTest, LastBytesArriveAlthoughAWriteToTheirSenderFails) {
 
 TEST_F(TunnelTest, CutEndsBothSides) {
   open();
-  tunnel->cut();
+  tunnel->abort();
   turn();
   EXPECT_TRUE(ended);
   EXPECT_TRUE(client.failed || client.eof);

@@ -21,7 +21,7 @@ class ServerLifecycle : public testing::Test {
   }
   Result<std::unique_ptr<Server>> start() {
     return Server::start(
-        *loop_, [this] { return config::load_edge_text(text_, "test"); }, {}, [](const std::string&) {});
+        *loop_, [this] { return config::parse_edge_config(text_, "test"); }, {}, [](const std::string&) {});
   }
   static live::Client request(const Server& server) { return {server.listeners().addresses().front(), "/"}; }
 
@@ -55,11 +55,11 @@ TEST_F(ServerLifecycle, ReloadComparesRestartKeysWithTheStart) {
   configure("workers: 2\n");
   for (int i = 0; i < 2; ++i) {
     ASSERT_TRUE((*server)->reload());
-    EXPECT_THAT((*server)->waits_for_restart(), testing::ElementsAre("workers"));
+    EXPECT_THAT((*server)->keys_needing_restart(), testing::ElementsAre("workers"));
   }
   configure("workers: 1\n");
   ASSERT_TRUE((*server)->reload());
-  EXPECT_THAT((*server)->waits_for_restart(), testing::IsEmpty());
+  EXPECT_THAT((*server)->keys_needing_restart(), testing::IsEmpty());
 }
 
 TEST_F(ServerLifecycle, DrainFinishesRunningRequestsAndRefusesReloads) {

@@ -26,7 +26,8 @@ TEST(BudgetShare, TheSharesOfAllEdgesAddUpToOne) {
     config::SiteConfig site;
     site.shield = shield;
     double sum = 0;
-    for (const auto& [name, count] : regions) sum += count * budget_share(edge_in(name, regions), site);
+    for (const auto& [name, count] : regions)
+      sum += count * origin_budget_share(edge_in(name, regions), site);
     EXPECT_NEAR(sum, 1, 1e-9) << shield;
   }
 }
@@ -35,15 +36,15 @@ TEST(BudgetShare, TheShieldHasHalf) {
   const std::vector<std::pair<std::string, int>> regions = {{"eu", 2}, {"us", 5}};
   config::SiteConfig site;
   site.shield = "eu";
-  EXPECT_DOUBLE_EQ(budget_share(edge_in("eu", regions), site), 0.25);
-  EXPECT_DOUBLE_EQ(budget_share(edge_in("us", regions), site), 0.1);
+  EXPECT_DOUBLE_EQ(origin_budget_share(edge_in("eu", regions), site), 0.25);
+  EXPECT_DOUBLE_EQ(origin_budget_share(edge_in("us", regions), site), 0.1);
 }
 
 TEST(BudgetShare, AnEdgeAloneHasAll) {
   config::SiteConfig site;
-  EXPECT_EQ(budget_share(config::EdgeConfig(), site), 1);
+  EXPECT_EQ(origin_budget_share(config::EdgeConfig(), site), 1);
   site.shield = "eu";
-  EXPECT_EQ(budget_share(edge_in("eu", {{"eu", 1}}), site), 1);
+  EXPECT_EQ(origin_budget_share(edge_in("eu", {{"eu", 1}}), site), 1);
 }
 
 }  // namespace

@@ -14,13 +14,13 @@ std::shared_ptr<const geo::Locator> locator(std::string_view network, std::strin
   place.asn = 64500;
   place.at = geo::Coordinates{59.914F, -10.7F};
   return std::make_shared<const geo::Locator>(
-      std::vector{geo::layer_by_hand({{Cidr::parse(network).value(), place}})});
+      std::vector{geo::table_from_networks({{Cidr::parse(network).value(), place}})});
 }
 
 TEST(ClientPlaces, FindsEachClientAmongMany) {
-  ClientPlaces places;
-  EXPECT_TRUE(places.find(SocketAddress()).country.unknown());
-  places.use(locator("10.0.0.0/9", "NO"));
+  ClientLocationCache places;
+  EXPECT_TRUE(places.find(SocketAddress()).country.is_unknown());
+  places.set_locator(locator("10.0.0.0/9", "NO"));
   // More than are kept.
   for (int turn = 0; turn < 2; ++turn) {
     for (int i = 0; i < 5000; ++i) {
@@ -29,7 +29,7 @@ TEST(ClientPlaces, FindsEachClientAmongMany) {
       ASSERT_EQ(place.country.text(), i % 256 < 128 ? "NO" : "") << ip;
     }
   }
-  places.use(locator("10.0.0.0/8", "SE"));
+  places.set_locator(locator("10.0.0.0/8", "SE"));
   EXPECT_EQ(places.find(SocketAddress::from_ip("10.1.0.1", 1).value()).country.text(), "SE");
   EXPECT_EQ(places.find(SocketAddress::from_ip("::ffff:10.1.0.1", 1).value()).country.text(), "SE");
   // Its first bytes are those of 10.1.0.1.
@@ -39,10 +39,10 @@ TEST(ClientPlaces, FindsEachClientAmongMany) {
 TEST(ClientGeo, SaysLessWhereOthersShareTheResponse) {
   const geo::Place place =
       locator("0.0.0.0/0", "NO")->find(SocketAddress::from_ip("10.0.0.1", 1).value()).place;
-  EXPECT_EQ(client_geo(place, true), "country=NO, continent=EU");
-  EXPECT_EQ(client_geo(place, false),
+  EXPECT_EQ(client_geo_header_value(place, true), "country=NO, continent=EU");
+  EXPECT_EQ(client_geo_header_value(place, false),
             "country=NO, continent=EU, asn=64500, latitude=59.91, longitude=-10.70");
-  EXPECT_EQ(client_geo({}, false), "");
+  EXPECT_EQ(client_geo_header_value({}, false), "");
 }
 
 }  // namespace

@@ -14,17 +14,17 @@ TEST(SiteFiles, ReadsAnErrorPageWhole) {
   const control::Folder folder;
   const std::string page = std::string(10'000, 'x') + '\0' + "end";
   std::ofstream(folder / "5xx.html") << page;
-  EXPECT_EQ(SiteFiles().error_pages(folder.path()).value(), (SiteFiles::Pages{{5, page}}));
+  EXPECT_EQ(SiteFileCache().error_pages(folder.path()).value(), (SiteFileCache::Pages{{5, page}}));
 }
 
 TEST(SiteFiles, AFolderIsNoFile) {
   const control::Folder folder;
   std::filesystem::create_directory(folder / "404.html");
-  SiteFiles files;
-  const Result<SiteFiles::Pages> pages = files.error_pages(folder.path());
+  SiteFileCache files;
+  const Result<SiteFileCache::Pages> pages = files.error_pages(folder.path());
   ASSERT_FALSE(pages);
   EXPECT_EQ(pages.error().context, "cannot read the error page " + folder / "404.html");
-  EXPECT_EQ(files.hash_of({folder.path()}), files.hash_of({folder / "absent"}));
+  EXPECT_EQ(files.content_hash({folder.path()}), files.content_hash({folder / "absent"}));
 }
 
 }  // namespace

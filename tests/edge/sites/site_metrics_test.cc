@@ -19,10 +19,10 @@ class SiteMetricsTest : public testing::Test {
       text +=
           "  - { hosts: [" + name + "], origins: [ { url: 'http://" + name + "' } ], name: " + site + " }\n";
     }
-    const auto config = config::load_edge_text(text, "edge.yaml");
+    const auto config = config::parse_edge_config(text, "edge.yaml");
     ASSERT_TRUE(config) << config.error().context;
     table = SiteTable::make(*config, table.get(), {.series = &book}).value();
-    metrics.use(table);
+    metrics.set_site_table(table);
   }
   std::shared_ptr<upstream::SharedGroup> origins(std::size_t site) { return table->at(site).origins; }
   void ask(upstream::SharedGroup& group, int times) {
@@ -39,12 +39,12 @@ class SiteMetricsTest : public testing::Test {
     return value("meridian_edge_origin_requests_total{site=\"" + site + "\",target=\"" + target + "\"}");
   }
 
-  SeriesBook book;
+  SiteSeriesRegistry book;
   SiteMetrics metrics;
   std::shared_ptr<const SiteTable> table;
   std::unique_ptr<stats::Registry> registry = stats::Registry::create(stats::Program::kEdge, "test");
-  std::unique_ptr<stats::Registry::Source> source =
-      registry->add_source([this](stats::Scrape& to) { metrics.report(to); });
+  std::unique_ptr<stats::Registry::SourceHandle> source =
+      registry->add_source([this](stats::MetricSink& to) { metrics.report(to); });
 };
 
 TEST_F(SiteMetricsTest, OthersNeverGoBackWhoeverLeavesThem) {
@@ -68,15 +68,15 @@ TEST_F(SiteMetricsTest, OthersNeverGoBackWhoeverLeavesThem) {
 
 TEST_F(SiteMetricsTest, ARefusedConfigurationChangesNoSeries) {
   use({"a"});
-  const auto before = book.current();
-  auto config = config::load_edge_text(
+  const auto before = book.current_series();
+  auto config = config::parse_edge_config(
       "listen: [ { address: 127.0.0.1:1 } ]\n"
       "sites: [ { hosts: [b], origins: [ { url: 'http://b' } ] } ]\n",
       "edge.yaml");
   ASSERT_TRUE(config) << config.error().context;
   config->sites[0].error_pages.directory = "/nowhere";
   EXPECT_FALSE(SiteTable::make(*config, table.get(), {.series = &book}));
-  EXPECT_EQ(book.current(), before);
+  EXPECT_EQ(book.current_series(), before);
 }
 
 TEST_F(SiteMetricsTest, OriginsThatAreMadeAnewGoOnCounting) {
@@ -113,10 +113,10 @@ TEST_F(SiteMetricsTest, AStateOfOthersIsAShare) {
 TEST_F(SiteMetricsTest, SumsWhatTheLoopsHaveCounted) {
   use({"a", "b"}, 1);
   const auto one = EventLoop::create().value(), two = EventLoop::create().value();
-  const std::size_t hit = SiteCells::Requests::index(stats::CacheResult::kHit, stats::StatusClass::k2xx);
+  const std::size_t hit = SiteCounters::Requests::index(stats::CacheResult::kHit, stats::StatusClass::k2xx);
   for (const EventLoop* const loop : {one.get(), two.get()}) {
-    SiteCells& cells = table->at(0).series->cells_of(*loop);
-    EXPECT_EQ(&cells, &table->at(0).series->cells_of(*loop));
+    SiteCounters& cells = table->at(0).series->counters_for(*loop);
+    EXPECT_EQ(&cells, &table->at(0).series->counters_for(*loop));
     cells.requests[hit].add(2);
     cells.sent_bytes.add(100);
     cells.first_byte[0].observe(30'000);

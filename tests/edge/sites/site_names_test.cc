@@ -14,7 +14,7 @@ namespace {
 std::shared_ptr<const SiteTable> table_of(const std::vector<std::string>& sites) {
   std::string text = "listen: [ { address: 127.0.0.1:1 } ]\nsites:\n";
   for (const std::string& site : sites) text += "  - { origins: [ { url: 'http://o' } ], " + site + " }\n";
-  return SiteTable::make(config::load_edge_text(text, "edge.yaml").value(), nullptr).value();
+  return SiteTable::make(config::parse_edge_config(text, "edge.yaml").value(), nullptr).value();
 }
 const std::string kShop = "name: shop, hosts: [a]", kBlog = "name: blog, hosts: [b]",
                   kRest = "name: rest, hosts: ['*']";
@@ -24,15 +24,15 @@ TEST(SiteNames, WhatHasChangedIsMarkedAndStaysSoOverRestarts) {
   std::filesystem::remove(file);
   const auto one = table_of({kShop, kBlog});
   {
-    SiteNames names(file);
-    EXPECT_TRUE(names.take(*one, 0).empty());
-    EXPECT_TRUE(names.take(*one, 7).empty());
+    KeySchemeHistory names(file);
+    EXPECT_TRUE(names.apply_site_table(*one, 0).empty());
+    EXPECT_TRUE(names.apply_site_table(*one, 7).empty());
     ASSERT_TRUE(names.save());
   }
   const auto other = table_of({kShop + ", cache: { query: sort }", kBlog});
   for (const std::uint64_t newest : {9U, 12U}) {
-    SiteNames names(file);
-    const auto marks = names.take(*other, newest);
+    KeySchemeHistory names(file);
+    const auto marks = names.apply_site_table(*other, newest);
     ASSERT_EQ(marks.size(), 1U);
     EXPECT_EQ(marks[0].site, other->at(0).id);
     EXPECT_EQ(marks[0].seq, 9U);
@@ -40,25 +40,28 @@ TEST(SiteNames, WhatHasChangedIsMarkedAndStaysSoOverRestarts) {
   }
   // Who knows nothing of before trusts no older purge.
   std::filesystem::remove(file);
-  EXPECT_EQ(SiteNames(file).take(*other, 12).size(), 2U);
+  EXPECT_EQ(KeySchemeHistory(file).apply_site_table(*other, 12).size(), 2U);
 }
 
 TEST(SiteNames, AHostThatComesBackToAPatternMarksIt) {
-  SiteNames names("");
-  names.take(*table_of({kRest}), 0);
-  EXPECT_EQ(names.take(*table_of({kRest, kShop}), 3).size(), 2U);
-  EXPECT_EQ(names.take(*table_of({kRest}), 5)[0].seq, 5U);
+  KeySchemeHistory names("");
+  names.apply_site_table(*table_of({kRest}), 0);
+  EXPECT_EQ(names.apply_site_table(*table_of({kRest, kShop}), 3).size(), 2U);
+  EXPECT_EQ(names.apply_site_table(*table_of({kRest}), 5)[0].seq, 5U);
 }
 
 TEST(SiteNames, AnotherSitesHostIsNothingToAPatternOfAnotherDomain) {
-  SiteNames names("");
+  KeySchemeHistory names("");
   const std::string shops = "name: shops, hosts: ['*.shop.test']";
-  names.take(*table_of({shops, kBlog}), 0);
+  names.apply_site_table(*table_of({shops, kBlog}), 0);
   const auto marks =
-      names.take(*table_of({shops, kBlog, "name: more, hosts: [workshop.test, shop.test]"}), 3);
+      names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: [workshop.test, shop.test]"}), 3);
   ASSERT_EQ(marks.size(), 1U);  // the new one's own
-  EXPECT_EQ(names.take(*table_of({shops, kBlog, "name: more, hosts: [a.shop.test]"}), 5).size(), 2U);
-  EXPECT_EQ(names.take(*table_of({shops, kBlog, "name: more, hosts: ['*.a.shop.test']"}), 7)[0].seq, 7U);
+  EXPECT_EQ(names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: [a.shop.test]"}), 5).size(),
+            2U);
+  EXPECT_EQ(
+      names.apply_site_table(*table_of({shops, kBlog, "name: more, hosts: ['*.a.shop.test']"}), 7)[0].seq,
+      7U);
 }
 
 TEST(SiteNames, AsManyAsThereMayBeAreKept) {
@@ -69,23 +72,23 @@ TEST(SiteNames, AsManyAsThereMayBeAreKept) {
     sites.push_back("name: s" + std::to_string(i) + ", hosts: [h" + std::to_string(i) + "]");
   const auto table = table_of(sites);
   {
-    SiteNames names(file);
-    names.take(*table, UINT64_MAX);
+    KeySchemeHistory names(file);
+    names.apply_site_table(*table, UINT64_MAX);
     ASSERT_TRUE(names.save());
   }
-  const auto marks = SiteNames(file).take(*table, 1);
-  EXPECT_TRUE(
-      std::all_of(marks.begin(), marks.end(), [](const SiteMark& mark) { return mark.seq == UINT64_MAX; }));
+  const auto marks = KeySchemeHistory(file).apply_site_table(*table, 1);
+  EXPECT_TRUE(std::all_of(marks.begin(), marks.end(),
+                          [](const SitePurgeCutoff& mark) { return mark.seq == UINT64_MAX; }));
   std::filesystem::remove(file);
 }
 
 // A roll-out renamed it, and was rolled back: purges of that time named it otherwise, by site and tag too.
 TEST(SiteNames, ASiteThatComesBackHasMissedAllPurges) {
-  SiteNames names("");
-  names.take(*table_of({kShop, kBlog}), 0);
-  names.take(*table_of({"name: shop2, hosts: [a]", kBlog}), 0);
+  KeySchemeHistory names("");
+  names.apply_site_table(*table_of({kShop, kBlog}), 0);
+  names.apply_site_table(*table_of({"name: shop2, hosts: [a]", kBlog}), 0);
   const auto back = table_of({kShop, kBlog});
-  const auto marks = names.take(*back, 9);
+  const auto marks = names.apply_site_table(*back, 9);
   ASSERT_EQ(marks.size(), 1U);
   EXPECT_EQ(marks[0].site, back->at(0).id);
   EXPECT_EQ(marks[0].seq, 9U);

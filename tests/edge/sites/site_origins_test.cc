@@ -15,18 +15,18 @@ TEST(SiteOrigins, AreMadeAnewWhenACertificateWasRenewed) {
   const std::string file = testing::TempDir() + "authority-" + std::to_string(::getpid());
   const auto options = [&](const std::string& text) {
     std::ofstream(file) << text;
-    const auto config = config::load_edge_text(
+    const auto config = config::parse_edge_config(
         "listen: [ { address: 127.0.0.1:1 } ]\nsites: [ { hosts: [a], origins: "
         "[ { url: 'https://o' } ], upstream: { tls: { ca: " +
             file + " } } } ]\n",
         "edge.yaml");
     EXPECT_TRUE(config) << config.error().context;
-    SiteFiles files;
+    SiteFileCache files;
     return (*make_site(config->sites.front(), nullptr, files))->origin_options;
   };
   const upstream::GroupOptions old = options("old");
-  EXPECT_TRUE(same_origins(old, options("old")));
-  EXPECT_FALSE(same_origins(old, options("new")));
+  EXPECT_TRUE(same_origin_options(old, options("old")));
+  EXPECT_FALSE(same_origin_options(old, options("new")));
   std::filesystem::remove(file);
 }
 
@@ -36,14 +36,14 @@ TEST(SiteFiles, AreReadOnce) {
   std::filesystem::create_directory(folder);
   const std::string page = folder / "404.html";
   std::ofstream(page) << "old";
-  SiteFiles files;
-  const std::uint64_t hash = files.hash_of({page, ""});
-  EXPECT_NE(hash, files.hash_of({"", page}));
+  SiteFileCache files;
+  const std::uint64_t hash = files.content_hash({page, ""});
+  EXPECT_NE(hash, files.content_hash({"", page}));
   EXPECT_EQ(files.error_pages(folder)->at(404), "old");
   std::filesystem::remove_all(folder);
-  EXPECT_EQ(files.hash_of({page, ""}), hash);
+  EXPECT_EQ(files.content_hash({page, ""}), hash);
   EXPECT_EQ(files.error_pages(folder)->at(404), "old");
-  EXPECT_FALSE(SiteFiles().error_pages(folder)) << "it is gone";
+  EXPECT_FALSE(SiteFileCache().error_pages(folder)) << "it is gone";
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ TEST_F(ColdTiersLate, WhatWasRemovedMeanwhileIsRemoved) {
 }
 
 TEST_F(ColdTiersLate, WhoHasMissedTooMuchIsNotTaken) {
-  for (std::size_t i = 0; i <= ColdTiers::kMostMissed; ++i) cold_.remove_from_ssd(i);
+  for (std::size_t i = 0; i <= ColdTiers::kMaxMissedRemovals; ++i) cold_.remove_from_ssd(i);
   EXPECT_FALSE(cold_.set_ssd(open()));
   EXPECT_EQ(cold_.ssd(), nullptr);
   SsdOptions empty = options();

@@ -21,27 +21,27 @@ ObjectMeta fresh(std::uint16_t flags = 0) {
 }
 
 Ref<Object> object_of(const std::string& key, const ObjectMeta& meta, std::size_t bytes = 10) {
-  const Slice body = Slice::copy_of(std::string(bytes, 'x'));
+  const SharedBytes body = SharedBytes::copy_of(std::string(bytes, 'x'));
   return Object::from_fill(key, meta, "head", {&body, 1});
 }
 
 TEST(HotObjectOf, IsTheRequestThatGetsTheResponse) {
-  const auto plain = hot_object_of(*object_of("http://a.test/x?y", fresh()));
+  const auto plain = to_hot_object(*object_of("http://a.test/x?y", fresh()));
   ASSERT_TRUE(plain);
   EXPECT_EQ(plain->url, "http://a.test/x?y");
   EXPECT_TRUE(plain->fields.empty());
   EXPECT_GT(plain->bytes, 10U);
   using Fields = decltype(plain->fields);
   const auto variant =
-      hot_object_of(*object_of("http://a.test/x\naccept-encoding:br,gzip\naccept-language", fresh()));
+      to_hot_object(*object_of("http://a.test/x\naccept-encoding:br,gzip\naccept-language", fresh()));
   ASSERT_TRUE(variant);
   EXPECT_EQ(variant->url, "http://a.test/x");
   EXPECT_EQ(variant->fields, (Fields{{"accept-encoding", "br,gzip"}}));
 
   http::TargetKey key;
-  ASSERT_EQ(http::make_key("http", "a.test", "/caf%c3%a9", {}, key), http::UriError::kNone);
+  ASSERT_EQ(http::make_cache_key("http", "a.test", "/caf%c3%a9", {}, key), http::UriError::kNone);
   ASSERT_FALSE(key.spelled.empty());
-  const auto spelled = hot_object_of(*object_of(key.spelled + "\naccept-encoding:gzip", fresh()));
+  const auto spelled = to_hot_object(*object_of(key.spelled + "\naccept-encoding:gzip", fresh()));
   ASSERT_TRUE(spelled);
   EXPECT_EQ(spelled->url, "http://a.test/caf%c3%a9");
   EXPECT_EQ(spelled->fields, (Fields{{"accept-encoding", "gzip"}}));
@@ -51,14 +51,14 @@ TEST(HotObjectOf, NothingThatIsForOneOrIsNoWholeResponse) {
   for (const char* const key : {"http://a.test/\ncookie:session=1", "http://a.test/\nx-api-key:secret",
                                 "http://a.test/\nauthorization:Basic QQ==", "http://a.test/\n:selector:12 ",
                                 "http://a.test/\naccept-encoding:br\n:selector:"})
-    EXPECT_FALSE(hot_object_of(*object_of(key, fresh()))) << key;
+    EXPECT_FALSE(to_hot_object(*object_of(key, fresh()))) << key;
   for (const std::uint16_t flag : {std::uint16_t{kObjectVaryIndex}, std::uint16_t{http::kStoredPartial}})
-    EXPECT_FALSE(hot_object_of(*object_of("http://a.test/", fresh(flag)))) << flag;
-  EXPECT_FALSE(hot_object_of(*object_of("http://a.test/", ObjectMeta()))) << "a slice";
+    EXPECT_FALSE(to_hot_object(*object_of("http://a.test/", fresh(flag)))) << flag;
+  EXPECT_FALSE(to_hot_object(*object_of("http://a.test/", ObjectMeta()))) << "a slice";
   ObjectMeta meta = fresh(kObjectHitForMiss);
-  EXPECT_TRUE(hot_object_of(*object_of("http://a.test/", meta))) << "a packed response";
+  EXPECT_TRUE(to_hot_object(*object_of("http://a.test/", meta))) << "a packed response";
   meta.status = 0;
-  EXPECT_FALSE(hot_object_of(*object_of("http://a.test/", meta))) << "a marker";
+  EXPECT_FALSE(to_hot_object(*object_of("http://a.test/", meta))) << "a marker";
 }
 
 class HotListTest : public testing::Test {
@@ -73,8 +73,8 @@ class HotListTest : public testing::Test {
   }
   // `meanwhile` is called in each turn.
   std::vector<std::string> ask(const std::function<void()>& meanwhile = [] {}) {
-    HotList::Text text;
-    list.ask(*loop, [&](const HotList::Text& made) { text = made; });
+    HotObjectLister::Text text;
+    list.request_list(*loop, [&](const HotObjectLister::Text& made) { text = made; });
     for (int turns = 0; text == nullptr && turns < 100'000; ++turns) {
       meanwhile();
       clock.advance_ms(1);
@@ -94,7 +94,7 @@ class HotListTest : public testing::Test {
   RamTier ram{{.capacity_bytes = 64 << 20}};
   PurgeIndex purges;
   std::set<std::uint32_t> secret;
-  HotList list{*loop, ram, purges, [this] { return secret; }};
+  HotObjectLister list{*loop, ram, purges, [this] { return secret; }};
 };
 
 TEST_F(HotListTest, TheMostRequestedComeFirst) {
@@ -125,7 +125,7 @@ TEST_F(HotListTest, OnlyWhatOthersMayHaveAndWillFindFresh) {
 }
 
 TEST_F(HotListTest, AmongManyThoseComeFirstThatAreRequestedNow) {
-  constexpr std::size_t kAll = HotList::kMostObjects + 2000;
+  constexpr std::size_t kAll = HotObjectLister::kMaxObjects + 2000;
   for (std::size_t i = 0; i < kAll; ++i) {
     put(i);
     request(i, 2);
@@ -133,7 +133,7 @@ TEST_F(HotListTest, AmongManyThoseComeFirstThatAreRequestedNow) {
   const std::vector<std::string> urls = ask([this] {
     for (std::size_t i = kAll - 5; i < kAll; ++i) request(i);
   });
-  ASSERT_EQ(urls.size(), HotList::kMostObjects);
+  ASSERT_EQ(urls.size(), HotObjectLister::kMaxObjects);
   std::set<std::string> first(urls.begin(), urls.begin() + 5);
   for (std::size_t i = kAll - 5; i < kAll; ++i) EXPECT_TRUE(first.contains(url(i))) << i;
 }

@@ -19,28 +19,28 @@ Ref<Object> object_of(std::uint64_t fill_seq) {
   return Object::make(kKey, meta, "", {});
 }
 
-Judgement verdict_of(const PurgeIndex& purges, const Object& object) {
-  return judge(purges, object, kKey, hash_of_key(kKey)).verdict;
+PurgeStatus verdict_of(const PurgeIndex& purges, const Object& object) {
+  return check_purges(purges, object, kKey, hash_of_key(kKey)).status;
 }
 
 void purge(PurgeIndex& purges, std::uint64_t seq, std::string_view url, PurgeMode mode = PurgeMode::kHard) {
   purges.apply(seq, {mode, {{PurgeScope::kUrl, std::string(url), ""}}}, 0);
-  purges.note_applied(seq);
+  purges.set_applied_seq(seq);
 }
 
 TEST(Judge, WhatWasFoundAliveIsJudgedAgainAfterAPurge) {
   PurgeIndex purges;
   const Ref<Object> object = object_of(0);
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kAlive);
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kUnpurged);
   purge(purges, 1, "http://h/b");
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kAlive);
-  EXPECT_EQ(object->note(), purges.changes());
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kUnpurged);
+  EXPECT_EQ(object->purge_check_stamp(), purges.change_count());
   purge(purges, 2, kKey, PurgeMode::kSoft);
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kStale);
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kStale);
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kSoftPurged);
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kSoftPurged);
   purge(purges, 3, kKey);
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kDead);
-  EXPECT_EQ(verdict_of(purges, *object), Judgement::kDead);
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kHardPurged);
+  EXPECT_EQ(verdict_of(purges, *object), PurgeStatus::kHardPurged);
 }
 
 // Others have found it alive a moment before, and may write so late.
@@ -51,7 +51,7 @@ TEST(Judge, NobodyIsToldOfLifeBeforeThePurge) {
     std::atomic<int> late{0};
     const auto look = [&] {
       while (purges.applied_seq() < 20) verdict_of(purges, *object);
-      if (verdict_of(purges, *object) != Judgement::kDead) late.fetch_add(1);
+      if (verdict_of(purges, *object) != PurgeStatus::kHardPurged) late.fetch_add(1);
     };
     std::thread one(look), other(look);
     for (std::uint64_t seq = 1; seq < 20; ++seq) purge(purges, seq, "http://h/b");

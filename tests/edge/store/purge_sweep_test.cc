@@ -16,25 +16,25 @@ struct PurgeSweepTest : testing::Test {
     auto made = EventLoop::create();
     EXPECT_TRUE(made);
     loop = *std::move(made);
-    cold.use_purges(purges);
+    cold.set_purge_index(purges);
   }
   void put(const std::string& key, std::uint64_t fill_seq, std::uint64_t vouched_seq = 0) {
     ObjectMeta meta;
     meta.fill_seq = fill_seq;
     meta.status = 200;
     std::string head;
-    append_edge_fields({{}, {}, false, vouched_seq}, head);
+    append_edge_only_fields({{}, {}, false, vouched_seq}, head);
     ram.put(Object::make(key, meta, head, {}));
   }
   void purge(std::uint64_t seq, const std::string& url, PurgeMode mode = PurgeMode::kHard) {
     purges.apply(seq, {mode, {{PurgeScope::kUrl, url, ""}}}, 0);
-    purges.note_applied(seq);
+    purges.set_applied_seq(seq);
   }
   void walk(bool has_ssd = false) {
     PurgeSweep sweep(*loop, ram, cold, purges, {1'000'000, has_ssd},
                      [this](std::function<void(std::uint64_t)> done) { done(running); });
     Timer look(*loop, [&] {
-      if (sweep.walks() > 0) return loop->stop();
+      if (sweep.completed_scans() > 0) return loop->stop();
       look.arm(1);
     });
     look.arm(1);
@@ -60,7 +60,7 @@ TEST_F(PurgeSweepTest, WhatIsDeadGoesAndWhatNothingIsOlderThanIsForgotten) {
   EXPECT_EQ(purges.dropped_objects(), 1U);
   EXPECT_GT(purges.dropped_bytes(), 0U);
   EXPECT_EQ(purges.floor(), 5U);
-  EXPECT_EQ(purges.records(), 1U) << "the older one is forgotten";
+  EXPECT_EQ(purges.record_count(), 1U) << "the older one is forgotten";
 }
 
 TEST_F(PurgeSweepTest, WhatRunsAndWhatIsOldHoldsPurgesBack) {
@@ -79,14 +79,14 @@ TEST_F(PurgeSweepTest, WhatRunsAndWhatIsOldHoldsPurgesBack) {
   purge(8, "http://h/more");
   walk();
   EXPECT_EQ(purges.floor(), 8U);
-  EXPECT_EQ(purges.records(), 0U);
+  EXPECT_EQ(purges.record_count(), 0U);
 }
 
 TEST_F(PurgeSweepTest, ADiskThatIsNotThereYetMayHoldAnything) {
   purge(6, "http://h/other");
   walk(true);
   EXPECT_EQ(purges.floor(), 0U);
-  EXPECT_EQ(purges.records(), 1U);
+  EXPECT_EQ(purges.record_count(), 1U);
 }
 
 }  // namespace

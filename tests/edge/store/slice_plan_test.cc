@@ -12,10 +12,10 @@ constexpr std::uint64_t kKiB = 1024;
 
 TEST(SliceGrid, SlicesAreAlignedAndTheLastEndsWithTheBody) {
   const SliceGrid grid(1000, 300, 1);
-  EXPECT_EQ(grid.around(0), (Span{0, 300}));
-  EXPECT_EQ(grid.around(299), (Span{0, 300}));
-  EXPECT_EQ(grid.around(300), (Span{300, 600}));
-  EXPECT_EQ(grid.around(999), (Span{900, 1000}));
+  EXPECT_EQ(grid.slice_containing(0), (ByteSpan{0, 300}));
+  EXPECT_EQ(grid.slice_containing(299), (ByteSpan{0, 300}));
+  EXPECT_EQ(grid.slice_containing(300), (ByteSpan{300, 600}));
+  EXPECT_EQ(grid.slice_containing(999), (ByteSpan{900, 1000}));
 }
 
 TEST(SliceGrid, SizesAreWholeUnits) {
@@ -29,10 +29,10 @@ TEST(SliceGrid, SlicesFollowOneAnotherWithoutGapOrOverlap) {
     const SliceGrid grid(length, length / 10 + 1, 64);
     std::uint64_t at = 0;
     while (at < length) {
-      const Span slice = grid.around(at);
+      const ByteSpan slice = grid.slice_containing(at);
       ASSERT_EQ(slice.begin, at);
       ASSERT_GT(slice.end, at);
-      EXPECT_EQ(grid.around(slice.end - 1), slice);
+      EXPECT_EQ(grid.slice_containing(slice.end - 1), slice);
       at = slice.end;
     }
     EXPECT_EQ(at, length);
@@ -42,7 +42,7 @@ TEST(SliceGrid, SlicesFollowOneAnotherWithoutGapOrOverlap) {
 TEST(SliceGrid, WhichPartsHoldAWholeSlice) {
   const SliceGrid grid(1000, 300, 1);
   const struct {
-    Span part;
+    ByteSpan part;
     bool holds;
   } cases[] = {{{0, 299}, false},   {{0, 300}, true},     {{1, 599}, false},   {{1, 600}, true},
                {{301, 900}, true},  {{301, 899}, false},  {{900, 1000}, true}, {{899, 1000}, true},
@@ -55,7 +55,7 @@ TEST(SliceGrid, WhichPartsHoldAWholeSlice) {
 struct Fields {
   explicit Fields(const std::vector<std::pair<std::string, std::string>>& lines) {
     for (const auto& [name, value] : lines) http::append_field(block, name, value);
-    http::parse_block(block, list);
+    http::parse_header_block(block, list);
   }
   std::string block;
   http::FieldList list;
@@ -92,46 +92,50 @@ TEST(StrongValidator, TagOrDate) {
 }
 
 struct JudgeSlice : testing::Test {
-  SliceAnswer judge(int status, const std::vector<std::pair<std::string, std::string>>& lines) const {
+  SliceResponseKind judge(int status, const std::vector<std::pair<std::string, std::string>>& lines) const {
     const Fields fields(lines);
     http::ResponseHead head;
     head.status = status;
     head.fields = fields.list;
-    return judge_slice(head, {300, 600}, stored.list, 1000, kPlanNow);
+    return classify_slice_response(head, {300, 600}, stored.list, 1000, kPlanNow);
   }
   const Fields stored{{{"ETag", "\"a\""}, {"Content-Type", "video/mp4"}}};
 };
 
 TEST_F(JudgeSlice, TheRangeThatWasAskedFor) {
-  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", "bytes 300-599/1000"}}), SliceAnswer::kGood);
+  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", "bytes 300-599/1000"}}),
+            SliceResponseKind::kGood);
 }
 
 TEST_F(JudgeSlice, AnotherVersion) {
-  EXPECT_EQ(judge(206, {{"ETag", "\"b\""}, {"Content-Range", "bytes 300-599/1000"}}), SliceAnswer::kChanged);
-  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", "bytes 300-599/1001"}}), SliceAnswer::kChanged);
-  EXPECT_EQ(judge(200, {{"ETag", "\"b\""}}), SliceAnswer::kChanged);
-  for (const int gone : {404, 410, 416}) EXPECT_EQ(judge(gone, {}), SliceAnswer::kChanged);
+  EXPECT_EQ(judge(206, {{"ETag", "\"b\""}, {"Content-Range", "bytes 300-599/1000"}}),
+            SliceResponseKind::kChanged);
+  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", "bytes 300-599/1001"}}),
+            SliceResponseKind::kChanged);
+  EXPECT_EQ(judge(200, {{"ETag", "\"b\""}}), SliceResponseKind::kChanged);
+  for (const int gone : {404, 410, 416}) EXPECT_EQ(judge(gone, {}), SliceResponseKind::kChanged);
 }
 
 TEST_F(JudgeSlice, NotWhatWasAskedFor) {
   for (const char* range : {"bytes 0-299/1000", "bytes 300-598/1000", "bytes 299-599/1000", "bytes 300-599/*",
                             "bytes */1000", "bytes 599-300/1000", "lines 300-599/1000", "300-599"}) {
-    EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", range}}), SliceAnswer::kNotSliced) << range;
+    EXPECT_EQ(judge(206, {{"ETag", "\"a\""}, {"Content-Range", range}}), SliceResponseKind::kNotSliced)
+        << range;
   }
-  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}}), SliceAnswer::kNotSliced);
+  EXPECT_EQ(judge(206, {{"ETag", "\"a\""}}), SliceResponseKind::kNotSliced);
   EXPECT_EQ(judge(206, {{"ETag", "\"a\""},
                         {"Content-Range", "bytes 300-599/1000"},
                         {"Content-Range", "bytes 0-299/1000"}}),
-            SliceAnswer::kNotSliced);
-  EXPECT_EQ(judge(206, {{"Content-Range", "bytes 300-599/1000"}}), SliceAnswer::kNotSliced);
+            SliceResponseKind::kNotSliced);
+  EXPECT_EQ(judge(206, {{"Content-Range", "bytes 300-599/1000"}}), SliceResponseKind::kNotSliced);
   EXPECT_EQ(judge(206, {{"ETag", "W/\"a\""}, {"Content-Range", "bytes 300-599/1000"}}),
-            SliceAnswer::kNotSliced);
-  EXPECT_EQ(judge(200, {{"ETag", "\"a\""}}), SliceAnswer::kNotSliced);
+            SliceResponseKind::kNotSliced);
+  EXPECT_EQ(judge(200, {{"ETag", "\"a\""}}), SliceResponseKind::kNotSliced);
 }
 
 TEST_F(JudgeSlice, NothingIsSaidOfTheRepresentation) {
   for (const int status : {301, 304, 401, 403, 429, 500, 503}) {
-    EXPECT_EQ(judge(status, {{"ETag", "\"b\""}}), SliceAnswer::kFailed) << status;
+    EXPECT_EQ(judge(status, {{"ETag", "\"b\""}}), SliceResponseKind::kFailed) << status;
   }
 }
 

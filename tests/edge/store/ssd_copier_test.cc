@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::int64_t kToday = 1'700'000'000;
 
-bool is_worth(const ObjectMeta& meta, CopyTime when, const Judged& judged = {}, bool is_outdated = false) {
+bool is_worth(const ObjectMeta& meta, CopyPhase when, const PurgeCheckResult& judged = {},
+              bool is_outdated = false) {
   return is_worth_copying(meta, judged, kToday, when, is_outdated);
 }
 
@@ -45,9 +46,10 @@ TEST(WorthCopying, WhatCanStillAnswerAfterARestart) {
 
 TEST(WorthCopying, ByWhatPurgesAndOlderCopiesSay) {
   using enum CopyTime;
-  EXPECT_FALSE(is_worth(fresh_for(3600), kDrain, {.verdict = Judgement::kDead}));
-  EXPECT_FALSE(is_worth(fresh_for(3600), kDrain, {.verdict = Judgement::kStale, .stale_since_s = kToday}));
-  EXPECT_TRUE(is_worth(fresh_for(3600), kDrain, {.verdict = Judgement::kUnsure})) << "it is judged anew";
+  EXPECT_FALSE(is_worth(fresh_for(3600), kDrain, {.status = PurgeStatus::kHardPurged}));
+  EXPECT_FALSE(
+      is_worth(fresh_for(3600), kDrain, {.status = PurgeStatus::kSoftPurged, .stale_since_s = kToday}));
+  EXPECT_TRUE(is_worth(fresh_for(3600), kDrain, {.status = PurgeStatus::kUnknown})) << "it is judged anew";
   EXPECT_TRUE(is_worth(fresh_for(2), kDrain, {}, true)) << "the older head may be fresh for longer";
   EXPECT_FALSE(is_worth(fresh_for(2), kBackground, {}, true));
 }
@@ -55,13 +57,13 @@ TEST(WorthCopying, ByWhatPurgesAndOlderCopiesSay) {
 TEST(WorthCopying, MarkersAreNotAndListsAndSlicesAre) {
   ObjectMeta marker = fresh_for(3600);
   marker.flags = kObjectHitForMiss;
-  EXPECT_TRUE(is_worth(marker, CopyTime::kDrain)) << "with a status it is a packed response";
+  EXPECT_TRUE(is_worth(marker, CopyPhase::kDrain)) << "with a status it is a packed response";
   marker.status = 0;
-  EXPECT_FALSE(is_worth(marker, CopyTime::kDrain, {}, true));
+  EXPECT_FALSE(is_worth(marker, CopyPhase::kDrain, {}, true));
   ObjectMeta list;
   list.flags = kObjectVaryIndex;
-  EXPECT_TRUE(is_worth(list, CopyTime::kBackground));
-  EXPECT_TRUE(is_worth(ObjectMeta(), CopyTime::kBackground)) << "a slice";
+  EXPECT_TRUE(is_worth(list, CopyPhase::kBackground));
+  EXPECT_TRUE(is_worth(ObjectMeta(), CopyPhase::kBackground)) << "a slice";
 }
 
 class SsdCopierTest : public testing::Test {
@@ -90,7 +92,7 @@ class SsdCopierTest : public testing::Test {
   void put(int i, std::size_t bytes = kBody) {
     ObjectMeta meta = fresh_for(3600);
     meta.response_time_s = loop_->wall_ms() / 1000;
-    const Slice body = Slice::copy_of(std::string(bytes, 'x'));
+    const SharedBytes body = SharedBytes::copy_of(std::string(bytes, 'x'));
     ram_.put(Object::from_fill(key_of(i), meta, "head", {&body, 1}));
   }
   bool is_on_ssd(int i) { return cold_.ssd()->may_have(hash_of_key(key_of(i))); }
@@ -107,13 +109,14 @@ class SsdCopierTest : public testing::Test {
     bool done = false;
     copier.drain(most_ms, [&] { done = true; });
     run_until([&] { return done; });
-    return copier.counts(CopyTime::kDrain);
+    return copier.counts(CopyPhase::kDrain);
   }
 
   meridian::test::FaultDisk disk_;
   std::unique_ptr<EventLoop> loop_ = std::move(*EventLoop::create());
-  RamTier ram_{{.capacity_bytes = 8 * kMiB,
-                .on_evict = [this](const RamTier::Evicted& evicted) { cold_.take_evicted(ram_, evicted); }}};
+  RamTier ram_{{.capacity_bytes = 8 * kMiB, .on_evict = [this](const RamTier::Evicted& evicted) {
+                  cold_.on_ram_eviction(ram_, evicted);
+                }}};
   ColdTiers cold_;
 };
 
@@ -122,8 +125,8 @@ TEST_F(SsdCopierTest, WhatIsCopiedIsNotWrittenAgain) {
   for (int i = 0; i < 50; ++i) put(i, i % 10 == 0 ? 100'000 : kBody);
   {
     SsdCopier copier(*loop_, ram_, cold_, {.bytes_per_s = 1 << 30, .pause_ms = 1});
-    run_until([&] { return copier.walks() >= 2; });
-    EXPECT_EQ(copier.counts(CopyTime::kBackground).written, 50U);
+    run_until([&] { return copier.completed_scans() >= 2; });
+    EXPECT_EQ(copier.counts(CopyPhase::kBackground).written, 50U);
   }
   for (int i = 0; i < 50; ++i) EXPECT_TRUE(is_on_ssd(i)) << i;
   const std::uint64_t put_bytes = cold_.ssd()->counters().put_bytes;
@@ -149,11 +152,11 @@ TEST_F(SsdCopierTest, WhatWasRemovedOrReplacedMeanwhileIsNotFound) {
   open();
   put(1);
   const Ref<const Object> old = ram_.find(hash_of_key(key_of(1)), key_of(1));
-  EXPECT_TRUE(ram_.holds(*old));
+  EXPECT_TRUE(ram_.holds_instance(*old));
   put(1);
-  EXPECT_FALSE(ram_.holds(*old));
+  EXPECT_FALSE(ram_.holds_instance(*old));
   put(2);
-  cold_.removals().note(hash_of_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
+  cold_.removals().record_removal(hash_of_key(key_of(2)), loop_->wall_ms() / 1000 + 1);
   EXPECT_EQ(drain().written, 1U);
   EXPECT_TRUE(is_on_ssd(1));
   EXPECT_FALSE(is_on_ssd(2));

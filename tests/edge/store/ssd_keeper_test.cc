@@ -16,9 +16,9 @@ class SsdKeeping : public ::testing::Test {
     config_.path = folder_.path();
     config_.size_bytes = 16 * meridian::test::kMiB;
   }
-  std::unique_ptr<SsdKeeper> keep() {
-    auto keeper = std::make_unique<SsdKeeper>(*loop_, cold_, config_, [this] { ++opened_; });
-    keeper->tell([this](const std::string& what) { said_.push_back(what); });
+  std::unique_ptr<SsdTierController> keep() {
+    auto keeper = std::make_unique<SsdTierController>(*loop_, cold_, config_, [this] { ++opened_; });
+    keeper->set_log_callback([this](const std::string& what) { said_.push_back(what); });
     keeper->open();
     return keeper;
   }
@@ -71,7 +71,7 @@ TEST_F(SsdKeeping, BeginsEmptyWhenTooMuchWasRemovedMeanwhile) {
   }
   config_.chunk_bytes = 32 << 10;
   cold_.expect_ssd();
-  for (std::size_t i = 0; i <= ColdTiers::kMostMissed; ++i) cold_.remove_from_ssd(i);
+  for (std::size_t i = 0; i <= ColdTiers::kMaxMissedRemovals; ++i) cold_.remove_from_ssd(i);
   const auto keeper = keep();
   run_until([&] { return opened_ == 1; });
   EXPECT_FALSE(cold_.ssd()->may_have(hash_of_key("key")));

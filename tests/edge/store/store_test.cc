@@ -38,7 +38,7 @@ class StoreTest : public testing::Test {
       cold.expect_ssd();
       EXPECT_TRUE(cold.set_ssd(std::move(*opened)));
       store = std::make_unique<Store>(ram, nullptr, cold, *loop, *resolver);
-      store->use_ssd();
+      store->attach_ssd_tier();
     }
     SsdTier& ssd() { return *cold.ssd(); }
     void flush() {
@@ -57,7 +57,7 @@ class StoreTest : public testing::Test {
     Ref<const Object> recall(std::string_view key) {
       bool called = false;
       Ref<const Object> found;
-      store->recall(hash_of_key(key), key, [&](Ref<const Object> object) {
+      store->lookup_cold_tiers(hash_of_key(key), key, [&](Ref<const Object> object) {
         called = true;
         found = std::move(object);
       });
@@ -66,8 +66,9 @@ class StoreTest : public testing::Test {
     }
     std::unique_ptr<EventLoop> loop;
     std::unique_ptr<Resolver> resolver;
-    RamTier ram{{.capacity_bytes = 4 * kMiB,
-                 .on_evict = [this](const RamTier::Evicted& evicted) { cold.take_evicted(ram, evicted); }}};
+    RamTier ram{{.capacity_bytes = 4 * kMiB, .on_evict = [this](const RamTier::Evicted& evicted) {
+                   cold.on_ram_eviction(ram, evicted);
+                 }}};
     ColdTiers cold;
     std::unique_ptr<Store> store;
   };
@@ -90,7 +91,7 @@ class StoreTest : public testing::Test {
   }
   // As OriginFetch does it after a 304. The head that is found behind RAM afterwards.
   Ref<const Object> validate(const Object& stale, std::uint32_t lifetime_s) {
-    const Ref<const Object> fresh = run_->store->freshened(stale, fresh_meta(lifetime_s), "new head");
+    const Ref<const Object> fresh = run_->store->with_updated_head(stale, fresh_meta(lifetime_s), "new head");
     run_->store->replace(stale, fresh, always);
     return fresh;
   }
@@ -119,7 +120,7 @@ TEST_F(StoreTest, A304OrARemovalReachesAResponseThatWasPackedMeanwhile) {
   const Ref<const Object> stale = small_object();
   const auto put_packed = [&](std::string head) {
     ObjectMeta meta = stale->meta();
-    set_body_note({.plain_bytes = 10'000, .coding = coding::Coding::kBrotli}, head, meta);
+    set_body_encoding_info({.plain_bytes = 10'000, .coding = coding::Coding::kBrotli}, head, meta);
     run_->store->put(Object::from_fill("key", meta, head, meridian::test::slices_of("packed")));
   };
   const auto held = [&] { return run_->store->find(hash_of_key("key"), "key"); };
@@ -127,12 +128,12 @@ TEST_F(StoreTest, A304OrARemovalReachesAResponseThatWasPackedMeanwhile) {
   validate(*stale, 3600);
   EXPECT_EQ(held()->head(), "new head");
   put_packed("old head");
-  run_->store->remove_if(*stale);
+  run_->store->remove_if_current(*stale);
   EXPECT_FALSE(held());
 
   put_packed("of a newer response");
   validate(*stale, 3600);
-  run_->store->remove_if(*stale);
+  run_->store->remove_if_current(*stale);
   ASSERT_TRUE(held());
   EXPECT_TRUE(held()->head().starts_with("of a newer response"));
 }
@@ -151,11 +152,11 @@ TEST_F(StoreTest, AHeadThatIsFreshForSecondsIsWrittenWhenRamLetsGoOfIt) {
 
 TEST_F(StoreTest, AFreshenedHeadOfALargeBodyRefersToItsChunks) {
   const std::string body = meridian::test::bytes_of("key", 1, "body", 3 * kChunk + 10);
-  auto fill = run_->store->begin_fill("key", fresh_meta(1), "old head", body.size());
+  auto fill = run_->store->begin_ssd_fill("key", fresh_meta(1), "old head", body.size());
   ASSERT_TRUE(fill);
-  for (const Slice& slice : meridian::test::slices_of(body))
-    ASSERT_EQ(fill->append(slice), SsdFill::Write::kDone);
-  ASSERT_EQ(fill->commit(always), SsdFill::Write::kDone);
+  for (const SharedBytes& slice : meridian::test::slices_of(body))
+    ASSERT_EQ(fill->append(slice), SsdFill::WriteResult::kDone);
+  ASSERT_EQ(fill->commit(always), SsdFill::WriteResult::kDone);
   run_->flush();
   const auto written = run_->ssd().counters().put_bytes.load();
   const Ref<const Object> stale = run_->recall("key");
@@ -169,12 +170,13 @@ TEST_F(StoreTest, AFreshenedHeadOfALargeBodyRefersToItsChunks) {
   EXPECT_EQ(found->meta().lifetime_s, 5U);
   EXPECT_TRUE(run_->store->has_body(*found));
   std::string whole;
-  for (std::uint64_t i = 0; i < Store::large_of(*found).chunk_count(); ++i) {
+  for (std::uint64_t i = 0; i < Store::ssd_object_of(*found).chunk_count(); ++i) {
     bool called = false;
-    const SsdRead read = run_->store->read_body(Store::large_of(*found), i, [&](const Slice& bytes) {
-      called = true;
-      whole.append(bytes.view());
-    });
+    const SsdReadHandle read =
+        run_->store->read_body(Store::ssd_object_of(*found), i, [&](const SharedBytes& bytes) {
+          called = true;
+          whole.append(bytes.view());
+        });
     run_->run_until([&] { return called; });
   }
   EXPECT_EQ(whole, body);
@@ -185,7 +187,7 @@ TEST_F(StoreTest, WhatIsInvalidatedMeanwhileIsNotFreshened) {
   run_->flush();
   const Ref<const Object> stale = run_->recall("key");
   run_->store->remove("key");
-  const Ref<const Object> fresh = run_->store->freshened(*stale, fresh_meta(3600), "new head");
+  const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
   run_->store->replace(*stale, fresh, [] { return false; });
   EXPECT_FALSE(run_->store->find(hash_of_key("key"), "key"));
   EXPECT_EQ(head_on_ssd(), "none");
@@ -209,7 +211,7 @@ TEST_F(StoreTest, WhatIsRemovedIsGoneFromAllTiersAlsoAfterAValidation) {
   const Ref<const Object> fresh = validate(*run_->recall("key"), 5);
   EXPECT_FALSE(fresh->has_cold_copy());
   // What RAM has is a copy of this.
-  run_->store->remove_if(*run_->store->find(hash_of_key("key"), "key"));
+  run_->store->remove_if_current(*run_->store->find(hash_of_key("key"), "key"));
   EXPECT_FALSE(run_->store->find(hash_of_key("key"), "key"));
   EXPECT_EQ(head_on_ssd(), "none");
 }
@@ -220,7 +222,7 @@ TEST_F(StoreTest, ARemovalSparesWhatIsNewer) {
   const Ref<const Object> stale = run_->recall("key");
   ASSERT_TRUE(stale->has_cold_copy());
   EXPECT_TRUE(run_->store->put_if(small_object(), always));
-  run_->store->remove_if(*stale);
+  run_->store->remove_if_current(*stale);
   EXPECT_TRUE(run_->store->find(hash_of_key("key"), "key"));
 }
 
@@ -228,7 +230,7 @@ TEST_F(StoreTest, AnEvictionThatIsOvertakenLeavesNothingOldBehind) {
   const Ref<const Object> old_one = small_object();
   // RAM has let go of it, and before SSD hears of it a newer one is stored.
   EXPECT_TRUE(run_->store->put_if(small_object(), always));
-  run_->cold.take_evicted(run_->ram, {old_one, true});
+  run_->cold.on_ram_eviction(run_->ram, {old_one, true});
   EXPECT_EQ(head_on_ssd(), "none");
 }
 
@@ -236,17 +238,17 @@ TEST_F(StoreTest, AnEvictionThatIsOvertakenLeavesNothingOldBehind) {
 TEST_F(StoreTest, AValidationThatIsOvertakenLeavesWhatIsNewer) {
   const auto put_body = [this](std::uint64_t version, std::string_view head) {
     const std::string body = meridian::test::bytes_of("key", version, "body", 2 * kChunk);
-    auto fill = run_->store->begin_fill("key", fresh_meta(3600), head, body.size());
-    for (const Slice& slice : meridian::test::slices_of(body))
-      ASSERT_EQ(fill->append(slice), SsdFill::Write::kDone);
-    ASSERT_EQ(fill->commit(always), SsdFill::Write::kDone);
+    auto fill = run_->store->begin_ssd_fill("key", fresh_meta(3600), head, body.size());
+    for (const SharedBytes& slice : meridian::test::slices_of(body))
+      ASSERT_EQ(fill->append(slice), SsdFill::WriteResult::kDone);
+    ASSERT_EQ(fill->commit(always), SsdFill::WriteResult::kDone);
   };
   put_body(1, "old head");
   const Ref<const Object> stale = run_->recall("key");
   run_->ram.put(stale);
   put_body(2, "newer head");
   const Ref<const Object> newer = run_->recall("key");
-  const Ref<const Object> fresh = run_->store->freshened(*stale, fresh_meta(3600), "new head");
+  const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
   run_->store->replace(*stale, fresh, [&] {
     run_->ram.put(newer);
     return true;
@@ -261,7 +263,7 @@ TEST_F(StoreTest, AValidationThatIsOvertakenWhileItIsWrittenLeavesNothingOldBehi
   run_->flush();
   const Ref<const Object> stale = run_->recall("key");
   run_->ram.put(stale);
-  const Ref<const Object> fresh = run_->store->freshened(*stale, fresh_meta(3600), "new head");
+  const Ref<const Object> fresh = run_->store->with_updated_head(*stale, fresh_meta(3600), "new head");
   int asked = 0;
   run_->store->replace(*stale, fresh, [&] {
     if (++asked == 2) run_->ram.put(small_object());
@@ -279,8 +281,8 @@ TEST_F(StoreTest, ASlicedBodyThatIsOvertakenLeavesNothingOldBehind) {
     if (++asked == 2) run_->ram.put(small_object());
     return true;
   };
-  EXPECT_TRUE(
-      run_->store->begin_sliced("key", fresh_meta(3600), "head", 4 * kMiB, kChunk, nullptr, overtaken));
+  EXPECT_TRUE(run_->store->begin_sliced_object("key", fresh_meta(3600), "head", 4 * kMiB, kChunk, nullptr,
+                                               overtaken));
   EXPECT_GE(asked, 2);
   EXPECT_EQ(run_->store->find(hash_of_key("key"), "key")->head(), "old head") << "that of the newer one";
   EXPECT_EQ(head_on_ssd(), "none");
@@ -290,24 +292,24 @@ TEST_F(StoreTest, ASlicedBodyThatIsOvertakenLeavesNothingOldBehind) {
 
 TEST_F(StoreTest, ALargeBodyThatComesAgainIsPromotedUnderTheHeadThatWasConfirmed) {
   const std::string body = meridian::test::bytes_of("key", 1, "body", 2 * kChunk);
-  auto fill = run_->store->begin_fill("key", fresh_meta(1), "old head", body.size());
-  for (const Slice& slice : meridian::test::slices_of(body))
-    ASSERT_EQ(fill->append(slice), SsdFill::Write::kDone);
-  ASSERT_EQ(fill->commit(always), SsdFill::Write::kDone);
+  auto fill = run_->store->begin_ssd_fill("key", fresh_meta(1), "old head", body.size());
+  for (const SharedBytes& slice : meridian::test::slices_of(body))
+    ASSERT_EQ(fill->append(slice), SsdFill::WriteResult::kDone);
+  ASSERT_EQ(fill->commit(always), SsdFill::WriteResult::kDone);
   const Ref<const Object> stale = run_->recall("key");
   validate(*stale, 3600);
   const Ref<const Object> far = run_->store->find(hash_of_key("key"), "key");
   ASSERT_TRUE(far && far->detached_body() != nullptr);
   // A newer fill of the same key is on its way: its body is not to come under this head.
-  auto newer = run_->store->begin_fill("key", fresh_meta(1), "newer head", body.size());
-  for (const Slice& slice :
+  auto newer = run_->store->begin_ssd_fill("key", fresh_meta(1), "newer head", body.size());
+  for (const SharedBytes& slice :
        meridian::test::slices_of(meridian::test::bytes_of("key", 2, "body", 2 * kChunk))) {
-    ASSERT_EQ(newer->append(slice), SsdFill::Write::kDone);
+    ASSERT_EQ(newer->append(slice), SsdFill::WriteResult::kDone);
   }
-  ASSERT_EQ(newer->commit(always), SsdFill::Write::kDone);
+  ASSERT_EQ(newer->commit(always), SsdFill::WriteResult::kDone);
   run_->flush();
-  run_->store->note_detached_hit(far);
-  run_->store->note_detached_hit(far);
+  run_->store->record_detached_hit(far);
+  run_->store->record_detached_hit(far);
   const auto in_ram = [&] { return run_->store->find(hash_of_key("key"), "key"); };
   run_->run_until([&] { return in_ram()->detached_body() == nullptr; });
   EXPECT_EQ(in_ram()->head(), "new head");

@@ -17,10 +17,10 @@ const std::string kVia = "Via: 1.1 meridian\r\n";
 struct StoredHeadTest : testing::Test {
   // Packs and stores the head; what was left of it is `packed`.
   std::string round_trip(const std::string& head) {
-    packed = pack_head(head, EdgeFields{own, {}, false, 0}, "meridian", meta);
+    packed = encode_stored_head(head, EdgeOnlyFields{own, {}, false, 0}, "meridian", meta);
     const Ref<Object> object = Object::make("http://h/", meta, packed, {});
     std::string buffer;
-    return std::string(whole_head(*object, "meridian", buffer));
+    return std::string(restore_full_head(*object, "meridian", buffer));
   }
   StoredHeadTest() { meta.response_time_s = kStoredAt; }
   ObjectMeta meta;
@@ -92,37 +92,38 @@ TEST_F(StoredHeadTest, OtherFlagsAreKeptAndOldNotesForgotten) {
 
 TEST_F(StoredHeadTest, OwnLinesAreKeptAndNotShown) {
   http::FieldList fields;
-  http::parse_block("A: b\r\nMeridian-Cache-Control: max-age=1\r\nmeridian-cache-control: foo\r\n", fields);
-  append_own_lines(fields, own);
+  http::parse_header_block("A: b\r\nMeridian-Cache-Control: max-age=1\r\nmeridian-cache-control: foo\r\n",
+                           fields);
+  append_edge_only_headers(fields, own);
   ASSERT_FALSE(own.empty());
   for (const std::string& head : {kDate + "A: b\r\n" + kVia, std::string("A: b\r\n"), std::string()}) {
     EXPECT_EQ(round_trip(head), head);
     const Ref<Object> object = Object::make("http://h/", meta, packed, {});
-    EXPECT_EQ(edge_fields(*object).lines, own);
+    EXPECT_EQ(parse_edge_only_fields(*object).lines, own);
   }
   own.assign(70'000, 'x');  // more than a head of an origin may have: not kept, and nothing else is lost
   EXPECT_EQ(round_trip("A: b\r\n"), "A: b\r\n");
   own.clear();
   EXPECT_EQ(round_trip("A: b\r\n"), "A: b\r\n");
-  EXPECT_EQ(edge_fields(*Object::make("http://h/", meta, packed, {})).lines, "");
+  EXPECT_EQ(parse_edge_only_fields(*Object::make("http://h/", meta, packed, {})).lines, "");
 }
 
 // Older releases skip the note, and never send a response with the marker's bit.
 TEST(BodyNote, LeavesTheHeadReadableAndHidesACompressedBodyFromOlderReleases) {
   ObjectMeta meta;
   meta.status = 200;
-  std::string kept = pack_head("A: b\r\n", {.vouched_seq = 7}, "edge", meta);
-  EXPECT_FALSE(body_note(kept));
-  set_body_note({.plain_bytes = 5}, kept, meta);
+  std::string kept = encode_stored_head("A: b\r\n", {.vouched_seq = 7}, "edge", meta);
+  EXPECT_FALSE(body_encoding_info(kept));
+  set_body_encoding_info({.plain_bytes = 5}, kept, meta);
   EXPECT_EQ(meta.flags, 0);
   const std::size_t size = kept.size();
-  set_body_note({.plain_bytes = 9, .coding = coding::Coding::kBrotli}, kept, meta);
+  set_body_encoding_info({.plain_bytes = 9, .coding = coding::Coding::kBrotli}, kept, meta);
   EXPECT_EQ(kept.size(), size);
-  EXPECT_EQ(body_note(kept).value().plain_bytes, 9U);
+  EXPECT_EQ(body_encoding_info(kept).value().plain_bytes, 9U);
   EXPECT_EQ(meta.flags, kObjectHitForMiss);
   EXPECT_LT(kept.back(), 4) << "the first release knows four kinds of parts";
-  EXPECT_EQ(lines_of(kept), "A: b\r\n");
-  EXPECT_EQ(edge_fields(kept).vouched_seq, 7U);
+  EXPECT_EQ(stored_header_lines(kept), "A: b\r\n");
+  EXPECT_EQ(parse_edge_only_fields(kept).vouched_seq, 7U);
 }
 
 }  // namespace

@@ -16,17 +16,17 @@ struct StoredObjectTest : testing::Test {
     made.capacity_bytes = 8 << 20;
     return made;
   }
-  Lookup find(std::string_view accept_language, std::int64_t now_s = 100) {
+  CacheLookupResult find(std::string_view accept_language, std::int64_t now_s = 100) {
     http::FieldList request;
     if (!accept_language.empty()) request.add(http::FieldId::kAcceptLanguage, accept_language);
     variant.clear();
-    return look_up(store_, {}, kKey, hash_of_key(kKey), request, policy, now_s, variant);
+    return lookup_response(store_, {}, kKey, hash_of_key(kKey), request, policy, now_s, variant);
   }
   void store(std::string_view accept_language, std::string_view names, std::size_t max = 64) {
     http::FieldList request;
     request.add(http::FieldId::kAcceptLanguage, accept_language);
     std::string key(kKey);
-    http::append_variant(names, request, policy, key);
+    http::append_variant_key(names, request, policy, key);
     dropped += add_variant(store_, kKey, names, key, {max, 1, 100, 0});
     ObjectMeta meta;
     meta.status = 200;
@@ -51,7 +51,7 @@ TEST_F(StoredObjectTest, EachVariantIsFoundByItsRequest) {
   store("de", "accept-language");
   EXPECT_EQ(find("en").object->head(), "en");
   EXPECT_EQ(find("de").object->head(), "de");
-  const Lookup french = find("fr");
+  const CacheLookupResult french = find("fr");
   EXPECT_FALSE(french.object);
   EXPECT_EQ(french.reason, http::MissReason::kVaryMiss);
   EXPECT_FALSE(variant.empty());
@@ -76,18 +76,18 @@ TEST_F(StoredObjectTest, VariantsOfOneUrlAreBounded) {
 // What was stored before an upgrade, or before the operator made the rules stricter.
 TEST_F(StoredObjectTest, StricterRulesHoldForWhatWasStoredBefore) {
   ObjectMeta meta;
-  meta.flags = http::kStoredGuessed;
+  meta.flags = http::kStoredAssumedPublic;
   const Ref<Object> guessed = Object::make(kKey, meta, "ETag: \"v\"\r\n", {});
   const Ref<Object> session = Object::make(kKey, {}, "ETag: \"v\"\r\nset-cookie: sid=1\r\n", {});
   http::StorePolicy policy;
-  EXPECT_FALSE(may_still_use(*guessed, policy));
-  EXPECT_FALSE(may_still_use(*session, policy));
+  EXPECT_FALSE(is_allowed_by_policy(*guessed, policy));
+  EXPECT_FALSE(is_allowed_by_policy(*session, policy));
   policy.set_cookie = http::SetCookiePolicy::kStrip;
-  EXPECT_FALSE(may_still_use(*session, policy));
+  EXPECT_FALSE(is_allowed_by_policy(*session, policy));
   policy.freshness.heuristics = true;
   policy.set_cookie = http::SetCookiePolicy::kExplicit;
-  EXPECT_TRUE(may_still_use(*guessed, policy));
-  EXPECT_TRUE(may_still_use(*session, policy));
+  EXPECT_TRUE(is_allowed_by_policy(*guessed, policy));
+  EXPECT_TRUE(is_allowed_by_policy(*session, policy));
 }
 
 TEST_F(StoredObjectTest, RequestsKeepHitForMissAlive) {
@@ -109,20 +109,20 @@ TEST_F(StoredObjectTest, AHitAmongManyVariantsDoesNotReadTheirListEachTime) {
   for (int i = 0; i < kVariants; ++i) store("v" + std::to_string(i), "accept-language", kVariants);
   find("v0");
   find("v1");
-  const std::uint64_t reads = store_.variant_lists().reads();
+  const std::uint64_t reads = store_.variant_lists().full_scans();
   for (int i = 0; i < kVariants; ++i) {
     const std::string name = "v" + std::to_string(i);
-    const Lookup found = find(name);
+    const CacheLookupResult found = find(name);
     ASSERT_TRUE(found.object) << name;
     EXPECT_EQ(found.object->head(), name);
   }
   EXPECT_FALSE(find("none").object);
-  EXPECT_EQ(store_.variant_lists().reads(), reads);
+  EXPECT_EQ(store_.variant_lists().full_scans(), reads);
   // One that is dropped from the list is not found any more, also where it is still in memory.
   http::FieldList request;
   request.add(http::FieldId::kAcceptLanguage, "v0");
   std::string oldest(kKey);
-  http::append_variant("accept-language", request, policy, oldest);
+  http::append_variant_key("accept-language", request, policy, oldest);
   const Ref<const Object> kept = tier.find(hash_of_key(oldest), oldest);
   store("new", "accept-language", kVariants);
   tier.put(kept);

@@ -15,15 +15,15 @@ std::string cache_status_of(const CacheOutcome& outcome) {
 
 TEST(CacheOutcome, AHitNamesAColdTier) {
   CacheOutcome outcome;
-  outcome.hit(stats::Tier::kSsd, true, 5);
+  outcome.record_hit(stats::Tier::kSsd, true, 5);
   EXPECT_EQ(cache_status_of(outcome), "edge; hit; ttl=5; detail=ssd");
 }
 
 TEST(CacheOutcome, ARevalidatedBodyKeepsItsTier) {
   CacheOutcome outcome;
-  outcome.miss(http::MissReason::kStale);
-  outcome.forwarded(stats::CacheResult::kMiss);
-  outcome.revalidated({304, false}, stats::Tier::kSsd);
+  outcome.record_miss(http::MissReason::kStale);
+  outcome.record_forwarded(stats::CacheResult::kMiss);
+  outcome.record_revalidated({304, false}, stats::Tier::kSsd);
   EXPECT_EQ(outcome.result(), stats::CacheResult::kRevalidated);
   EXPECT_EQ(outcome.tier(), stats::Tier::kSsd);
   EXPECT_EQ(cache_status_of(outcome), "edge; fwd=stale; fwd-status=304; stored");
@@ -31,17 +31,17 @@ TEST(CacheOutcome, ARevalidatedBodyKeepsItsTier) {
 
 TEST(CacheOutcome, AThrottledFetchWithAStaleCopyIsAHitWithTheReason) {
   CacheOutcome outcome;
-  outcome.forwarded(stats::CacheResult::kMiss);
-  outcome.throttled("overload");
-  outcome.stale_instead(stats::Tier::kRam, -3);
+  outcome.record_forwarded(stats::CacheResult::kMiss);
+  outcome.record_throttled("overload");
+  outcome.record_throttled_stale(stats::Tier::kRam, -3);
   EXPECT_EQ(outcome.result(), stats::CacheResult::kStale);
   EXPECT_EQ(cache_status_of(outcome), "edge; hit; ttl=-3; detail=overload");
 }
 
 TEST(CacheOutcome, ARestartForgetsTheAbandonedFetch) {
   CacheOutcome outcome;
-  outcome.forwarded(stats::CacheResult::kMiss);
-  outcome.restarted();
+  outcome.record_forwarded(stats::CacheResult::kMiss);
+  outcome.reset_for_retry();
   EXPECT_FALSE(outcome.has_result());
   EXPECT_FALSE(outcome.is_forwarded());
 }

@@ -6,9 +6,9 @@ namespace meridian::edge {
 namespace {
 
 std::string shown(std::string_view url) {
-  const HiddenQuery hidden({"token", "E-Mail", "a b"});
+  const QueryRedactor hidden({"token", "E-Mail", "a b"});
   std::string memory = "of the last one";
-  return std::string(hidden.shown(url, memory));
+  return std::string(hidden.redact(url, memory));
 }
 
 TEST(HiddenQuery, HidesValuesByTheirNames) {
@@ -34,7 +34,7 @@ TEST(HiddenQuery, LeavesTheRestAsItIs) {
 TEST(HiddenQuery, WithoutNamesNothingIsCopied) {
   std::string memory = "mine";
   const std::string url = "/a?token=secret";
-  EXPECT_EQ(HiddenQuery({}).shown(url, memory).data(), url.data());
+  EXPECT_EQ(QueryRedactor({}).redact(url, memory).data(), url.data());
   EXPECT_EQ(memory, "mine");
 }
 

@@ -13,23 +13,23 @@ class TracerTest : public testing::Test {
     config_.tracing.emplace();
     config_.tracing->endpoint = "http://127.0.0.1:1";
   }
-  Tracing& start(double ratio, unsigned budget = 0) {
+  TraceExporter& start(double ratio, unsigned budget = 0) {
     config_.tracing->ratio = ratio;
     config_.tracing->budget = budget;
-    tracing_ = Tracing::start(config_, records_, "1.2.3", {}).value();
+    tracing_ = TraceExporter::start(config_, records_, "1.2.3", {}).value();
     return *tracing_;
   }
   int drawn(double ratio, int of) {
     Tracer tracer(start(ratio), *loop_);
     int count = 0;
-    for (int i = 0; i < of; ++i) count += tracer.draw() ? 1 : 0;
+    for (int i = 0; i < of; ++i) count += tracer.should_sample() ? 1 : 0;
     return count;
   }
 
   config::EdgeConfig config_;
-  const RecordWriter records_{"edge-1", "eu", {}};
+  const RequestLogFormatter records_{"edge-1", "eu", {}};
   std::unique_ptr<EventLoop> loop_;
-  std::unique_ptr<Tracing> tracing_;
+  std::unique_ptr<TraceExporter> tracing_;
 };
 
 // Ten standard deviations on either side.
@@ -41,18 +41,18 @@ TEST_F(TracerTest, ChoosesAsManyAsItIsTo) {
 }
 
 TEST_F(TracerTest, TheBudgetIsForEachSecond) {
-  Tracing& tracing = start(0, 3);
+  TraceExporter& tracing = start(0, 3);
   for (const std::int64_t second_ms : {0, 1000, 5000}) {
     int taken = 0;
-    for (int i = 0; i < 10; ++i) taken += tracing.take_from_budget(second_ms + 99 * i) ? 1 : 0;
+    for (int i = 0; i < 10; ++i) taken += tracing.try_consume_budget(second_ms + 99 * i) ? 1 : 0;
     EXPECT_EQ(taken, 3);
   }
-  EXPECT_FALSE(start(0, 0).take_from_budget(0));
+  EXPECT_FALSE(start(0, 0).try_consume_budget(0));
 }
 
 TEST_F(TracerTest, AnEndpointThatIsNoServerIsRefused) {
   config_.tracing->endpoint = "http://a:99999";
-  EXPECT_FALSE(Tracing::start(config_, records_, "1", {}));
+  EXPECT_FALSE(TraceExporter::start(config_, records_, "1", {}));
 }
 
 }  // namespace

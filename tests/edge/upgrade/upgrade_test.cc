@@ -53,7 +53,7 @@ TEST_F(Upgrading, ASuccessorThatIsAbandonedHasEnded) {
   upgrade.abandon();
   EXPECT_FALSE(upgrade.running());
   // It is a child of this process's parent, which may not have collected it yet.
-  std::ifstream status("/proc/" + std::to_string(upgrade.successor()) + "/stat");
+  std::ifstream status("/proc/" + std::to_string(upgrade.successor_pid()) + "/stat");
   std::string pid, name, state = "gone";
   status >> pid >> name >> state;
   EXPECT_TRUE(state == "gone" || state == "Z" || state == "X") << state;
@@ -90,10 +90,10 @@ TEST_F(OfPredecessor, ThatGivesAPipeIsToldOnlyThatThisProcessServes) {
   ASSERT_EQ(::pipe(ends.data()), 0);
   fd_ = ends[0];
   offer(ends[1]);
-  Predecessor predecessor;
+  PredecessorProcess predecessor;
   EXPECT_EQ(std::getenv(Upgrade::kReadyVariable), nullptr) << "the next successor would take it for its own";
-  EXPECT_FALSE(predecessor.answers());
-  EXPECT_FALSE(predecessor.release_ssd());
+  EXPECT_FALSE(predecessor.can_reply());
+  EXPECT_FALSE(predecessor.request_ssd_release());
   predecessor.announce_ready();
   EXPECT_EQ(heard(), "R");
 }
@@ -103,17 +103,17 @@ TEST_F(OfPredecessor, ThatReleasesItsTierTellsWhatItRemoves) {
   std::vector<std::string> removed;
   const auto note = [&removed](std::string_view key) { removed.emplace_back(key); };
   offer_socket();
-  Predecessor predecessor;
-  ASSERT_TRUE(predecessor.answers());
+  PredecessorProcess predecessor;
+  ASSERT_TRUE(predecessor.can_reply());
   say("G");
-  EXPECT_TRUE(predecessor.release_ssd());
+  EXPECT_TRUE(predecessor.request_ssd_release());
   for (const char* packet : {"Xone", "Xtwo", "T", "Xthree", "?"}) say(packet);
-  predecessor.take_removals(note);
+  predecessor.fetch_removed_keys(note);
   EXPECT_EQ(removed, (std::vector<std::string>{"one", "two"}));
   predecessor.announce_ready();
   EXPECT_EQ(heard(), "SAR");
   bool may_write = false;
-  predecessor.follow(
+  predecessor.watch_messages(
       *loop, [&] { may_write = true; }, note);
   run_until(*loop, [&] { return removed.size() == 3; });
   EXPECT_FALSE(may_write);
@@ -124,11 +124,11 @@ TEST_F(OfPredecessor, ThatReleasesItsTierTellsWhatItRemoves) {
 TEST_F(OfPredecessor, ThatEndsHasNothingToTakeBack) {
   const auto loop = EventLoop::create().value();
   offer_socket();
-  Predecessor predecessor;
+  PredecessorProcess predecessor;
   ASSERT_EQ(::shutdown(fd_, SHUT_RDWR), 0);
-  EXPECT_FALSE(predecessor.release_ssd());
+  EXPECT_FALSE(predecessor.request_ssd_release());
   bool may_write = false;
-  predecessor.follow(*loop, [&] { may_write = true; }, {});
+  predecessor.watch_messages(*loop, [&] { may_write = true; }, {});
   EXPECT_TRUE(may_write);
 }
 
@@ -146,7 +146,7 @@ class HandingOver : public ::testing::Test {
     meta.status = 200;
     meta.response_time_s = loop_->wall_ms() / 1000;
     meta.lifetime_s = 3600;
-    const Slice body = Slice::of_static("body");
+    const SharedBytes body = SharedBytes::from_static("body");
     ram_.put(Object::from_fill(key, meta, "head", {&body, 1}));
   }
   bool release() {
@@ -167,13 +167,13 @@ TEST_F(HandingOver, CopiesMemoryFirstAndGoesOnWhenItIsTakenBack) {
   put("http://a.test/");
   EXPECT_TRUE(release());
   EXPECT_TRUE(cold_.ssd()->may_have(hash_of_key("http://a.test/")));
-  EXPECT_FALSE(handover_.is_ours());
-  EXPECT_EQ(cold_.ssd()->state(), ssd::Health::State::kReadOnly);
+  EXPECT_FALSE(handover_.owns_tier());
+  EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kReadOnly);
   bool is_back = false;
-  handover_.take_back([&] { is_back = true; });
+  handover_.reclaim_tier([&] { is_back = true; });
   run_until(*loop_, [&] { return is_back; });
-  EXPECT_TRUE(handover_.is_ours());
-  EXPECT_EQ(cold_.ssd()->state(), ssd::Health::State::kOk);
+  EXPECT_TRUE(handover_.owns_tier());
+  EXPECT_EQ(cold_.ssd()->state(), ssd::DiskHealth::State::kOk);
   put("http://b.test/");
   EXPECT_TRUE(release());
   EXPECT_TRUE(cold_.ssd()->may_have(hash_of_key("http://b.test/")));
@@ -184,22 +184,22 @@ TEST_F(HandingOver, ASuccessorThatEndsWhileTheDiskWritesIsFollowedByAnother) {
   put("http://a.test/");
   handover_.release(60'000, [](bool) { FAIL() << "it has ended"; });
   run_until(*loop_, [&] { return disk_.holds_write(); });
-  handover_.take_back({});
+  handover_.reclaim_tier({});
   disk_.hold_writes(false);
   EXPECT_TRUE(release());
 }
 
 TEST_F(HandingOver, TellsWhatIsRemovedMeanwhile) {
   int calls = 0;
-  handover_.on_removals([&] { ++calls; });
-  cold_.outdate_on_ssd(hash_of_key("before"), "before");
+  handover_.set_removals_callback([&] { ++calls; });
+  cold_.invalidate_on_ssd(hash_of_key("before"), "before");
   EXPECT_TRUE(release());
-  cold_.outdate_on_ssd(hash_of_key("one"), "one");
-  cold_.outdate_on_ssd(hash_of_key("two"), "two");
+  cold_.invalidate_on_ssd(hash_of_key("one"), "one");
+  cold_.invalidate_on_ssd(hash_of_key("two"), "two");
   run_until(*loop_, [&] { return calls == 1; });
-  EXPECT_EQ(handover_.removals().take(), (std::vector<std::string>{"one", "two"}));
-  for (std::size_t i = 0; i <= RemovalFeed::kMost; ++i) cold_.removal_feed().add("x");
-  EXPECT_FALSE(handover_.removals().take());
+  EXPECT_EQ(handover_.removals().take_queued_keys(), (std::vector<std::string>{"one", "two"}));
+  for (std::size_t i = 0; i <= RemovalFeed::kMaxQueuedKeys; ++i) cold_.removal_feed().add("x");
+  EXPECT_FALSE(handover_.removals().take_queued_keys());
 }
 
 }  // namespace

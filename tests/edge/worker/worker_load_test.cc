@@ -12,7 +12,7 @@ TEST(WorkerLoad, IsThatOfTheBusiestThread) {
   ManualClock clock;
   const auto loop = *EventLoop::create(clock);
   WorkerLoad load(*loop);
-  EXPECT_FALSE(load.busiest());
+  EXPECT_FALSE(load.max_utilization());
   std::atomic<bool> begins{false};
   std::atomic<bool> ends{false};
   std::atomic<bool> has_worked{false};
@@ -33,16 +33,16 @@ TEST(WorkerLoad, IsThatOfTheBusiestThread) {
   has_worked.wait(false);
   clock.advance_ms(WorkerLoad::kStepMs);
   loop->run_once();
-  ASSERT_TRUE(load.busiest());
-  EXPECT_GT(*load.busiest(), 0.0);
-  EXPECT_LT(*load.busiest(), 0.5);
+  ASSERT_TRUE(load.max_utilization());
+  EXPECT_GT(*load.max_utilization(), 0.0);
+  EXPECT_LT(*load.max_utilization(), 0.5);
   ends = true;
   ends.notify_all();
   idle.join();
   busy.join();
   clock.advance_ms(WorkerLoad::kStepMs);
   loop->run_once();
-  EXPECT_FALSE(load.busiest()) << "threads that have ended have no load";
+  EXPECT_FALSE(load.max_utilization()) << "threads that have ended have no load";
 }
 
 }  // namespace

@@ -11,11 +11,11 @@
 namespace meridian::failover {
 namespace {
 
-constexpr health::Rules kRules;
+constexpr health::HealthCheckRules kRules;
 constexpr std::int64_t kKilledMs = kRules.interval_ms * 3 / 2 + 600;
 constexpr std::int64_t kApartMs = kKilledMs + 3 * kRules.timeout_ms;
 // From the verdict to the map: at most one a second, and the way to the log.
-constexpr std::int64_t kMapMs = control::MapController::kStepMs + 100;
+constexpr std::int64_t kMapMs = control::SteeringMapController::kStepMs + 100;
 // All votes are known, and a leader has been found.
 constexpr std::int64_t kBeginMs = 5000;
 

@@ -50,7 +50,7 @@ TEST(Fleet, ARegionThatIsCutOffTakesThreeTimeoutsMore) {
       return (region_of(edge) == "r1") != (to == "r1") ? Way::kCut : Way::kGood;
     };
     world.reports = [](const std::string& edge) { return region_of(edge) != "r1"; };
-    const Rules& rules = world.rules();
+    const HealthCheckRules& rules = world.rules();
     EXPECT_LE(world.until("r1", RegionState::kDead, 60'000),
               rules.interval_ms * 3 / 2 + 3 * rules.timeout_ms + 600)
         << REPLAY;
@@ -143,7 +143,8 @@ TEST(Fleet, ANewLeaderKnowsHowOldAVerdictIs) {
       world.change_leader();
       world.pass(10'000);
     }
-    EXPECT_EQ(world.verdict("r1").relapses, well_ms < control::Judge::kRelapseMs ? 1U : 0U) << world.story();
+    EXPECT_EQ(world.verdict("r1").relapses, well_ms < control::HealthHysteresis::kRelapseMs ? 1U : 0U)
+        << world.story();
   }
 }
 
@@ -178,7 +179,7 @@ TEST(Fleet, TwoRegionsThatLoseOnlyEachOther) {
     EXPECT_EQ(world.changes(), 2U) << REPLAY;
     world.way = [](auto&, auto&) { return Way::kGood; };
     world.pass(30'000);
-    EXPECT_TRUE(world.verdict("r1").is_well() && world.verdict("r2").is_well()) << REPLAY;
+    EXPECT_TRUE(world.verdict("r1").is_healthy() && world.verdict("r2").is_healthy()) << REPLAY;
   }
 }
 
@@ -220,15 +221,16 @@ TEST(Fleet, AllButOneDie) {
     for (std::size_t r = 1; r < shape.size(); ++r) world.kill("r" + std::to_string(r));
     world.pass(15'000);
     const std::string last = "r" + std::to_string(shape.size());
-    const Observers observers(world.edges());
+    const ObserverAssignment observers(world.edges());
     for (std::size_t r = 1; r < shape.size(); ++r) {
       const std::string region = "r" + std::to_string(r);
       bool is_seen = false;
-      for (const std::string& edge : observers.of(region)) is_seen = is_seen || region_of(edge) == last;
+      for (const std::string& edge : observers.observers_of(region))
+        is_seen = is_seen || region_of(edge) == last;
       const RegionState expected = is_seen ? RegionState::kDead : world.verdict(region).state;
       EXPECT_EQ(world.verdict(region).state, expected) << region << REPLAY;
     }
-    EXPECT_TRUE(world.verdict(last).is_well()) << REPLAY;
+    EXPECT_TRUE(world.verdict(last).is_healthy()) << REPLAY;
   }
 }
 
@@ -275,7 +277,7 @@ TEST(Fleet, IsWellWhenAllFaultsHaveEnded) {
     world.way = [](auto&, auto&) { return Way::kGood; };
     world.pass(330'000);
     for (std::size_t r = 1; r <= shape.size(); ++r)
-      EXPECT_TRUE(world.verdict("r" + std::to_string(r)).is_well()) << REPLAY;
+      EXPECT_TRUE(world.verdict("r" + std::to_string(r)).is_healthy()) << REPLAY;
     const std::size_t changes = world.changes();
     world.pass(30'000);
     EXPECT_EQ(world.changes(), changes) << REPLAY;
@@ -295,12 +297,12 @@ TEST(Verdict, IsReadAsItWasWritten) {
 }
 
 TEST(Sight, IsReadAsItWasWritten) {
-  wire::Sight sight{
+  wire::HealthView sight{
       1000, 2, false, {{"eu-west", RegionState::kDead, "no answer: x"}, {"us", RegionState::kUp, ""}}};
   std::string text;
   wire::JsonWriter writer(text);
   write(sight, writer);
-  EXPECT_EQ(*wire::parse_sight(*wire::Json::parse(text)), sight);
+  EXPECT_EQ(*wire::parse_health_view(*wire::Json::parse(text)), sight);
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ void NodeWorld::begin(Node& node) {
   node.targets.clear();
   node.heard.clear();
   for (const std::string& region : regions_)
-    node.targets.push_back({region, Mind(rules_), now_ms_ + dice_.between(0, rules_.interval_ms)});
+    node.targets.push_back({region, ProbeState(rules_), now_ms_ + dice_.between(0, rules_.interval_ms)});
 }
 
 void NodeWorld::kill(const std::string& region, bool with_nodes) {
@@ -41,29 +41,30 @@ void NodeWorld::revive(const std::string& region) {
 }
 
 void NodeWorld::restart(std::size_t node) {
-  const std::vector<wire::Verdict> kept = nodes_[node].verdicts.all();
-  nodes_[node].verdicts = control::OwnVerdicts();
-  nodes_[node].verdicts.adopt(kept, now_ms_);
+  const std::vector<wire::Verdict> kept = nodes_[node].verdicts.local_verdicts();
+  nodes_[node].verdicts = control::LocalHealthVerdicts();
+  nodes_[node].verdicts.import_verdicts(kept, now_ms_);
   begin(nodes_[node]);
 }
 
-wire::Sight NodeWorld::sight_of(const Node& node) const {
-  wire::Sight sight;
-  sight.again_ms = kTellMs;
+wire::HealthView NodeWorld::sight_of(const Node& node) const {
+  wire::HealthView sight;
+  sight.next_report_within_ms = kTellMs;
   sight.nodes = 1;
   for (const auto& [from, heard] : node.heard) {
     if (now_ms_ - heard.at_ms <= 3 * kTellMs && members_[from].region != node.member.region) ++sight.nodes;
   }
   if (reaches_origin(node.member)) sight.reaches_origin = true;
   for (const Watching& each : node.targets) {
-    if (each.mind.was_good()) sight.regions.push_back({each.region, each.mind.state(), each.mind.why()});
+    if (each.mind.has_ever_succeeded())
+      sight.regions.push_back({each.region, each.mind.state(), each.mind.failure_reason()});
   }
   return sight;
 }
 
 void NodeWorld::tell(std::size_t index) {
   nodes_[index].tell_ms = now_ms_ + kTellMs;
-  wire::Sight sight = sight_of(nodes_[index]);
+  wire::HealthView sight = sight_of(nodes_[index]);
   if (lies(members_[index])) {
     for (wire::Observation& each : sight.regions)
       each.state = each.state == RegionState::kUp ? RegionState::kDead : RegionState::kUp;
@@ -88,16 +89,16 @@ void NodeWorld::deliver() {
 }
 
 void NodeWorld::count(Node& node) {
-  std::vector<control::Witness> witnesses;
-  const auto add = [&](const Member& member, const wire::Sight& sight, std::int64_t age_ms) {
-    auto witness = control::witness_of(member.name, member.region, sight, age_ms);
+  std::vector<control::ObserverReport> witnesses;
+  const auto add = [&](const ObserverCandidate& member, const wire::HealthView& sight, std::int64_t age_ms) {
+    auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;
     witness->is_edge = false;
     witnesses.push_back(*std::move(witness));
   };
   add(node.member, sight_of(node), 0);
   for (const auto& [from, heard] : node.heard) add(members_[from], heard.sight, now_ms_ - heard.at_ms);
-  node.verdicts.count(witnesses, regions_, now_ms_);
+  node.verdicts.count_votes(witnesses, regions_, now_ms_);
 }
 
 void NodeWorld::pass(std::int64_t ms) {
@@ -107,7 +108,7 @@ void NodeWorld::pass(std::int64_t ms) {
       Node& node = nodes_[i];
       if (node.is_dead) continue;
       for (Watching& each : node.targets) {
-        const auto probe = [&]() -> Probe {
+        const auto probe = [&]() -> ProbeResult {
           if (dead_.contains(each.region)) return {0, dice_.between(1, 100), "refused"};
           if (!reaches(node.member, each.region)) return {0, rules_.timeout_ms, "timeout"};
           return {200, dice_.between(5, 200)};
@@ -123,7 +124,8 @@ void NodeWorld::pass(std::int64_t ms) {
 
 std::set<std::string> NodeWorld::dead_to(std::size_t node) const {
   std::set<std::string> dead;
-  for (const wire::Verdict& verdict : nodes_[node].verdicts.with({}, false)) dead.insert(verdict.region);
+  for (const wire::Verdict& verdict : nodes_[node].verdicts.merged_with_leader({}, false))
+    dead.insert(verdict.region);
   return dead;
 }
 

@@ -24,13 +24,15 @@ class NodeWorld {
   NodeWorld(std::uint64_t seed, int regions, const std::vector<int>& places);
 
   // Whether a node reaches a region. If not, its probes time out.
-  std::function<bool(const Member& node, const std::string& region)> reaches = [](auto&, auto&) {
+  std::function<bool(const ObserverCandidate& node, const std::string& region)> reaches = [](auto&, auto&) {
     return true;
   };
-  std::function<bool(const Member& from, const Member& to)> hears = [](auto&, auto&) { return true; };
-  std::function<bool(const Member& node)> reaches_origin = [](auto&) { return true; };
+  std::function<bool(const ObserverCandidate& from, const ObserverCandidate& to)> hears = [](auto&, auto&) {
+    return true;
+  };
+  std::function<bool(const ObserverCandidate& node)> reaches_origin = [](auto&) { return true; };
   // Nodes that tell others the opposite of what they find.
-  std::function<bool(const Member& node)> lies = [](auto&) { return false; };
+  std::function<bool(const ObserverCandidate& node)> lies = [](auto&) { return false; };
 
   // The edges of a region, and its nodes too if they are to die with it.
   void kill(const std::string& region, bool with_nodes);
@@ -42,39 +44,39 @@ class NodeWorld {
   std::int64_t until(const std::set<std::string>& dead, std::int64_t most_ms);
 
   std::set<std::string> dead_to(std::size_t node) const;
-  const std::vector<Member>& nodes() const { return members_; }
-  const Rules& rules() const { return rules_; }
+  const std::vector<ObserverCandidate>& nodes() const { return members_; }
+  const HealthCheckRules& rules() const { return rules_; }
 
  private:
   struct Heard {
-    wire::Sight sight;
+    wire::HealthView sight;
     std::int64_t at_ms = 0;
   };
   struct Node {
-    Member member;
+    ObserverCandidate member;
     std::vector<Watching> targets;
     std::map<std::size_t, Heard> heard;
-    control::OwnVerdicts verdicts;
+    control::LocalHealthVerdicts verdicts;
     std::int64_t tell_ms = 0;
     bool is_dead = false;
   };
   struct OnTheWay {
     std::int64_t at_ms;
     std::size_t from, to;
-    wire::Sight sight;
+    wire::HealthView sight;
   };
   void begin(Node& node);
-  wire::Sight sight_of(const Node& node) const;
+  wire::HealthView sight_of(const Node& node) const;
   void tell(std::size_t index);
   void deliver();
   void count(Node& node);
 
-  const Rules rules_;
+  const HealthCheckRules rules_;
   sim::Dice dice_;
   std::int64_t now_ms_ = 1'000'000;
   std::vector<std::string> regions_;
   std::set<std::string> dead_;
-  std::vector<Member> members_;
+  std::vector<ObserverCandidate> members_;
   std::vector<Node> nodes_;
   std::vector<OnTheWay> on_the_way_;
 };

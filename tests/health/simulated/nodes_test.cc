@@ -1,4 +1,5 @@
-// Name servers without a leader, in simulated time, from seeds. The bars are those of docs/concepts/health.md.
+// Name servers without a leader, in simulated time, from seeds. The bars are those of
+// docs/concepts/health.md.
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -38,12 +39,14 @@ TEST(Nodes, ARegionThatIsCutOffTakesThreeTimeoutsMore) {
     const int regions = static_cast<int>(dice.between(2, 5));
     NodeWorld world(seed, regions, some_places(dice, regions));
     world.pass(10'000 + dice.between(0, 1000));
-    world.reaches = [](const Member& node, const std::string& region) {
+    world.reaches = [](const ObserverCandidate& node, const std::string& region) {
       return (node.region == "r1") == (region == "r1");
     };
-    world.hears = [](const Member& a, const Member& b) { return (a.region == "r1") == (b.region == "r1"); };
-    world.reaches_origin = [](const Member& node) { return node.region != "r1"; };
-    const Rules& rules = world.rules();
+    world.hears = [](const ObserverCandidate& a, const ObserverCandidate& b) {
+      return (a.region == "r1") == (b.region == "r1");
+    };
+    world.reaches_origin = [](const ObserverCandidate& node) { return node.region != "r1"; };
+    const HealthCheckRules& rules = world.rules();
     const std::int64_t most_ms = rules.interval_ms * 3 / 2 + 3 * rules.timeout_ms + 600;
     world.pass(most_ms);
     for (std::size_t i = 0; i < world.nodes().size(); ++i) {
@@ -60,11 +63,11 @@ TEST(Nodes, OneOfThreeThatIsCutOffChangesNothing) {
     NodeWorld world(seed, 3, {1, 2, 3});
     const bool is_heard = dice.percent(50);
     world.pass(5000);
-    world.reaches = [](const Member& node, const std::string&) { return node.name != "n2"; };
-    world.hears = [&](const Member& a, const Member& b) {
+    world.reaches = [](const ObserverCandidate& node, const std::string&) { return node.name != "n2"; };
+    world.hears = [&](const ObserverCandidate& a, const ObserverCandidate& b) {
       return is_heard || (a.name != "n2" && b.name != "n2");
     };
-    world.reaches_origin = [&](const Member& node) { return is_heard || node.name != "n2"; };
+    world.reaches_origin = [&](const ObserverCandidate& node) { return is_heard || node.name != "n2"; };
     for (int i = 0; i < 600; ++i) {
       world.pass(100);
       ASSERT_EQ(world.until({}, 1), 0) << "seed " << seed << " after " << i;
@@ -81,12 +84,14 @@ TEST(Nodes, TwoRegionsThatLoseOnlyEachOtherStay) {
     const auto is_cut = [](const std::string& a, const std::string& b) {
       return Dead{a, b} == Dead{"r1", "r2"};
     };
-    world.reaches = [&](const Member& node, const std::string& region) {
+    world.reaches = [&](const ObserverCandidate& node, const std::string& region) {
       return !is_cut(node.region, region);
     };
     // With two regions alone, somebody must tell the cut from a death.
     if (regions > 2)
-      world.hears = [&](const Member& a, const Member& b) { return !is_cut(a.region, b.region); };
+      world.hears = [&](const ObserverCandidate& a, const ObserverCandidate& b) {
+        return !is_cut(a.region, b.region);
+      };
     for (int i = 0; i < 300; ++i) {
       world.pass(100);
       ASSERT_EQ(world.until({}, 1), 0) << "seed " << seed << " after " << i;
@@ -113,7 +118,7 @@ TEST(Nodes, ARestartBringsNobodyBack) {
 TEST(Nodes, ALiarDecidesNothing) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     NodeWorld world(seed, 5, {1, 2, 3, 4, 5});
-    world.lies = [](const Member& node) { return node.name == "n2"; };
+    world.lies = [](const ObserverCandidate& node) { return node.name == "n2"; };
     world.pass(30'000);
     EXPECT_EQ(world.until({}, 1), 0) << "seed " << seed;
     world.kill("r1", true);
@@ -125,7 +130,7 @@ TEST(Nodes, ALiarDecidesNothing) {
 TEST(Nodes, ALoneOneDecidesWhileItReachesAnOrigin) {
   for (const bool reaches_origin : {true, false}) {
     NodeWorld world(1, 3, {1});
-    world.reaches_origin = [=](const Member&) { return reaches_origin; };
+    world.reaches_origin = [=](const ObserverCandidate&) { return reaches_origin; };
     world.pass(10'000);
     world.kill("r2", false);
     world.pass(5000);
@@ -136,7 +141,7 @@ TEST(Nodes, ALoneOneDecidesWhileItReachesAnOrigin) {
 // A firewall may stand between a node and the regions.
 TEST(Nodes, WhoHasNeverReachedARegionSaysNothingOfIt) {
   NodeWorld world(1, 3, {1, 2});
-  world.reaches = [](const Member& node, const std::string&) { return node.name == "n1"; };
+  world.reaches = [](const ObserverCandidate& node, const std::string&) { return node.name == "n1"; };
   world.pass(60'000);
   EXPECT_EQ(world.until({}, 1), 0);
 }
@@ -157,49 +162,53 @@ TEST(Nodes, AllDieAndReturn) {
 TEST(OwnVerdicts, AreJoinedWithThoseOfTheLeader) {
   using wire::RegionState;
   const wire::Verdict dead{"eu", RegionState::kDead, {}, 0, {}}, ill{"us", RegionState::kIll, {}, 0, {}};
-  control::OwnVerdicts own;
-  own.adopt(std::vector{dead, ill}, 0);
-  EXPECT_EQ(own.with(std::vector{dead, ill}, true), (std::vector{dead, ill}));
-  EXPECT_EQ(own.with(std::vector{ill}, true), std::vector{ill}) << "nobody votes, and the leader says more";
-  EXPECT_EQ(own.with(std::vector{ill}, false), (std::vector{dead, ill}));
+  control::LocalHealthVerdicts own;
+  own.import_verdicts(std::vector{dead, ill}, 0);
+  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, true), (std::vector{dead, ill}));
+  EXPECT_EQ(own.merged_with_leader(std::vector{ill}, true), std::vector{ill})
+      << "nobody votes, and the leader says more";
+  EXPECT_EQ(own.merged_with_leader(std::vector{ill}, false), (std::vector{dead, ill}));
   // One node reaches it again, while the leader is silent.
-  const std::vector<control::Witness> witnesses = {
+  const std::vector<control::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionState::kUp, ""}}}};
   const std::vector<std::string> regions = {"eu", "us"};
-  for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) own.count(witnesses, regions, now_ms);
-  EXPECT_EQ(own.with(std::vector{dead, ill}, false), std::vector{ill});
-  EXPECT_EQ(own.with(std::vector{dead, ill}, true), (std::vector{dead, ill}));
+  for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) own.count_votes(witnesses, regions, now_ms);
+  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, false), std::vector{ill});
+  EXPECT_EQ(own.merged_with_leader(std::vector{dead, ill}, true), (std::vector{dead, ill}));
 }
 
 TEST(OwnVerdicts, WhereNobodyVotesTheLeadersLastWordStays) {
   using wire::RegionState;
   const wire::Verdict dead{"eu", RegionState::kDead, {}, 0, {}}, up{"eu", RegionState::kUp, {}, 0, {}};
-  control::OwnVerdicts own;
-  own.adopt(std::vector{dead}, 0);
-  own.heed(std::vector{dead});
-  EXPECT_EQ(own.with({}, false), std::vector{dead}) << "the leader is silent, and so are all others";
-  own.heed(std::vector{up});
-  EXPECT_EQ(own.with(std::vector{up}, false), std::vector{up}) << "the leader has found it alive since";
-  EXPECT_TRUE(own.all().empty()) << "nor is it dead at the next start";
-  const std::vector<control::Witness> witnesses = {
+  control::LocalHealthVerdicts own;
+  own.import_verdicts(std::vector{dead}, 0);
+  own.apply_leader_verdicts(std::vector{dead});
+  EXPECT_EQ(own.merged_with_leader({}, false), std::vector{dead})
+      << "the leader is silent, and so are all others";
+  own.apply_leader_verdicts(std::vector{up});
+  EXPECT_EQ(own.merged_with_leader(std::vector{up}, false), std::vector{up})
+      << "the leader has found it alive since";
+  EXPECT_TRUE(own.local_verdicts().empty()) << "nor is it dead at the next start";
+  const std::vector<control::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionState::kDead, ""}}}};
-  own.count(witnesses, std::vector<std::string>{"eu"}, 0);
-  own.heed(std::vector{up});
-  EXPECT_EQ(own.with(std::vector{up}, true), std::vector{dead}) << "whoever votes is not overruled";
+  own.count_votes(witnesses, std::vector<std::string>{"eu"}, 0);
+  own.apply_leader_verdicts(std::vector{up});
+  EXPECT_EQ(own.merged_with_leader(std::vector{up}, true), std::vector{dead})
+      << "whoever votes is not overruled";
 }
 
 // A node starts that was away while a region returned.
 TEST(OwnVerdicts, VotesThatAgreeWithTheLeaderTakeNothingBack) {
   using wire::RegionState;
   const wire::Verdict dead{"eu", RegionState::kDead, {}, 3, {}}, up{"eu", RegionState::kUp, {}, 3, {}};
-  control::OwnVerdicts own;
-  own.adopt(std::vector{dead}, 0);
-  own.heed(std::vector{up});
-  const std::vector<control::Witness> witnesses = {
+  control::LocalHealthVerdicts own;
+  own.import_verdicts(std::vector{dead}, 0);
+  own.apply_leader_verdicts(std::vector{up});
+  const std::vector<control::ObserverReport> witnesses = {
       {"ns1", "ap", true, false, {{"eu", RegionState::kUp, ""}}}};
   for (std::int64_t now_ms = 0; now_ms <= 5000; now_ms += 200) {
-    own.count(witnesses, std::vector<std::string>{"eu"}, now_ms);
-    EXPECT_EQ(own.with(std::vector{up}, true), std::vector{up}) << now_ms;
+    own.count_votes(witnesses, std::vector<std::string>{"eu"}, now_ms);
+    EXPECT_EQ(own.merged_with_leader(std::vector{up}, true), std::vector{up}) << now_ms;
   }
 }
 

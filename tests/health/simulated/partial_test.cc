@@ -10,7 +10,7 @@ namespace {
 // Every observer has probed every address, also one that times out.
 constexpr std::int64_t kSettledMs = 8000;
 constexpr std::int64_t kRefusedMs = 2100;
-constexpr std::int64_t kHungMs = kRefusedMs + 3 * health::Rules().timeout_ms;
+constexpr std::int64_t kHungMs = kRefusedMs + 3 * health::HealthCheckRules().timeout_ms;
 constexpr std::int64_t kFailingMs = 6000;
 constexpr std::int64_t kReturnMs = 10'000;
 

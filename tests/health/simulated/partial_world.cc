@@ -18,7 +18,7 @@ constexpr std::int64_t kCountMs = 100;
 
 std::string name_of_region(std::size_t region) { return failover::region_name(region + 1); }
 
-std::shared_ptr<const config::ZoneDocument> load_document(std::size_t regions) {
+std::shared_ptr<const config::FleetZoneConfig> load_document(std::size_t regions) {
   constexpr std::array<std::string_view, 3> kCountries = {"DE", "US", "SG"};
   std::string text = "regions:\n";
   for (std::size_t region = 0; region < regions; ++region) {
@@ -40,9 +40,9 @@ sites:
   - { name: shop, hosts: [shop.test], origins: [ { url: "http://192.0.2.99" } ] }
   - { name: blog, hosts: [blog.test], origins: [ { url: "http://192.0.2.99" } ] }
 )";
-  Result<config::ZoneDocument> document = config::load_zone_text(text, "fleet.yaml");
+  Result<config::FleetZoneConfig> document = config::parse_fleet_zone_config(text, "fleet.yaml");
   CHECK(document.has_value());
-  return std::make_shared<const config::ZoneDocument>(*std::move(document));
+  return std::make_shared<const config::FleetZoneConfig>(*std::move(document));
 }
 
 }  // namespace
@@ -83,10 +83,11 @@ class PartialWorld::Edge final : private http::ConnectionHost {
     const bool is_failing = faults.failing.contains(address);
     http::ResponseStart start;
     std::string fields;
-    if (exchange.request().authority == probe::kObservedHost) {
+    if (exchange.request().authority == probe::kHealthProbeHost) {
       wire::EdgeCondition condition{faults.draining.contains(address), {}};
       if (is_failing || faults.origin_error_percent > 0)
-        condition.failing_sites = {config::site_token(world_.document_->fleet.sites.front().hosts.front())};
+        condition.failing_sites = {
+            config::site_host_hash(world_.document_->fleet.sites.front().hosts.front())};
       http::append_field(fields, wire::EdgeCondition::kField, serialize(condition));
     } else {
       ++world_.site_requests_;
@@ -114,20 +115,20 @@ struct PartialWorld::Node {
                                              name_of_region(region), "10.2.0." + std::to_string(region + 1))),
         network(world.internet_, machine),
         loop(machine, network),
-        observer(*probe::Observer::create(
+        observer(*probe::RegionObserver::create(
             {*loop, "meridian-dns", machine.name(), nullptr, [] {}, [](const std::string&) {}})) {
     world.internet_.add(machine);
   }
   sim::Machine& machine;
   sim::SimNetwork network;
   sim::SteppedLoop loop;
-  std::unique_ptr<probe::Observer> observer;
+  std::unique_ptr<probe::RegionObserver> observer;
 };
 
 PartialWorld::PartialWorld(std::uint64_t seed, std::size_t regions)
     : regions_(regions), world_(seed, false), document_(load_document(regions)) {
-  probe::ObserverOrders orders;
-  orders.reach = std::make_shared<const AddressRules>(AddressRules::Options{});
+  probe::ObserverConfig orders;
+  orders.reach = std::make_shared<const OutboundAddressRules>(OutboundAddressRules::Options{});
   orders.sites = config::probed_sites(document_->fleet);
   for (std::size_t region = 0; region < regions; ++region) {
     const std::string name = name_of_region(region);
@@ -138,16 +139,16 @@ PartialWorld::PartialWorld(std::uint64_t seed, std::size_t regions)
     orders.region_addresses[name] = document_->fleet.regions[region].addresses;
     orders.nodes.push_back({nodes_.back()->machine.name(), name});
   }
-  for (const auto& node : nodes_) node->observer->use(orders);
+  for (const auto& node : nodes_) node->observer->configure(orders);
   const auto take = [this](std::shared_ptr<const name_server::Zone> zone) {
     zone_ = std::move(zone);
     ++zones_made_;
   };
-  zones_ = std::make_unique<name_server::ZoneKeeper>(*nodes_.front()->loop, take,
-                                                     name_server::ZoneKeeper::Place::kLoop);
-  zones_->use(failover::places());
-  zones_->use(document_);
-  zones_->begin();
+  zones_ = std::make_unique<name_server::ZoneUpdater>(*nodes_.front()->loop, take,
+                                                      name_server::ZoneUpdater::BuildMode::kLoop);
+  zones_->update_input(failover::places());
+  zones_->update_input(document_);
+  zones_->build_first_zone();
   world_.after(0, [this] { count(); });
 }
 
@@ -173,21 +174,21 @@ void PartialWorld::pass(std::int64_t ms) { world_.run_until(world_.now_us() + ms
 
 void PartialWorld::count() {
   world_.after(kCountMs * 1000, [this] { count(); });
-  std::vector<control::Witness> witnesses;
+  std::vector<control::ObserverReport> witnesses;
   std::vector<std::string> regions;
   for (const auto& node : nodes_) {
     const sim::Machine& machine = node->machine;
-    witnesses.push_back(
-        {machine.name(), machine.region(), true, false, probe::observations(node->observer->seen()), false});
+    witnesses.push_back({machine.name(), machine.region(), true, false,
+                         probe::observations(node->observer->region_statuses()), false});
     regions.push_back(machine.region());
   }
-  if (verdicts_.count(witnesses, regions, world_.now_us() / 1000)) zones_->use(verdicts());
+  if (verdicts_.count_votes(witnesses, regions, world_.now_us() / 1000)) zones_->update_input(verdicts());
 }
 
 std::set<Address> PartialWorld::answer(const std::string& site, std::size_t near, bool is_ipv6) const {
   const name_server::SteeredAddresses& steered =
       *zone_->find(dns::Name::parse(site + ".cdn.test")->wire())->steered;
-  const name_server::SteeredFamily& family = is_ipv6 ? steered.v6 : steered.v4;
+  const name_server::AddressFamilyAnswers& family = is_ipv6 ? steered.v6 : steered.v4;
   const std::uint16_t chosen = family.clients->find(failover::all_clients()[2 * near].address).answer;
   const std::string& records = family.answers[chosen].records;
   const std::size_t record_bytes = is_ipv6 ? 28 : 16;

@@ -48,7 +48,7 @@ class PartialWorld {
 
   // Returns the addresses that DNS gives to clients near a region.
   std::set<Address> answer(const std::string& site, std::size_t near, bool is_ipv6) const;
-  std::vector<wire::Verdict> verdicts() const { return verdicts_.with({}, false); }
+  std::vector<wire::Verdict> verdicts() const { return verdicts_.merged_with_leader({}, false); }
   // The requests for sites that observers have sent so far.
   std::uint64_t site_requests() const { return site_requests_; }
   // The zones that were made so far.
@@ -63,12 +63,12 @@ class PartialWorld {
   std::deque<sim::Machine> machines_;  // outlive the streams in the world's pending events
   sim::World world_;
   sim::Internet internet_{world_};
-  std::shared_ptr<const config::ZoneDocument> document_;
+  std::shared_ptr<const config::FleetZoneConfig> document_;
   Faults faults_;
   std::vector<std::unique_ptr<Edge>> edges_;
   std::vector<std::unique_ptr<Node>> nodes_;
-  control::OwnVerdicts verdicts_;
-  std::unique_ptr<name_server::ZoneKeeper> zones_;
+  control::LocalHealthVerdicts verdicts_;
+  std::unique_ptr<name_server::ZoneUpdater> zones_;
   std::shared_ptr<const name_server::Zone> zone_;
   std::uint64_t site_requests_ = 0;
   std::uint64_t zones_made_ = 0;

@@ -30,8 +30,9 @@ class RestartingServers {
 
   void restart(std::size_t index) {
     Server& server = servers_[index] = Server();
-    for (const std::string& region : regions_) server.targets.push_back({region, Mind(rules_), now_ms_});
-    server.unreached.expect({regions_.begin(), regions_.end()});
+    for (const std::string& region : regions_)
+      server.targets.push_back({region, ProbeState(rules_), now_ms_});
+    server.unreached.set_expected_regions({regions_.begin(), regions_.end()});
     server.startup = StartupCheck({regions_.begin(), regions_.end()}, rules_, now_ms_);
   }
   void kill(std::size_t index) { servers_[index].is_dead = true; }
@@ -41,14 +42,15 @@ class RestartingServers {
     for (const std::int64_t end_ms = now_ms_ + ms; now_ms_ < end_ms;) {
       pass(100);
       for (const Server& server : servers_) {
-        if (!server.is_dead && server.startup.may_answer() && left_out_by(server) != expected) return false;
+        if (!server.is_dead && server.startup.may_answer_queries() && left_out_by(server) != expected)
+          return false;
       }
     }
     return true;
   }
   bool all_answer() const {
     return std::all_of(servers_.begin(), servers_.end(),
-                       [](auto& each) { return each.startup.may_answer(); });
+                       [](auto& each) { return each.startup.may_answer_queries(); });
   }
 
   void pass(std::int64_t ms) {
@@ -67,14 +69,14 @@ class RestartingServers {
     std::vector<Watching> targets;
     UnreachedRegions unreached;
     StartupCheck startup;
-    control::OwnVerdicts verdicts;
+    control::LocalHealthVerdicts verdicts;
     std::vector<wire::Observation> reported;
     bool is_dead = false;
   };
 
   static Regions left_out_by(const Server& server) {
-    Regions regions = server.startup.left_out();
-    for (const wire::Verdict& verdict : server.verdicts.with({}, false)) {
+    Regions regions = server.startup.excluded_regions();
+    for (const wire::Verdict& verdict : server.verdicts.merged_with_leader({}, false)) {
       if (verdict.state == wire::RegionState::kDead) regions.insert(verdict.region);
     }
     return regions;
@@ -82,7 +84,7 @@ class RestartingServers {
 
   void probe(std::size_t index) {
     for (Watching& each : servers_[index].targets) {
-      each.step(now_ms_, [&]() -> Probe {
+      each.step(now_ms_, [&]() -> ProbeResult {
         if (reaches(index, each.region)) return {200, dice_.between(5, 200)};
         return {0, failure_ms, "no answer"};
       });
@@ -93,26 +95,26 @@ class RestartingServers {
     Server& self = servers_[index];
     std::vector<wire::Observation> reached, unreached, observations;
     for (const Watching& each : self.targets) {
-      if (!each.mind.knows()) continue;
-      (each.mind.was_good() ? reached : unreached)
-          .push_back({each.region, each.mind.state(), each.mind.why()});
+      if (!each.mind.is_state_known()) continue;
+      (each.mind.has_ever_succeeded() ? reached : unreached)
+          .push_back({each.region, each.mind.state(), each.mind.failure_reason()});
     }
     for (const Server& other : servers_) {
       if (&other != &self && !other.is_dead)
         observations.insert(observations.end(), other.reported.begin(), other.reported.end());
     }
-    self.reported = self.unreached.select(reached, unreached, observations, now_ms_);
+    self.reported = self.unreached.select_observations(reached, unreached, observations, now_ms_);
     observations.insert(observations.end(), self.reported.begin(), self.reported.end());
-    std::vector<control::Witness> witnesses;
+    std::vector<control::ObserverReport> witnesses;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
       const std::string name = "ns" + std::to_string(i);
       if (!servers_[i].is_dead) witnesses.push_back({name, name, true, false, servers_[i].reported, false});
     }
-    self.verdicts.count(witnesses, regions_, now_ms_);
-    self.startup.update(observations, self.verdicts.with({}, false), now_ms_);
+    self.verdicts.count_votes(witnesses, regions_, now_ms_);
+    self.startup.update(observations, self.verdicts.merged_with_leader({}, false), now_ms_);
   }
 
-  const Rules rules_;
+  const HealthCheckRules rules_;
   const std::vector<std::string> regions_ = {"r1", "r2", "r3"};
   sim::Dice dice_;
   std::int64_t now_ms_ = 1'000'000;
@@ -124,12 +126,12 @@ TEST(Restart, DeadRegionIsInNoAnswerAfterRestartsWithoutSavedState) {
     sim::Dice dice(seed, "test");
     const auto count = static_cast<std::size_t>(dice.between(1, 3));
     RestartingServers servers(seed, count);
-    servers.failure_ms = dice.percent(50) ? 10 : Rules().timeout_ms;
+    servers.failure_ms = dice.percent(50) ? 10 : HealthCheckRules().timeout_ms;
     servers.pass(5000);
     // The region dies while all name servers are down.
     servers.reaches = [](std::size_t, const std::string& region) { return region != "r1"; };
     for (std::size_t i = 0; i < count; ++i) servers.restart(i);
-    ASSERT_TRUE(servers.leave_out_for({"r1"}, StartupCheck::kMostWaitMs)) << "seed " << seed;
+    ASSERT_TRUE(servers.leave_out_for({"r1"}, StartupCheck::kMaxWaitMs)) << "seed " << seed;
     ASSERT_TRUE(servers.all_answer()) << "seed " << seed;
     for (int i = 0; i < 5; ++i) {
       ASSERT_TRUE(servers.leave_out_for({"r1"}, dice.between(100, 8000))) << "seed " << seed;

@@ -18,26 +18,26 @@ inline constexpr std::int64_t kStepMs = 10;
 // A region as one observer of a simulated fleet watches it.
 struct Watching {
   std::string region;
-  Mind mind;
+  ProbeState mind;
   std::int64_t next_ms = 0;
   std::int64_t ends_ms = 0;  // of the running probe; 0: there is none
   std::int64_t began_ms = 0;
-  Probe outcome = {};
+  ProbeResult outcome = {};
 
   // Returns whether the observer has changed its mind.
-  bool step(std::int64_t now_ms, const std::function<Probe()>& probe) {
+  bool step(std::int64_t now_ms, const std::function<ProbeResult()>& probe) {
     bool has_changed = false;
     if (ends_ms != 0 && now_ms >= ends_ms) {
       const wire::RegionState before = mind.state();
-      mind.take(outcome);
+      mind.record_probe(outcome);
       has_changed = mind.state() != before;
       ends_ms = 0;
-      next_ms = std::max(now_ms, began_ms + mind.pause_ms());
+      next_ms = std::max(now_ms, began_ms + mind.probe_interval_ms());
     }
     if (ends_ms != 0 || now_ms < next_ms) return has_changed;
     began_ms = now_ms;
     outcome = probe();
-    ends_ms = now_ms + std::max<std::int64_t>(outcome.took_ms, 1);
+    ends_ms = now_ms + std::max<std::int64_t>(outcome.latency_ms, 1);
     return has_changed;
   }
 };

@@ -14,20 +14,21 @@ constexpr std::int64_t kListenMs = 5000;
 }  // namespace
 
 World::World(std::uint64_t seed, const std::vector<int>& shape)
-    : dice_(seed, "world"), judge_(std::make_unique<control::Judge>(rules_.interval_ms, kListenMs)) {
+    : dice_(seed, "world"),
+      judge_(std::make_unique<control::HealthHysteresis>(rules_.interval_ms, kListenMs)) {
   for (std::size_t r = 0; r < shape.size(); ++r) {
     const std::string region = "r" + std::to_string(r + 1);
     dead_[region] = false;
     for (int e = 1; e <= shape[r]; ++e) members_.push_back({region + "-e" + std::to_string(e), region});
   }
-  const Observers observers(members_);
-  for (const Member& member : members_) {
+  const ObserverAssignment observers(members_);
+  for (const ObserverCandidate& member : members_) {
     Edge& edge = edges_.emplace_back();
     edge.member = member;
     edge.report_ms = now_ms_ + dice_.between(0, kReportMs);
-    for (const std::string& region : observers.seen_by(member.name))
+    for (const std::string& region : observers.regions_observed_by(member.name))
       edge.targets.push_back(
-          {region, Mind(rules_), now_ms_ + dice_.between(0, rules_.interval_ms), 0, 0, {}});
+          {region, ProbeState(rules_), now_ms_ + dice_.between(0, rules_.interval_ms), 0, 0, {}});
   }
 }
 
@@ -36,7 +37,7 @@ void World::revive(const std::string& region) { set_dead(region, false); }
 
 void World::restart_observers() {
   for (Edge& edge : edges_) {
-    for (Watching& target : edge.targets) target.mind = Mind(rules_);
+    for (Watching& target : edge.targets) target.mind = ProbeState(rules_);
   }
 }
 
@@ -47,7 +48,7 @@ void World::set_dead(const std::string& region, bool is_dead) {
   }
 }
 
-Probe World::probe(const Edge& edge, const std::string& region) {
+ProbeResult World::probe(const Edge& edge, const std::string& region) {
   const std::int64_t usual_ms = 5 + static_cast<std::int64_t>(hash_bytes(edge.member.region + region) % 200);
   switch (dead_[region] ? Way::kRefused : way(edge.member.name, region)) {
     case Way::kGood:
@@ -75,35 +76,36 @@ void World::report(std::size_t index) {
   Edge& edge = edges_[index];
   edge.report_ms = now_ms_ + kReportMs;
   if (!reports(edge.member.name)) return;
-  wire::Sight sight;
-  sight.again_ms = kReportMs;
+  wire::HealthView sight;
+  sight.next_report_within_ms = kReportMs;
   sight.nodes = 1;
   sight.reaches_origin = reaches_origin(edge.member.name);
   for (const Watching& target : edge.targets) {
-    if (!target.mind.knows()) continue;
+    if (!target.mind.is_state_known()) continue;
     RegionState state = target.mind.state();
     if (lies(edge.member.name)) state = state == RegionState::kUp ? RegionState::kDead : RegionState::kUp;
-    sight.regions.push_back({target.region, state, target.mind.why()});
+    sight.regions.push_back({target.region, state, target.mind.failure_reason()});
   }
   on_the_way_.push_back({now_ms_ + dice_.between(2, 100), index, std::move(sight)});
 }
 
 void World::judge() {
-  std::vector<control::Witness> witnesses;
+  std::vector<control::ObserverReport> witnesses;
   for (const auto& [index, heard] : heard_) {
-    const Member& member = edges_[index].member;
-    auto witness = control::witness_of(member.name, member.region, heard.sight, now_ms_ - heard.at_ms);
+    const ObserverCandidate& member = edges_[index].member;
+    auto witness =
+        control::make_observer_report(member.name, member.region, heard.sight, now_ms_ - heard.at_ms);
     if (witness) witnesses.push_back(*std::move(witness));
   }
-  control::Poll::Regions dead;
+  control::HealthVoteCounter::Regions dead;
   for (const auto& [region, verdict] : verdicts_) {
     if (verdict.state == RegionState::kDead) dead.insert(region);
   }
-  const control::Poll poll(witnesses, std::move(dead));
+  const control::HealthVoteCounter poll(witnesses, std::move(dead));
   for (const auto& [region, is_dead] : dead_) {
     const auto in_force = verdicts_.find(region);
-    auto verdict = judge_->consider(region, in_force == verdicts_.end() ? nullptr : &in_force->second,
-                                    now_ms_ - verdicts_ms_[region], poll.of(region), now_ms_);
+    auto verdict = judge_->next_verdict(region, in_force == verdicts_.end() ? nullptr : &in_force->second,
+                                        now_ms_ - verdicts_ms_[region], poll.tally_region(region), now_ms_);
     if (!verdict) continue;
     verdicts_[region] = *verdict;
     verdicts_ms_[region] = now_ms_;
@@ -111,7 +113,9 @@ void World::judge() {
   }
 }
 
-void World::change_leader() { judge_ = std::make_unique<control::Judge>(rules_.interval_ms, kListenMs); }
+void World::change_leader() {
+  judge_ = std::make_unique<control::HealthHysteresis>(rules_.interval_ms, kListenMs);
+}
 
 void World::pass(std::int64_t ms) {
   for (const std::int64_t end_ms = now_ms_ + ms; now_ms_ < end_ms;) {

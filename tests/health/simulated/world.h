@@ -55,41 +55,41 @@ class World {
   std::size_t changes() const { return log_.size(); }
   std::size_t changes(const std::string& region) const;
   std::string story() const;
-  const Rules& rules() const { return rules_; }
+  const HealthCheckRules& rules() const { return rules_; }
   std::int64_t now_ms() const { return now_ms_; }
-  const std::vector<Member>& edges() const { return members_; }
+  const std::vector<ObserverCandidate>& edges() const { return members_; }
 
  private:
   struct Edge {
-    Member member;
+    ObserverCandidate member;
     std::vector<Watching> targets;
     std::int64_t report_ms = 0;
     bool is_dead = false;
   };
   struct Heard {
-    wire::Sight sight;
+    wire::HealthView sight;
     std::int64_t at_ms = 0;
   };
   struct OnTheWay {
     std::int64_t at_ms;
     std::size_t edge;
-    wire::Sight sight;
+    wire::HealthView sight;
   };
   void set_dead(const std::string& region, bool is_dead);
   void observe(Edge& edge);
   void report(std::size_t index);
   void judge();
-  Probe probe(const Edge& edge, const std::string& region);
+  ProbeResult probe(const Edge& edge, const std::string& region);
 
-  const Rules rules_;
+  const HealthCheckRules rules_;
   sim::Dice dice_;
   std::int64_t now_ms_ = 1'000'000;
-  std::vector<Member> members_;
+  std::vector<ObserverCandidate> members_;
   std::vector<Edge> edges_;
   std::map<std::string, bool> dead_;
   std::vector<OnTheWay> on_the_way_;
   std::map<std::size_t, Heard> heard_;
-  std::unique_ptr<control::Judge> judge_;
+  std::unique_ptr<control::HealthHysteresis> judge_;
   std::map<std::string, wire::Verdict> verdicts_;
   std::map<std::string, std::int64_t> verdicts_ms_;
   struct Change {

@@ -47,7 +47,7 @@ TEST(H2Exchange, BodiesFlowBothWaysAndEndWithTrailers) {
   c.h.send(c.request(1, "/", {{"te", "trailers"}}, "POST") + frame(NGHTTP2_DATA, 0, 1, "ping"));
   Seen& seen = c.h.last();
   EXPECT_EQ(seen.body, "ping");
-  seen.exchange->send_body(Slice::of_static("pong"));
+  seen.exchange->send_body(SharedBytes::from_static("pong"));
   c.h.turn();
   EXPECT_EQ(c.read().back().payload, "pong");
   // A conversation may pause.
@@ -74,7 +74,7 @@ TEST(H2Exchange, ABodyOfAnotherLengthThanAnnouncedIsReset) {
   FrameClient c;
   c.h.on_request_ = [](Seen& seen) {
     seen.exchange->send_head({.status = 200, .reason = {}, .blocks = {}, .has_length = true, .length = 9});
-    seen.exchange->send_body(Slice::of_static("short"));
+    seen.exchange->send_body(SharedBytes::from_static("short"));
     seen.exchange->finish();
   };
   c.h.send(c.request(1));
@@ -113,7 +113,7 @@ TEST(H2Priority, Fields) {
   EXPECT_EQ(parse_priority("u=5, i"), (Priority{5, true}));
   EXPECT_EQ(parse_priority("u=8, i=?0, x"), Priority());
   EXPECT_EQ(parse_priority("u=="), std::nullopt);
-  EXPECT_EQ(priority_of_type("Text/CSS ; charset=utf-8"), (Priority{1, false}));
+  EXPECT_EQ(default_priority_for_type("Text/CSS ; charset=utf-8"), (Priority{1, false}));
 }
 
 // Sends request bodies as far as the server's windows allow.
@@ -173,9 +173,9 @@ TEST(H2Frames, AreFoundWhereverTheBytesAreCut) {
     bytes += frame(type, 0, id, payload);
     sent.push_back(std::to_string(id) + (type == NGHTTP2_DATA ? "" : payload.substr(0, 64)));
   }
-  FrameCutter cutter;
+  FrameSplitter cutter;
   for (std::string_view rest = bytes; !rest.empty();) {
-    const FrameCutter::Cut cut = cutter.next(rest.substr(0, 1 + random() % 40));
+    const FrameSplitter::Segment cut = cutter.next_segment(rest.substr(0, 1 + random() % 40));
     if (cut.start) found.push_back(std::to_string(cut.start->stream_id).append(cut.start->payload));
     rest.remove_prefix(cut.bytes);
   }
@@ -184,7 +184,7 @@ TEST(H2Frames, AreFoundWhereverTheBytesAreCut) {
 
 TEST(H2Drain, ServesWhatWasOnItsWay) {
   FrameClient c;
-  c.h.connection_->announce_end(30'000);
+  c.h.connection_->announce_shutdown(30'000);
   c.h.turn();
   const std::vector<Frame> first = c.read();
   ASSERT_EQ(first.size(), 2U);
@@ -201,7 +201,7 @@ TEST(H2Drain, TellsAWebSocketLastUnlessNewRequestsCome) {
     FrameClient c;
     c.h.on_request_ = nullptr;
     c.h.send(c.request(1, "/", {{":protocol", "websocket"}}, "CONNECT"));
-    c.h.connection_->announce_end(30'000);
+    c.h.connection_->announce_shutdown(30'000);
     c.h.connection_->drain();
     c.h.pass_ms(26'000);
     EXPECT_TRUE(c.read().empty());

@@ -37,7 +37,7 @@ struct Frame {
   std::map<std::string, std::string> fields;
 
   // The four bytes at this place.
-  std::int32_t number(std::size_t at = 0) const { return stream_id_at(payload.substr(at)); }
+  std::int32_t number(std::size_t at = 0) const { return read_stream_id(payload.substr(at)); }
 };
 
 // A client that writes frames by hand, at a server connection in memory.
@@ -48,8 +48,8 @@ class FrameClient {
       : h(limits) {
     CHECK(nghttp2_hd_deflate_new(&deflater_, 4096) == 0 && nghttp2_hd_inflate_new(&inflater_) == 0);
     auto [server, client] = memory_stream_pair(*h.loop_, socket_bytes);
-    h.connection_ = choose_version(*h.loop_, std::move(server), limits, own_limits, h,
-                                   [this](auto&, auto chosen) { h.connection_ = std::move(chosen); });
+    h.connection_ = negotiate_http_version(*h.loop_, std::move(server), limits, own_limits, h,
+                                           [this](auto&, auto chosen) { h.connection_ = std::move(chosen); });
     h.client_ = std::move(client);
     h.send(std::string(kPreface) + frame(NGHTTP2_SETTINGS, 0, 0, std::string("\0\4", 2) + u32(window)));
     read();
@@ -63,7 +63,7 @@ class FrameClient {
   FrameClient& operator=(const FrameClient&) = delete;
 
   std::string headers(std::uint32_t stream, const Fields& fields, bool ends) {
-    NameValues list;
+    HeaderNvList list;
     for (const auto& [name, value] : fields) list.add(name, value);
     std::string block(nghttp2_hd_deflate_bound(deflater_, list.data(), list.size()), '\0');
     block.resize(static_cast<std::size_t>(nghttp2_hd_deflate_hd(
@@ -86,11 +86,11 @@ class FrameClient {
     unread_ += h.receive();
     std::vector<Frame> frames;
     while (unread_.size() >= 9) {
-      const auto size = static_cast<std::size_t>(stream_id_at('\0' + unread_.substr(0, 3)));
+      const auto size = static_cast<std::size_t>(read_stream_id('\0' + unread_.substr(0, 3)));
       if (unread_.size() < 9 + size) break;
       Frame next{unread_[3],
                  unread_[4],
-                 static_cast<std::uint32_t>(stream_id_at(unread_.substr(5, 4))),
+                 static_cast<std::uint32_t>(read_stream_id(unread_.substr(5, 4))),
                  unread_.substr(9, size),
                  {}};
       unread_.erase(0, 9 + size);

@@ -90,7 +90,8 @@ TEST(H2Limits, EqualCredentialsAreHeldOnce) {
   ASSERT_EQ(c.h.seen_.size(), 121U);
   EXPECT_EQ(c.h.seen_.front()->exchange->request().fields.value(FieldId::kAuthorization), token);
   std::string joined;
-  EXPECT_EQ(c.h.last().exchange->request().fields.combined(FieldId::kAuthorization, joined), "one, two");
+  EXPECT_EQ(c.h.last().exchange->request().fields.combined_value(FieldId::kAuthorization, joined),
+            "one, two");
 }
 
 TEST(H2Limits, ResetsOfBothSidesShareABudgetThatRefills) {
@@ -180,7 +181,7 @@ TEST(H2Timeouts, TheLastBytesOfAWebSocketDoNotWaitForEver) {
   c.h.on_request_ = nullptr;
   c.h.send(c.request(1, "/", {{":protocol", "websocket"}}, "CONNECT"));
   Exchange& exchange = *c.h.last().exchange;
-  const std::string key(exchange.request().fields.find(kKeyField)->value);
+  const std::string key(exchange.request().fields.find(kWebSocketKeyField)->value);
   const std::string block =
       "Sec-WebSocket-Accept: " + base64(sha1(key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")) + "\r\n";
   const std::string_view blocks[] = {block};
@@ -224,9 +225,11 @@ TEST(H2Timeouts, AStalledStreamGivesItsBodyBack) {
   c.h.on_request_ = [](Seen& seen) { seen.answer("0123456789"); };
   c.h.send(c.request(1));
   Seen& seen = c.h.last();
-  seen.when_stalled = [](Seen& stalled, std::int64_t) { EXPECT_EQ(stalled.exchange->take_back(4), 4U); };
+  seen.when_stalled = [](Seen& stalled, std::int64_t) {
+    EXPECT_EQ(stalled.exchange->withdraw_body_bytes(4), 4U);
+  };
   seen.when_drained = [](Seen& again) {
-    again.exchange->send_body(Slice::of_static("wxyz"));
+    again.exchange->send_body(SharedBytes::from_static("wxyz"));
     again.exchange->finish();
   };
   c.h.pass_ms(1100);

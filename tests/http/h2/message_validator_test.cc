@@ -26,14 +26,14 @@ class RecordingSession final : private SessionListener {
   }
 
   void send_request(std::string_view method) {
-    NameValues fields;
+    HeaderNvList fields;
     fields.add(":method", method);
     nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(), nullptr, nullptr);
-    session_.frame(0);
+    session_.serialize_frames(0);
   }
   void receive(const std::string& bytes) {
     EXPECT_EQ(session_.receive(bytes), 0);
-    session_.frame(0);
+    session_.serialize_frames(0);
   }
   // The last part has END_STREAM. Returns "complete", "reset", "incomplete" or "connection closed".
   std::string receive(std::uint32_t id, const MessageParts& parts) {
@@ -49,16 +49,16 @@ class RecordingSession final : private SessionListener {
       receive(part.fields.empty() ? frame(NGHTTP2_DATA, end, id, std::string(part.body_bytes, 'x'))
                                   : frame(NGHTTP2_HEADERS, end | NGHTTP2_FLAG_END_HEADERS, id, block));
     }
-    return is_over() ? "connection closed" : outcome_;
+    return is_finished() ? "connection closed" : outcome_;
   }
   void cancel(std::int32_t id) {
     nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_CANCEL);
-    session_.frame(0);
+    session_.serialize_frames(0);
   }
-  bool is_over() const { return session_.is_over(); }
+  bool is_finished() const { return session_.is_over(); }
 
  private:
-  void on_fields_begin(const nghttp2_frame&) override {}
+  void on_headers_begin(const nghttp2_frame&) override {}
   bool on_field(const nghttp2_frame&, std::string_view, std::string_view) override { return true; }
   void on_data(std::int32_t, std::string_view) override {}
   void on_frame(const nghttp2_frame& frame) override {

@@ -26,7 +26,7 @@ struct MemcachedHarness {
   void settle() {
     const auto idle = [&] { return owned->idle(); };
     EXPECT_TRUE(test::drive(*loop, idle));
-    owned->refresh();
+    owned->refresh_server_stats();
     EXPECT_TRUE(test::drive(*loop, idle));
   }
   std::unique_ptr<Tier> release() { return std::move(owned); }

@@ -7,9 +7,9 @@
 namespace meridian {
 namespace {
 
-using memcached::GetEnd;
-using memcached::RemovalEnd;
-using memcached::WriteEnd;
+using memcached::GetResult;
+using memcached::RemovalResult;
+using memcached::WriteResult;
 using test::Bed;
 using test::RealServer;
 
@@ -53,11 +53,11 @@ TEST_F(MemcachedOutage, AFrozenServerHoldsUpNobodyElsesKeys) {
     EXPECT_EQ(asked->calls, 1);
     EXPECT_FALSE(asked->object);
   }
-  EXPECT_EQ(bed_.gets(GetEnd::kLate), 20U);
+  EXPECT_EQ(bed_.gets(GetResult::kLate), 20U);
 
   // The breaker is open: nobody waits any more, and nothing is sent.
   for (int i = 0; i < 100; ++i) EXPECT_TRUE(bed_.ask(keys[0][0])->refused);
-  EXPECT_EQ(bed_.gets(GetEnd::kRefused), 100U);
+  EXPECT_EQ(bed_.gets(GetResult::kRefused), 100U);
   EXPECT_TRUE(bed_.get(keys[1][0]));
 
   // It thaws before its connection is given up: what it says now is dropped.
@@ -82,15 +82,15 @@ TEST_F(MemcachedOutage, AServerThatStaysFrozenCostsOneWaitATrial) {
     const auto asked = bed_.ask(keys[0][0]);
     bed_.pass_ms(100);
   }
-  EXPECT_EQ(bed_.gets(GetEnd::kLate), 3U);
+  EXPECT_EQ(bed_.gets(GetResult::kLate), 3U);
   for (std::uint64_t trial = 1; trial <= 10; ++trial) {
     bed_.pass_ms(1000);
     std::vector<std::unique_ptr<test::Asked>> all;
     for (int i = 0; i < 50; ++i) all.push_back(bed_.ask(keys[0][0]));
     bed_.pass_ms(100);
     for (const auto& asked : all) EXPECT_TRUE(asked->answered());
-    EXPECT_EQ(bed_.gets(GetEnd::kLate), 3 + trial);
-    EXPECT_EQ(bed_.gets(GetEnd::kRefused), 49 * trial);
+    EXPECT_EQ(bed_.gets(GetResult::kLate), 3 + trial);
+    EXPECT_EQ(bed_.gets(GetResult::kRefused), 49 * trial);
   }
   EXPECT_EQ(bed_.pool->server(0).connects, 1U + 3U + 10U - 1U);
 }
@@ -100,15 +100,15 @@ TEST_F(MemcachedOutage, WhatWaitsForAFrozenServerIsBounded) {
   frozen_.freeze();
   for (int i = 0; i < 200; ++i) bed_.tier->put(test::object_of(keys[0][0], 2, 50'000));
   EXPECT_LE(bed_.pool->server(0).waiting_bytes, bed_.pool->options().write_queue_bytes);
-  EXPECT_GT(bed_.writes(WriteEnd::kShed), 100U);
+  EXPECT_GT(bed_.writes(WriteResult::kShed), 100U);
   bed_.pass_ms(60);
   EXPECT_TRUE(bed_.tier->idle());
   EXPECT_EQ(bed_.pool->server(0).waiting_bytes, 0U);
   EXPECT_EQ(bed_.pool->server(0).waiting, 0U);
   bed_.tier->put(test::object_of(keys[0][0], 2, 50'000));
   bed_.tier->remove(keys[0][0]);
-  EXPECT_EQ(bed_.writes(WriteEnd::kRefused), 1U);
-  EXPECT_EQ(bed_.removals(RemovalEnd::kFailed), 1U);
+  EXPECT_EQ(bed_.writes(WriteResult::kRefused), 1U);
+  EXPECT_EQ(bed_.removals(RemovalResult::kFailed), 1U);
 }
 
 TEST_F(MemcachedOutage, AKilledServerIsAMissAndComesBack) {

@@ -63,16 +63,16 @@ class Bed {
     }
   }
 
-  std::uint64_t gets(memcached::GetEnd end, std::size_t server = 0) const {
+  std::uint64_t gets(memcached::GetResult end, std::size_t server = 0) const {
     return pool->server(server).gets[static_cast<std::size_t>(end)];
   }
-  std::uint64_t writes(memcached::WriteEnd end, std::size_t server = 0) const {
+  std::uint64_t writes(memcached::WriteResult end, std::size_t server = 0) const {
     return pool->server(server).writes[static_cast<std::size_t>(end)];
   }
-  std::uint64_t removals(memcached::RemovalEnd end, std::size_t server = 0) const {
+  std::uint64_t removals(memcached::RemovalResult end, std::size_t server = 0) const {
     return pool->server(server).removals[static_cast<std::size_t>(end)];
   }
-  std::uint64_t rejects(memcached::Reject why, std::size_t server = 0) const {
+  std::uint64_t rejects(memcached::RejectReason why, std::size_t server = 0) const {
     return pool->server(server).rejects[static_cast<std::size_t>(why)];
   }
   std::size_t server_of(const std::string& key) const { return pool->server_of(memcached::WireKey(key)); }

@@ -15,7 +15,7 @@ namespace {
 std::uint64_t hash_of(unsigned i) { return hash_bytes("object " + std::to_string(i)); }
 
 TEST(HotObjects, AnObjectIsWrittenOnceAfterItsHits) {
-  HotObjects hot(1000, 3);
+  HotObjectTracker hot(1000, 3);
   EXPECT_FALSE(hot.on_store(hash_of(1), 100));
   EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
   EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
@@ -24,21 +24,21 @@ TEST(HotObjects, AnObjectIsWrittenOnceAfterItsHits) {
 }
 
 TEST(HotObjects, ANewVersionIsWrittenAgain) {
-  HotObjects hot(1000, 1);
+  HotObjectTracker hot(1000, 1);
   EXPECT_TRUE(hot.on_hit(hash_of(1), 100));
   EXPECT_FALSE(hot.on_store(hash_of(1), 100));
   EXPECT_TRUE(hot.on_hit(hash_of(1), 100));
 }
 
 TEST(HotObjects, LargeOnesAreNeverWritten) {
-  HotObjects hot(1000, 1), at_once(1000, 0);
+  HotObjectTracker hot(1000, 1), at_once(1000, 0);
   for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.on_hit(hash_of(1), 1001));
   EXPECT_FALSE(at_once.on_store(hash_of(1), 1001));
   EXPECT_TRUE(hot.on_hit(hash_of(1), 1000));
 }
 
 TEST(HotObjects, WithoutHitsEverySmallOneIsWrittenWhenItIsStored) {
-  HotObjects hot(1000, 0);
+  HotObjectTracker hot(1000, 0);
   for (unsigned i = 0; i < 100; ++i) {
     EXPECT_TRUE(hot.on_store(hash_of(i), 1000));
     EXPECT_FALSE(hot.on_hit(hash_of(i), 1000));
@@ -47,14 +47,14 @@ TEST(HotObjects, WithoutHitsEverySmallOneIsWrittenWhenItIsStored) {
 }
 
 TEST(HotObjects, WhatCameFromMemcachedDoesNotGoThereAgain) {
-  HotObjects hot(1000, 1);
-  hot.on_found(hash_of(1));
+  HotObjectTracker hot(1000, 1);
+  hot.on_memcached_hit(hash_of(1));
   for (int i = 0; i < 10; ++i) EXPECT_FALSE(hot.on_hit(hash_of(1), 100));
 }
 
 // A million objects that are hit once each do not push out the few that are hit all the time.
 TEST(HotObjects, TheHotOnesAreWrittenOnceAmongManyThatAreNot) {
-  HotObjects hot(1000, 2);
+  HotObjectTracker hot(1000, 2);
   std::map<unsigned, unsigned> written;
   for (unsigned i = 0; i < 1'000'000; ++i) {
     hot.on_hit(hash_of(1000 + i), 100);
@@ -66,7 +66,7 @@ TEST(HotObjects, TheHotOnesAreWrittenOnceAmongManyThatAreNot) {
 }
 
 TEST(HotObjects, ThreadsMayShareIt) {
-  HotObjects hot(1000, 2);
+  HotObjectTracker hot(1000, 2);
   std::atomic<unsigned> written{0};
   std::vector<std::thread> threads;
   for (unsigned t = 0; t < 4; ++t) {
@@ -80,18 +80,18 @@ TEST(HotObjects, ThreadsMayShareIt) {
 }
 
 TEST(HotObjects, KnowsWhatIsShared) {
-  HotObjects hot(1000, 2), at_once(1000, 0);
-  EXPECT_FALSE(hot.is_shared(1, 10));
+  HotObjectTracker hot(1000, 2), at_once(1000, 0);
+  EXPECT_FALSE(hot.is_in_memcached(1, 10));
   hot.on_hit(1, 10);
-  EXPECT_FALSE(hot.is_shared(1, 10)) << "not yet";
+  EXPECT_FALSE(hot.is_in_memcached(1, 10)) << "not yet";
   hot.on_hit(1, 10);
-  EXPECT_TRUE(hot.is_shared(1, 10));
-  EXPECT_FALSE(hot.is_shared(1, 2000)) << "this version is too large";
+  EXPECT_TRUE(hot.is_in_memcached(1, 10));
+  EXPECT_FALSE(hot.is_in_memcached(1, 2000)) << "this version is too large";
   hot.on_store(1, 10);
-  EXPECT_FALSE(hot.is_shared(1, 10)) << "a new version has to earn it anew";
-  hot.on_found(2);
-  EXPECT_TRUE(hot.is_shared(2, 10));
-  EXPECT_TRUE(at_once.is_shared(3, 10));
+  EXPECT_FALSE(hot.is_in_memcached(1, 10)) << "a new version has to earn it anew";
+  hot.on_memcached_hit(2);
+  EXPECT_TRUE(hot.is_in_memcached(2, 10));
+  EXPECT_TRUE(at_once.is_in_memcached(3, 10));
 }
 
 }  // namespace

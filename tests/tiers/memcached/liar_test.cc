@@ -10,8 +10,8 @@
 namespace meridian {
 namespace {
 
-using memcached::GetEnd;
-using memcached::Reject;
+using memcached::GetResult;
+using memcached::RejectReason;
 using test::Bed;
 using test::FakeServer;
 
@@ -25,9 +25,9 @@ std::string wire(std::string_view key) { return std::string(memcached::WireKey(k
 class LyingMemcached : public ::testing::Test {
  protected:
   LyingMemcached() { bed_.open({server_.address()}, {.stats_interval_ms = 1'000'000'000}); }
-  void expect_reject(Reject why) {
+  void expect_reject(RejectReason why) {
     EXPECT_FALSE(bed_.get("key"));
-    EXPECT_EQ(bed_.gets(GetEnd::kRejected), 1U);
+    EXPECT_EQ(bed_.gets(GetResult::kRejected), 1U);
     EXPECT_EQ(bed_.rejects(why), 1U);
   }
   void answer(std::string text) {
@@ -40,25 +40,25 @@ class LyingMemcached : public ::testing::Test {
 
 TEST_F(LyingMemcached, AnotherKeysValueUnderThisKeysName) {
   answer(FakeServer::value_reply(wire("key"), value_of("other")));
-  expect_reject(Reject::kOtherKey);
+  expect_reject(RejectReason::kOtherKey);
 }
 TEST_F(LyingMemcached, GarbageAsAValue) {
   answer(FakeServer::value_reply(wire("key"), std::string(500, 'x')));
-  expect_reject(Reject::kGarbage);
+  expect_reject(RejectReason::kGarbage);
 }
 TEST_F(LyingMemcached, AValueThatWasCut) {
   answer(FakeServer::value_reply(wire("key"), value_of("key").substr(0, 100)));
-  expect_reject(Reject::kGarbage);
+  expect_reject(RejectReason::kGarbage);
 }
 TEST_F(LyingMemcached, AValueThatWasDamaged) {
   std::string value = value_of("key");
   value[value.size() / 2] = static_cast<char>(value[value.size() / 2] ^ 1);
   answer(FakeServer::value_reply(wire("key"), value));
-  expect_reject(Reject::kChecksum);
+  expect_reject(RejectReason::kChecksum);
 }
 TEST_F(LyingMemcached, AValueLargerThanAny) {
   answer(FakeServer::value_reply(wire("key"), std::string(100'000, 'x')));
-  expect_reject(Reject::kTooLarge);
+  expect_reject(RejectReason::kTooLarge);
   EXPECT_FALSE(bed_.get("key"));
   EXPECT_EQ(server_.connections(), 1U) << "it was skipped, and the line is still in step";
 }
@@ -87,7 +87,7 @@ TEST_F(LyingMemcached, WhateverBreaksTheProtocolIsAMissAndANewConnection) {
   for (const std::string& lie : lies) {
     answer(lie);
     EXPECT_FALSE(bed_.get("key")) << lie.substr(0, 60);
-    EXPECT_EQ(bed_.gets(GetEnd::kFailed), ++failures) << lie.substr(0, 60);
+    EXPECT_EQ(bed_.gets(GetResult::kFailed), ++failures) << lie.substr(0, 60);
     bed_.pass_ms(1100);
     // The truth, told on a new connection, is believed again.
     answer(whole);
@@ -96,13 +96,14 @@ TEST_F(LyingMemcached, WhateverBreaksTheProtocolIsAMissAndANewConnection) {
 }
 
 TEST_F(LyingMemcached, AServerWithTooManyConnectionsIsNamed) {
-  EXPECT_EQ(bed_.pool->trouble(bed_.loop->now_ms()), "");
+  EXPECT_EQ(bed_.pool->connection_limit_warnings(bed_.loop->now_ms()), "");
   answer("ERROR Too many open connections\r\n");
   EXPECT_FALSE(bed_.get("key"));
-  EXPECT_EQ(bed_.pool->server(0).turned_away, 1U);
-  EXPECT_TRUE(bed_.pool->trouble(bed_.loop->now_ms()).starts_with(server_.address().name() + " refuses"));
+  EXPECT_EQ(bed_.pool->server(0).refused_connections, 1U);
+  EXPECT_TRUE(bed_.pool->connection_limit_warnings(bed_.loop->now_ms())
+                  .starts_with(server_.address().name() + " refuses"));
   bed_.pass_ms(61'000);
-  EXPECT_EQ(bed_.pool->trouble(bed_.loop->now_ms()), "");
+  EXPECT_EQ(bed_.pool->connection_limit_warnings(bed_.loop->now_ms()), "");
 }
 
 TEST_F(LyingMemcached, AnAnswerThatNobodyAskedForEndsTheConnection) {

@@ -9,8 +9,8 @@
 namespace meridian::memcached {
 namespace {
 
-std::unique_ptr<Placement> placement_of(std::vector<ServerAddress> servers) {
-  return Placement::create(servers).value();
+std::unique_ptr<KetamaRing> placement_of(std::vector<ServerAddress> servers) {
+  return KetamaRing::create(servers).value();
 }
 std::vector<ServerAddress> servers(unsigned count) {
   std::vector<ServerAddress> all;
@@ -58,7 +58,7 @@ TEST(MemcachedPlacement, IsTheSameEverywhere) {
 TEST(MemcachedPlacement, NamesAndRefusals) {
   EXPECT_EQ((ServerAddress{.host = "::1", .port = 5}).name(), "[::1]:5");
   EXPECT_EQ((ServerAddress{.host = "cache.test"}).name(), "cache.test:11211");
-  EXPECT_FALSE(Placement::create({}));
+  EXPECT_FALSE(KetamaRing::create({}));
 }
 
 }  // namespace

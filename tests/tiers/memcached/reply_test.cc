@@ -14,7 +14,7 @@ std::string said(std::string_view bytes, std::size_t step, std::size_t max_value
       const Reply reply = reader.next();
       using Kind = Reply::Kind;
       switch (reply.kind) {
-        case Kind::kMore:
+        case Kind::kNeedMoreData:
           return true;
         case Kind::kValue:
           all += "[" + std::string(reply.name) + "=" + std::string(reply.value.view()) + "]";
@@ -43,17 +43,17 @@ std::string said(std::string_view bytes, std::size_t step, std::size_t max_value
         case Kind::kServerError:
           all += "[server error]";
           break;
-        case Kind::kTurnedAway:
+        case Kind::kTooManyConnections:
           all += "[turned away]";
           break;
-        case Kind::kBroken:
+        case Kind::kProtocolError:
           all += "[broken]";
           return false;
       }
     }
   };
   while (!bytes.empty()) {
-    const std::span<char> room = reader.room();
+    const std::span<char> room = reader.receive_buffer();
     EXPECT_FALSE(room.empty());
     const std::size_t now = bytes.copy(room.data(), std::min(step, room.size()));
     reader.commit(now);
@@ -119,9 +119,9 @@ TEST(MemcachedReply, EveryAnswerInPiecesOfEverySize) {
 TEST(MemcachedReply, AnAnnouncedLengthTakesNoMemory) {
   ReplyReader reader(100);
   const std::string_view line = "VALUE k 0 1000000000\r\n";
-  reader.commit(line.copy(reader.room().data(), line.size()));
-  EXPECT_EQ(reader.next().kind, Reply::Kind::kMore);
-  EXPECT_LE(reader.room().size(), ReplyReader::kBufferBytes);
+  reader.commit(line.copy(reader.receive_buffer().data(), line.size()));
+  EXPECT_EQ(reader.next().kind, Reply::Kind::kNeedMoreData);
+  EXPECT_LE(reader.receive_buffer().size(), ReplyReader::kBufferBytes);
 }
 
 TEST(MemcachedReply, ALargeValueIsReadWhereItStays) {

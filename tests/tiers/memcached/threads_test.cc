@@ -29,7 +29,7 @@ void work(memcached::ServerPool& pool, int worker, std::uint64_t& wrong) {
       wrong += object && !test::is_whole(*object, other) ? 1U : 0U;
     });
     if (i % 7 == 0) tier.remove(mine);
-    if (i % 50 == 0) tier.refresh();
+    if (i % 50 == 0) tier.refresh_server_stats();
     loop->run_once();
   }
   EXPECT_TRUE(test::drive(*loop, [&] { return tier.idle(); }));

@@ -6,9 +6,9 @@
 namespace meridian {
 namespace {
 
-using memcached::GetEnd;
-using memcached::RemovalEnd;
-using memcached::WriteEnd;
+using memcached::GetResult;
+using memcached::RemovalResult;
+using memcached::WriteResult;
 using test::Bed;
 using test::FakeServer;
 
@@ -66,7 +66,7 @@ TEST(MemcachedTier, ADroppedLookupIsNotAnsweredAndHarmsNoOther) {
   ASSERT_TRUE(t.bed.settle());
   EXPECT_EQ(dropped->calls, 0);
   EXPECT_TRUE(kept->object && test::is_whole(*kept->object, "two"));
-  EXPECT_EQ(t.bed.gets(GetEnd::kCancelled), 1U);
+  EXPECT_EQ(t.bed.gets(GetResult::kCancelled), 1U);
   EXPECT_EQ(t.bed.pool->server(0).late_answers, 0U);
 }
 
@@ -76,15 +76,15 @@ TEST(MemcachedTier, WhoAsksWhileTooMuchWaitsIsToldAtOnce) {
   std::vector<std::unique_ptr<test::Asked>> all;
   for (int i = 0; i < 10; ++i) all.push_back(t.bed.ask("key"));
   for (int i = 0; i < 10; ++i) EXPECT_EQ(all[static_cast<std::size_t>(i)]->refused, i >= 4) << i;
-  EXPECT_EQ(t.bed.gets(GetEnd::kShed), 6U);
+  EXPECT_EQ(t.bed.gets(GetResult::kShed), 6U);
   t.bed.tier->remove("key");
-  EXPECT_EQ(t.bed.removals(RemovalEnd::kFailed), 1U);
+  EXPECT_EQ(t.bed.removals(RemovalResult::kFailed), 1U);
   t.bed.tier->put(test::object_of("key", 1, 10));
-  EXPECT_EQ(t.bed.writes(WriteEnd::kShed), 1U);
+  EXPECT_EQ(t.bed.writes(WriteResult::kShed), 1U);
   ASSERT_TRUE(test::drive(*t.bed.loop, [&] { return t.server.requests().size() == 4; }));
   t.server.release();
   ASSERT_TRUE(t.bed.settle());
-  EXPECT_EQ(t.bed.gets(GetEnd::kMiss), 4U);
+  EXPECT_EQ(t.bed.gets(GetResult::kMiss), 4U);
 }
 
 TEST(MemcachedTier, AnAnswerMayEndTheTier) {
@@ -161,9 +161,9 @@ TEST(MemcachedTier, AWriteThatIsDeclinedFailsAndTheLineGoesOn) {
   };
   for (int i = 0; i < 10; ++i) t.bed.tier->put(test::object_of("key", 1, 1000));
   ASSERT_TRUE(t.bed.settle());
-  EXPECT_EQ(t.bed.writes(WriteEnd::kFailed), 10U);
+  EXPECT_EQ(t.bed.writes(WriteResult::kFailed), 10U);
   EXPECT_FALSE(t.bed.get("key"));
-  EXPECT_EQ(t.bed.gets(GetEnd::kMiss), 1U);
+  EXPECT_EQ(t.bed.gets(GetResult::kMiss), 1U);
   EXPECT_EQ(t.server.connections(), 1U);
 }
 
@@ -171,12 +171,12 @@ TEST(MemcachedTier, NumbersReachTheRegistry) {
   Pair t;
   ASSERT_TRUE(t.bed.put("key"));
   EXPECT_TRUE(t.bed.get("key"));
-  t.bed.tier->refresh();
+  t.bed.tier->refresh_server_stats();
   ASSERT_TRUE(t.bed.settle());
   EXPECT_EQ(t.bed.tier->stats().objects, 1U);
   const auto registry = stats::Registry::create(stats::Program::kEdge, "0");
-  const auto source =
-      registry->add_source([&](stats::Scrape& scrape) { t.bed.pool->report(scrape, t.bed.clock.mono_ms()); });
+  const auto source = registry->add_source(
+      [&](stats::MetricSink& scrape) { t.bed.pool->report(scrape, t.bed.clock.mono_ms()); });
   const std::string text = registry->text();
   const std::string server = t.server.address().name();
   for (const std::string& line : {"gets_total{server=\"" + server + "\",result=\"hit\"} 1",

@@ -14,7 +14,9 @@ std::string joined(const EncodedValue& value) {
   return value.front + std::string(value.body.view()) +
          std::string(value.checksum.data(), value.checksum.size());
 }
-Decoded decoded(const std::string& bytes, std::string_view key) { return decode(Slice::copy_of(bytes), key); }
+DecodeResult decoded(const std::string& bytes, std::string_view key) {
+  return decode(SharedBytes::copy_of(bytes), key);
+}
 
 TEST(MemcachedValue, ComesBackAsItWas) {
   using namespace std::string_view_literals;
@@ -25,8 +27,8 @@ TEST(MemcachedValue, ComesBackAsItWas) {
       const Ref<Object> object = test::object_of(key, 7, size);
       const EncodedValue value = encode(*object);
       EXPECT_EQ(value.size(), content_bytes(*object) + kFixedBytes);
-      const Decoded back = decoded(joined(value), key);
-      ASSERT_EQ(back.reject, Reject::kNone) << size;
+      const DecodeResult back = decoded(joined(value), key);
+      ASSERT_EQ(back.reject, RejectReason::kNone) << size;
       EXPECT_TRUE(test::is_whole(*back.object, key)) << size;
       EXPECT_EQ(back.object->body_size(), size);
     }
@@ -40,7 +42,7 @@ TEST(MemcachedValue, TheExtremesOfEveryFieldSurvive) {
   meta.initial_age_s = meta.lifetime_s = meta.stale_revalidate_s = meta.stale_error_s = meta.site =
       0xFFFFFFFFU;
   meta.status = meta.flags = 0xFFFF;
-  const Decoded back = decoded(joined(encode(*Object::make("k", meta, "head", {}))), "k");
+  const DecodeResult back = decoded(joined(encode(*Object::make("k", meta, "head", {}))), "k");
   ASSERT_TRUE(back.object);
   EXPECT_EQ(back.object->meta(), meta);
 }
@@ -57,7 +59,7 @@ TEST(MemcachedValue, TheFormatIsFixed) {
                         .flags = 7,
                         .site = 8};
   const std::string body = "body";
-  const Slice slice = Slice::of_static(body);
+  const SharedBytes slice = SharedBytes::from_static(body);
   const std::string bytes = joined(encode(*Object::make("key", meta, "head", {&slice, 1})));
   std::string hex;
   for (const char c : bytes) {
@@ -90,8 +92,8 @@ TEST(MemcachedValue, EveryCutAndEveryAdditionIsRejected) {
   for (std::size_t size = 0; size < whole.size(); ++size) {
     EXPECT_FALSE(decoded(whole.substr(0, size), "key").object) << size;
   }
-  EXPECT_EQ(decoded(whole + "x", "key").reject, Reject::kGarbage);
-  EXPECT_EQ(decoded(whole + whole, "key").reject, Reject::kGarbage);
+  EXPECT_EQ(decoded(whole + "x", "key").reject, RejectReason::kGarbage);
+  EXPECT_EQ(decoded(whole + whole, "key").reject, RejectReason::kGarbage);
 }
 
 TEST(MemcachedValue, EveryFlippedBitIsRejected) {
@@ -106,9 +108,9 @@ TEST(MemcachedValue, EveryFlippedBitIsRejected) {
 }
 
 TEST(MemcachedValue, AnotherKeysValueIsRejectedAsSuch) {
-  EXPECT_EQ(decoded(joined(encode(*test::object_of("key", 1, 100))), "kez").reject, Reject::kOtherKey);
-  EXPECT_EQ(decoded("", "key").reject, Reject::kGarbage);
-  EXPECT_EQ(decoded(std::string(1000, '\0'), "key").reject, Reject::kGarbage);
+  EXPECT_EQ(decoded(joined(encode(*test::object_of("key", 1, 100))), "kez").reject, RejectReason::kOtherKey);
+  EXPECT_EQ(decoded("", "key").reject, RejectReason::kGarbage);
+  EXPECT_EQ(decoded(std::string(1000, '\0'), "key").reject, RejectReason::kGarbage);
 }
 
 TEST(MemcachedValue, NamesOnTheWireFitAndDiffer) {
@@ -144,10 +146,10 @@ TEST(MemcachedValue, IsKeptForAsLongAsItIsOfUse) {
       {meta(kNow - 61, 0, 60, 0, 0), 0, 0},
       {meta(kNow, 61, 60, 0, 0), 0, 0},
       {meta(kNow + 500, 0, 60, 0, 0), 0, 60},  // a clock that went back
-      {meta(kNow, 0, 0xFFFFFFFFU, 0xFFFFFFFFU, 0), 0xFFFFFFFFU, kMostKeptS},
+      {meta(kNow, 0, 0xFFFFFFFFU, 0xFFFFFFFFU, 0), 0xFFFFFFFFU, kMaxTtlS},
       {meta(std::numeric_limits<std::int64_t>::max(), 0, 60, 0, 0), 0, 60},
   };
-  for (const KeepCase& c : cases) EXPECT_EQ(keep_for_s(c.meta, kNow, c.keep_stale_s), c.expected_s);
+  for (const KeepCase& c : cases) EXPECT_EQ(memcached_ttl_s(c.meta, kNow, c.keep_stale_s), c.expected_s);
 }
 
 }  // namespace

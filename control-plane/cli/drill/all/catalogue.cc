@@ -9,7 +9,7 @@
 namespace meridian::drill {
 namespace {
 
-Pace trial_pace(const Setup& setup, const Plan& plan, Fault fault) {
+DrillSchedule trial_pace(const LabDeployment& setup, const DrillOptions& plan, Fault fault) {
   constexpr std::int64_t kBeforeMs = 6000, kAfterMs = 1000;
   // The fault outlasts the limit by this time, so that a late recovery differs from none.
   constexpr std::int64_t kMarginMs = 6000;
@@ -18,15 +18,16 @@ Pace trial_pace(const Setup& setup, const Plan& plan, Fault fault) {
   // The restart comes halfway, and a wrong answer after it needs a TTL to show.
   if (fault == Fault::kDnsRestart) for_ms += setup.ttl_ms;
   // A flap must end with a whole cut, or the last pause would look like a recovery.
-  constexpr std::int64_t kCycleMs = 2 * FaultSwitch::kFlapMs;
-  if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultSwitch::kFlapMs - for_ms % kCycleMs) % kCycleMs;
+  constexpr std::int64_t kCycleMs = 2 * FaultInjector::kFlapMs;
+  if (fault == Fault::kFlap) for_ms += (kCycleMs + FaultInjector::kFlapMs - for_ms % kCycleMs) % kCycleMs;
   return {plan.before_ms.value_or(kBeforeMs), plan.for_ms.value_or(for_ms), plan.after_ms.value_or(kAfterMs),
           plan.rate.value_or(kRate)};
 }
 
-Trial computed_trial(std::string kind, std::string region, const std::optional<Cause>& flaw, double share) {
-  Trial trial{std::move(kind), std::move(region), std::nullopt};
-  trial.grade = flaw ? Grade::kFailed : Grade::kPassed;
+FailureTrial computed_trial(std::string kind, std::string region, const std::optional<FailureCause>& flaw,
+                            double share) {
+  FailureTrial trial{std::move(kind), std::move(region), std::nullopt};
+  trial.grade = flaw ? TrialGrade::kFailed : TrialGrade::kPassed;
   if (!flaw) return trial;
   trial.diagnosis.causes = {*flaw};
   trial.diagnosis.evidence.hurt_share = share;
@@ -36,33 +37,33 @@ Trial computed_trial(std::string kind, std::string region, const std::optional<C
 }
 
 // A region without clients of the site matters only for the other programs that run there.
-bool is_worth_trying(const Setup& setup, const Setup::Region& region, Fault fault) {
+bool is_worth_trying(const LabDeployment& setup, const LabDeployment::Region& region, Fault fault) {
   // The control plane refuses such a drain. The "overload" trial reports the shortage.
   if (fault == Fault::kDrain && region.excess > 0) return false;
   if ((region.may_serve && region.load > 0) || region.name == setup.shield) return true;
-  return fault == Fault::kKill || fault == Fault::kPartition || !concerns_own_clients(fault);
+  return fault == Fault::kKill || fault == Fault::kPartition || !affects_local_clients(fault);
 }
 
-std::vector<Trial> all_trials(const Setup& setup, const Plan& plan) {
-  std::vector<Trial> trials;
+std::vector<FailureTrial> all_trials(const LabDeployment& setup, const DrillOptions& plan) {
+  std::vector<FailureTrial> trials;
   for (const Fault fault : kFaults) {
-    for (const Setup::Region& region : setup.regions) {
+    for (const LabDeployment::Region& region : setup.regions) {
       const bool is_possible = std::count(region.faults.begin(), region.faults.end(), fault) > 0;
       if (is_possible && is_worth_trying(setup, region, fault))
         trials.push_back({std::string(name_of(fault)), region.name, fault, trial_pace(setup, plan, fault)});
     }
   }
   if (setup.regions.size() < 2) return trials;
-  for (const Setup::Region& region : setup.regions) {
+  for (const LabDeployment::Region& region : setup.regions) {
     if (!setup.has_capacities || region.load <= 0) continue;
-    trials.push_back(computed_trial("overload", region.name, capacity_flaw(setup, region.name),
-                                    region.excess / setup.load()));
+    trials.push_back(computed_trial("overload", region.name, find_capacity_flaw(setup, region.name),
+                                    region.excess / setup.total_load()));
   }
-  trials.push_back(computed_trial("link-cut", "", observer_flaw(setup), 0));
+  trials.push_back(computed_trial("link-cut", "", find_observer_flaw(setup), 0));
   return trials;
 }
 
-bool is_selected(const Trial& trial, const std::vector<std::string>& selectors) {
+bool is_selected(const FailureTrial& trial, const std::vector<std::string>& selectors) {
   return std::any_of(selectors.begin(), selectors.end(), [&](const std::string& each) {
     return !each.empty() && (each == trial.kind || each == trial.region || each == trial.name());
   });
@@ -70,33 +71,34 @@ bool is_selected(const Trial& trial, const std::vector<std::string>& selectors) 
 
 }  // namespace
 
-std::string_view name_of(Grade grade) {
+std::string_view name_of(TrialGrade grade) {
   constexpr std::array<std::string_view, 4> kNames = {"not run", "not judged", "passed", "failed"};
   return kNames[static_cast<std::size_t>(grade)];
 }
 
-Result<std::vector<Trial>> list_trials(const Setup& setup, const Plan& plan) {
+Result<std::vector<FailureTrial>> list_trials(const LabDeployment& setup, const DrillOptions& plan) {
   const auto refuse = [](const std::string& why) {
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, why + "; --list shows the possible failures");
   };
-  std::vector<Trial> trials = all_trials(setup, plan);
+  std::vector<FailureTrial> trials = all_trials(setup, plan);
   for (const std::vector<std::string>* selectors : {&plan.only, &plan.skip}) {
     for (const std::string& each : *selectors) {
-      if (std::none_of(trials.begin(), trials.end(), [&](const Trial& t) { return is_selected(t, {each}); }))
+      if (std::none_of(trials.begin(), trials.end(),
+                       [&](const FailureTrial& t) { return is_selected(t, {each}); }))
         return refuse("'" + each + "' is no kind, region or KIND:REGION of this fleet" +
                       (each.starts_with("expired-certificate") ? " without --https" : ""));
     }
   }
-  std::erase_if(trials, [&](const Trial& trial) {
+  std::erase_if(trials, [&](const FailureTrial& trial) {
     return (!plan.only.empty() && !is_selected(trial, plan.only)) || is_selected(trial, plan.skip);
   });
   if (trials.empty()) return refuse("no failure is left to try");
   return trials;
 }
 
-void grade_trial(const Setup& setup, std::string_view report, bool has_budget, Trial& trial) {
+void grade_trial(const LabDeployment& setup, std::string_view report, bool has_budget, FailureTrial& trial) {
   const auto leave_unjudged = [&](std::string why) {
-    trial.grade = Grade::kUnjudged;
+    trial.grade = TrialGrade::kInconclusive;
     trial.reasons = {std::move(why)};
   };
   const Result<wire::Json> json = wire::Json::parse(report);
@@ -104,28 +106,28 @@ void grade_trial(const Setup& setup, std::string_view report, bool has_budget, T
   std::optional<Diagnosis> diagnosis = found == nullptr ? std::nullopt : parse_diagnosis(*found);
   if (!diagnosis) return leave_unjudged("the drill wrote no readable report");
   trial.diagnosis = *std::move(diagnosis);
-  const Evidence& seen = trial.diagnosis.evidence;
+  const FaultEvidence& seen = trial.diagnosis.evidence;
   const bool is_too_short = seen.fault_us < seen.limit_us;
   trial.reasons.clear();
-  for (const Cause& cause : trial.diagnosis.causes) {
+  for (const FailureCause& cause : trial.diagnosis.causes) {
     if (cause.is_flaw) trial.reasons.push_back(cause.label);
   }
-  for (const wire::Json& finding : items_of(&*json, "budget")) {
+  for (const wire::Json& finding : json_array_items(&*json, "budget")) {
     const wire::Json* const broken = finding.find("broken");
-    if (broken != nullptr && broken->flag())
-      trial.reasons.push_back(member(&finding, "limit") + ": " + member(&finding, "found"));
+    if (broken != nullptr && broken->as_bool())
+      trial.reasons.push_back(json_field_text(&finding, "limit") + ": " + json_field_text(&finding, "found"));
   }
   if (!seen.has_recovered && !is_too_short) {
-    trial.reasons.push_back("requests still failed after " + duration_text(seen.fault_us));
+    trial.reasons.push_back("requests still failed after " + format_duration_us(seen.fault_us));
   } else if (!has_budget && seen.hurt_us > seen.limit_us) {
-    trial.reasons.push_back("requests failed for " + duration_text(seen.hurt_us) +
-                            ", allowed: " + duration_text(seen.limit_us));
+    trial.reasons.push_back("requests failed for " + format_duration_us(seen.hurt_us) +
+                            ", allowed: " + format_duration_us(seen.limit_us));
   }
-  trial.grade = trial.reasons.empty() ? Grade::kPassed : Grade::kFailed;
-  if (trial.grade == Grade::kFailed) return;
+  trial.grade = trial.reasons.empty() ? TrialGrade::kPassed : TrialGrade::kFailed;
+  if (trial.grade == TrialGrade::kFailed) return;
   if (!seen.has_recovered) return leave_unjudged("the fault ended before a failover was due: raise --for");
-  const Setup::Region* const region = setup.region_named(trial.region);
-  const bool needs_clients = trial.fault && concerns_own_clients(*trial.fault) && region != nullptr &&
+  const LabDeployment::Region* const region = setup.region_named(trial.region);
+  const bool needs_clients = trial.fault && affects_local_clients(*trial.fault) && region != nullptr &&
                              region->may_serve && region->load > 0;
   if (needs_clients && !seen.had_clients)
     leave_unjudged("no client of the lab uses " + trial.region + ": add a place near it to the --world file");

@@ -14,19 +14,19 @@ namespace meridian::drill {
 namespace {
 
 // Only a running lab knows where it has put each program, and which faults it can inject.
-Result<Setup> survey(const LabOptions& options) {
+Result<LabDeployment> survey(const LabOptions& options) {
   if (Result<void> checked = check_geo_files(options); !checked) return Failure(checked.error());
-  Progress().say("Starting a lab for " + options.source() + ", to list its failures.");
-  const Result<std::unique_ptr<OwnLab>> lab = OwnLab::start(options);
+  ProgressPrinter().print_message("Starting a lab for " + options.source() + ", to list its failures.");
+  const Result<std::unique_ptr<LabProcess>> lab = LabProcess::start(options);
   if (!lab) return Failure(lab.error());
-  return read_setup((*lab)->folder());
+  return read_lab_deployment((*lab)->folder());
 }
 
-Outcome listing_of(const std::vector<Trial>& trials) {
-  Outcome outcome;
+DrillResult listing_of(const std::vector<FailureTrial>& trials) {
+  DrillResult outcome;
   wire::JsonWriter json(outcome.json);
   json.begin_array();
-  for (const Trial& trial : trials) {
+  for (const FailureTrial& trial : trials) {
     outcome.text.append(trial.name()).append("\n");
     json.string(trial.name());
   }
@@ -35,11 +35,11 @@ Outcome listing_of(const std::vector<Trial>& trials) {
   return outcome;
 }
 
-void announce_trials(const std::vector<Trial>& trials, std::size_t jobs) {
+void announce_trials(const std::vector<FailureTrial>& trials, std::size_t jobs) {
   constexpr std::int64_t kLabStartMs = 10'000;
   std::size_t count = 0;
   std::int64_t sum_ms = 0;
-  for (const Trial& trial : trials) {
+  for (const FailureTrial& trial : trials) {
     if (!trial.fault) continue;
     ++count;
     sum_ms += kLabStartMs + trial.pace.before_ms + trial.pace.for_ms + trial.pace.after_ms;
@@ -47,36 +47,38 @@ void announce_trials(const std::vector<Trial>& trials, std::size_t jobs) {
   if (count == 0) return;
   jobs = std::min(jobs, count);
   const std::int64_t minutes = (sum_ms / static_cast<std::int64_t>(jobs) + 59'999) / 60'000;
-  Progress().say("Trying " + plural(count, "failure") + ", " + counted(jobs) + " at a time: about " +
-                 plural(static_cast<std::uint64_t>(minutes), "minute") + ".");
+  ProgressPrinter().print_message("Trying " + pluralize(count, "failure") + ", " + format_count(jobs) +
+                                  " at a time: about " +
+                                  pluralize(static_cast<std::uint64_t>(minutes), "minute") + ".");
 }
 
 }  // namespace
 
-Result<Outcome> drill_all(const Plan& plan, bool has_colours) {
+Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours) {
   if (plan.own_lab.source().empty())
     return fail(ErrorCode::kInvalid, ErrorSource::kOperator, "drill all needs --fleet FILE or --world FILE");
   if (!plan.budget_file.empty()) {
     if (const auto budget = config::load_drill_budget(plan.budget_file); !budget)
       return Failure(budget.error());
   }
-  Result<Setup> setup = survey(plan.own_lab);
+  Result<LabDeployment> setup = survey(plan.own_lab);
   if (!setup) return Failure(setup.error());
-  Result<std::vector<Trial>> trials = list_trials(*setup, plan);
+  Result<std::vector<FailureTrial>> trials = list_trials(*setup, plan);
   if (!trials) return Failure(trials.error());
   if (plan.only_lists) return listing_of(*trials);
-  Overview overview{plan.own_lab.source(), *std::move(setup), plan.budget_file, plan.timeout_ms,
-                    *std::move(trials)};
+  TrialSummary overview{plan.own_lab.source(), *std::move(setup), plan.budget_file, plan.timeout_ms,
+                        *std::move(trials)};
   // A lab mostly waits, but needs some hundred MiB.
   const std::size_t jobs = plan.jobs.value_or(std::clamp(2 * std::thread::hardware_concurrency(), 2U, 16U));
   TrialRunner runner(overview.setup, plan, overview.trials);
   announce_trials(overview.trials, jobs);
   runner.run(jobs);
-  Outcome outcome{to_text(overview, has_colours), to_json(overview), to_html(overview), {}};
-  for (const Trial& trial : overview.trials) {
-    if (trial.grade == Grade::kFailed) outcome.broken.push_back(trial.name() + ": " + trial.reasons.front());
+  DrillResult outcome{to_text(overview, has_colours), to_json(overview), to_html(overview), {}};
+  for (const FailureTrial& trial : overview.trials) {
+    if (trial.grade == TrialGrade::kFailed)
+      outcome.exceeded_limits.push_back(trial.name() + ": " + trial.reasons.front());
   }
-  outcome.unjudged = overview.count(Grade::kUnjudged) + overview.count(Grade::kNotRun);
+  outcome.inconclusive = overview.count(TrialGrade::kInconclusive) + overview.count(TrialGrade::kNotRun);
   return outcome;
 }
 

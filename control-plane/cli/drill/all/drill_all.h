@@ -6,6 +6,6 @@ namespace meridian::drill {
 
 // `meridian drill all`: tries every single failure of a fleet in labs, and reports progress on standard
 // error.
-[[nodiscard]] Result<Outcome> drill_all(const Plan& plan, bool has_colours);
+[[nodiscard]] Result<DrillResult> run_all_drills(const DrillOptions& plan, bool has_colours);
 
 }  // namespace meridian::drill

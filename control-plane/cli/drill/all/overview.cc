@@ -7,36 +7,37 @@
 namespace meridian::drill {
 namespace {
 
-std::string hurt_time_text(std::int64_t hurt_us, const Evidence& seen) {
+std::string hurt_time_text(std::int64_t hurt_us, const FaultEvidence& seen) {
   if (hurt_us == 0) return "-";
   // A request from the last seconds of a fault can still succeed after it.
   return seen.fault_us - hurt_us < std::min(3 * kSecondUs, seen.fault_us / 4) ? "whole fault"
-                                                                              : duration_text(hurt_us);
+                                                                              : format_duration_us(hurt_us);
 }
 
 template <class Same>
-void add_advice(std::vector<Advice>& all, const Cause& cause, const Trial& trial, Same is_same) {
+void add_advice(std::vector<CauseGroup>& all, const FailureCause& cause, const FailureTrial& trial,
+                Same is_same) {
   const auto found = std::find_if(all.begin(), all.end(), is_same);
-  (found == all.end() ? all.emplace_back(Advice{cause, {}}) : *found).trials.push_back(trial.name());
+  (found == all.end() ? all.emplace_back(CauseGroup{cause, {}}) : *found).trials.push_back(trial.name());
 }
 
 }  // namespace
 
-std::size_t Overview::count(Grade grade) const {
-  return static_cast<std::size_t>(
-      std::count_if(trials.begin(), trials.end(), [&](const Trial& each) { return each.grade == grade; }));
+std::size_t TrialSummary::count(TrialGrade grade) const {
+  return static_cast<std::size_t>(std::count_if(
+      trials.begin(), trials.end(), [&](const FailureTrial& each) { return each.grade == grade; }));
 }
 
-std::array<std::string, kTrialColumns.size()> cells_of(const Trial& trial) {
+std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial) {
   const std::string result(name_of(trial.grade));
-  if (!trial.is_judged()) return {trial.name(), result, "?", "?", "?", "-", "-"};
-  const Evidence& seen = trial.diagnosis.evidence;
-  const std::vector<Cause>& causes = trial.diagnosis.causes;
-  const bool is_unknown = !trial.fault && trial.grade == Grade::kFailed && seen.hurt_share == 0;
+  if (!trial.is_conclusive()) return {trial.name(), result, "?", "?", "?", "-", "-"};
+  const FaultEvidence& seen = trial.diagnosis.evidence;
+  const std::vector<FailureCause>& causes = trial.diagnosis.causes;
+  const bool is_unknown = !trial.fault && trial.grade == TrialGrade::kFailed && seen.hurt_share == 0;
   return {trial.name(),
           result,
           is_unknown            ? "?"
-          : seen.hurt_share > 0 ? rounded(seen.hurt_share * 100) + " %"
+          : seen.hurt_share > 0 ? format_rounded(seen.hurt_share * 100) + " %"
                                 : "0 %",
           seen.has_recovered ? hurt_time_text(seen.hurt_us, seen) : "whole fault",
           hurt_time_text(seen.stale_hurt_us, seen),
@@ -44,60 +45,61 @@ std::array<std::string, kTrialColumns.size()> cells_of(const Trial& trial) {
           causes.empty() ? "-" : causes.front().setting};
 }
 
-std::vector<Advice> problems_of(const Overview& overview) {
-  std::vector<Advice> all;
-  for (const Trial* trial : by_severity(overview)) {
-    if (trial->grade != Grade::kFailed && trial->grade != Grade::kUnjudged) continue;
-    std::vector<Cause> causes;
-    if (trial->grade == Grade::kFailed) {
-      const std::vector<Cause>& found = trial->diagnosis.causes;
+std::vector<CauseGroup> list_problems(const TrialSummary& overview) {
+  std::vector<CauseGroup> all;
+  for (const FailureTrial* trial : trials_by_severity(overview)) {
+    if (trial->grade != TrialGrade::kFailed && trial->grade != TrialGrade::kInconclusive) continue;
+    std::vector<FailureCause> causes;
+    if (trial->grade == TrialGrade::kFailed) {
+      const std::vector<FailureCause>& found = trial->diagnosis.causes;
       std::copy_if(found.begin(), found.end(), std::back_inserter(causes),
-                   [&](const Cause& each) { return each.is_flaw || &each == &found.front(); });
+                   [&](const FailureCause& each) { return each.is_flaw || &each == &found.front(); });
     }
     if (causes.empty() || !causes.front().is_flaw) {
-      std::string reasons = trial->grade == Grade::kFailed ? "Over budget" : "Reason";
+      std::string reasons = trial->grade == TrialGrade::kFailed ? "Over budget" : "Reason";
       for (std::size_t i = 0; i < trial->reasons.size(); ++i)
         reasons.append(i == 0 ? ": " : "; ").append(trial->reasons[i]);
       if (causes.empty()) causes.push_back({std::string(name_of(trial->grade)), "", "", ""});
       std::string& why = causes.front().why;
       why.insert(0, reasons.append(why.empty() ? "." : ". "));
     }
-    for (const Cause& cause : causes)
-      add_advice(all, cause, *trial, [&](const Advice& each) { return each.cause == cause; });
+    for (const FailureCause& cause : causes)
+      add_advice(all, cause, *trial, [&](const CauseGroup& each) { return each.cause == cause; });
   }
   return all;
 }
 
-std::vector<Advice> improvements_of(const Overview& overview) {
-  std::vector<Advice> all;
-  for (const Trial& trial : overview.trials) {
-    if (trial.grade != Grade::kPassed) continue;
-    for (const Cause& cause : trial.diagnosis.causes)
-      add_advice(all, cause, trial, [&](const Advice& each) { return each.cause.label == cause.label; });
+std::vector<CauseGroup> list_improvements(const TrialSummary& overview) {
+  std::vector<CauseGroup> all;
+  for (const FailureTrial& trial : overview.trials) {
+    if (trial.grade != TrialGrade::kPassed) continue;
+    for (const FailureCause& cause : trial.diagnosis.causes)
+      add_advice(all, cause, trial, [&](const CauseGroup& each) { return each.cause.label == cause.label; });
   }
   return all;
 }
 
-std::string headline_of(const Overview& overview) {
-  const std::size_t passed = overview.count(Grade::kPassed);
-  std::string text = overview.source + " survives " + counted(passed) + " of " +
-                     plural(overview.trials.size(), "single failure") + ".";
-  const auto add = [&](Grade grade, const char* words) {
-    if (overview.count(grade) > 0) text += std::string(" ") + words + counted(overview.count(grade)) + ".";
+std::string summary_headline(const TrialSummary& overview) {
+  const std::size_t passed = overview.count(TrialGrade::kPassed);
+  std::string text = overview.source + " survives " + format_count(passed) + " of " +
+                     pluralize(overview.trials.size(), "single failure") + ".";
+  const auto add = [&](TrialGrade grade, const char* words) {
+    if (overview.count(grade) > 0)
+      text += std::string(" ") + words + format_count(overview.count(grade)) + ".";
   };
-  add(Grade::kFailed, "Over budget: ");
-  add(Grade::kUnjudged, "Not judged: ");
-  add(Grade::kNotRun, "Not run, because of an interrupt: ");
+  add(TrialGrade::kFailed, "Over budget: ");
+  add(TrialGrade::kInconclusive, "Not judged: ");
+  add(TrialGrade::kNotRun, "Not run, because of an interrupt: ");
   return text;
 }
 
-std::vector<std::string> notes_of(const Overview& overview) {
-  const Setup& setup = overview.setup;
+std::vector<std::string> summary_notes(const TrialSummary& overview) {
+  const LabDeployment& setup = overview.setup;
   std::vector<std::string> notes;
   if (overview.budget_file.empty()) {
     notes.push_back(
         "Default budget: clients that honour the TTL recover within " +
-        duration_text(recovery_limit_ms(setup, Fault::kKill, overview.timeout_ms) * 1000) +
+        format_duration_us(recovery_limit_ms(setup, Fault::kKill, overview.timeout_ms) * 1000) +
         " (detection, propagation, TTL and one request timeout). Brownouts, flaps and faults of a site or an "
         "origin get longer. Clients that ignore the TTL are shown, but not judged.");
   } else {
@@ -113,39 +115,40 @@ std::vector<std::string> notes_of(const Overview& overview) {
   return notes;
 }
 
-std::string progress_line(const Trial& trial) {
+std::string format_progress_line(const FailureTrial& trial) {
   std::string line = trial.name() + " " + std::string(name_of(trial.grade));
   for (std::size_t i = 0; i < trial.reasons.size(); ++i)
     line.append(i == 0 ? ": " : "; ").append(trial.reasons[i]);
   return line;
 }
 
-std::vector<const Trial*> by_severity(const Overview& overview) {
-  std::vector<const Trial*> sorted;
-  for (const Grade grade : {Grade::kFailed, Grade::kUnjudged, Grade::kPassed, Grade::kNotRun}) {
-    for (const Trial& trial : overview.trials) {
+std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& overview) {
+  std::vector<const FailureTrial*> sorted;
+  for (const TrialGrade grade :
+       {TrialGrade::kFailed, TrialGrade::kInconclusive, TrialGrade::kPassed, TrialGrade::kNotRun}) {
+    for (const FailureTrial& trial : overview.trials) {
       if (trial.grade == grade) sorted.push_back(&trial);
     }
   }
   return sorted;
 }
 
-std::string to_json(const Overview& overview) {
+std::string to_json(const TrialSummary& overview) {
   std::string text;
   wire::JsonWriter to(text);
   to.begin_object().key("format").number(1).key("site").string(overview.setup.site);
-  to.key("summary").string(headline_of(overview)).key("failures").begin_array();
-  for (const Trial& trial : overview.trials) {
+  to.key("summary").string(summary_headline(overview)).key("failures").begin_array();
+  for (const FailureTrial& trial : overview.trials) {
     to.begin_object().key("name").string(trial.name()).key("kind").string(trial.kind);
     to.key("region").string(trial.region).key("result").string(name_of(trial.grade));
-    to.key("measured").flag(trial.fault.has_value()).key("reasons").begin_array();
+    to.key("measured").boolean(trial.fault.has_value()).key("reasons").begin_array();
     for (const std::string& reason : trial.reasons) to.string(reason);
     to.end_array();
-    if (trial.is_judged()) write(trial.diagnosis, to.key("diagnosis"));
+    if (trial.is_conclusive()) write(trial.diagnosis, to.key("diagnosis"));
     to.end_object();
   }
   to.end_array().key("notes").begin_array();
-  for (const std::string& note : notes_of(overview)) to.string(note);
+  for (const std::string& note : summary_notes(overview)) to.string(note);
   to.end_array().end_object();
   return text + "\n";
 }

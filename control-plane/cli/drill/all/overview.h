@@ -8,39 +8,39 @@
 // The report of `meridian drill all`. Pure.
 namespace meridian::drill {
 
-struct Overview {
+struct TrialSummary {
   std::string source;  // the file that describes the fleet
-  Setup setup;
+  LabDeployment setup;
   std::string budget_file;  // "": the default budget
   std::int64_t timeout_ms = 0;
-  std::vector<Trial> trials;
+  std::vector<FailureTrial> trials;
 
-  std::size_t count(Grade grade) const;
+  std::size_t count(TrialGrade grade) const;
 };
 
 // The cells of a trial's row, under kTrialColumns.
 inline constexpr std::array<std::string_view, 7> kTrialColumns = {
     "failure", "result", "users hurt", "for", "ignoring TTL", "why", "setting"};
-std::array<std::string, kTrialColumns.size()> cells_of(const Trial& trial);
+std::array<std::string, kTrialColumns.size()> trial_row_cells(const FailureTrial& trial);
 
 // A cause with the trials that share it.
-struct Advice {
-  Cause cause;
+struct CauseGroup {
+  FailureCause cause;
   std::vector<std::string> trials;
 };
 // Returns the causes of the failed trials, then the reasons why trials were not judged.
-std::vector<Advice> problems_of(const Overview& overview);
+std::vector<CauseGroup> list_problems(const TrialSummary& overview);
 // Returns one entry for each kind of cause in the passed trials.
-std::vector<Advice> improvements_of(const Overview& overview);
+std::vector<CauseGroup> list_improvements(const TrialSummary& overview);
 
-std::string headline_of(const Overview& overview);
-std::vector<std::string> notes_of(const Overview& overview);
-std::string progress_line(const Trial& trial);
+std::string summary_headline(const TrialSummary& overview);
+std::vector<std::string> summary_notes(const TrialSummary& overview);
+std::string format_progress_line(const FailureTrial& trial);
 // The worst trials first.
-std::vector<const Trial*> by_severity(const Overview& overview);
+std::vector<const FailureTrial*> trials_by_severity(const TrialSummary& overview);
 
-std::string to_text(const Overview& overview, bool has_colours);
-std::string to_json(const Overview& overview);
-std::string to_html(const Overview& overview);
+std::string to_text(const TrialSummary& overview, bool has_colours);
+std::string to_json(const TrialSummary& overview);
+std::string to_html(const TrialSummary& overview);
 
 }  // namespace meridian::drill

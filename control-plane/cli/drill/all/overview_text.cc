@@ -30,20 +30,20 @@ std::string wrap_paragraph(std::string_view first, std::string_view text) {
   return lines + "\n";
 }
 
-std::string trial_table(const Overview& overview, bool has_colours) {
-  const std::vector<const Trial*> trials = by_severity(overview);
+std::string trial_table(const TrialSummary& overview, bool has_colours) {
+  const std::vector<const FailureTrial*> trials = trials_by_severity(overview);
   std::vector<TrialCells> rows(1);
   for (std::size_t i = 0; i < kTrialColumns.size(); ++i) {
     for (const char c : kTrialColumns[i]) rows[0][i] += static_cast<char>(std::toupper(c));
   }
-  for (const Trial* trial : trials) rows.push_back(cells_of(*trial));
+  for (const FailureTrial* trial : trials) rows.push_back(trial_row_cells(*trial));
   std::array<std::size_t, kTrialColumns.size()> widths{};
   for (const TrialCells& row : rows) {
     for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
   }
   std::string text;
   for (std::size_t at = 0; at < rows.size(); ++at) {
-    const bool is_red = has_colours && at > 0 && trials[at - 1]->grade != Grade::kPassed;
+    const bool is_red = has_colours && at > 0 && trials[at - 1]->grade != TrialGrade::kPassed;
     if (is_red) text += "\033[31m";
     for (std::size_t i = 0; i < widths.size(); ++i) {
       text += rows[at][i];
@@ -56,11 +56,12 @@ std::string trial_table(const Overview& overview, bool has_colours) {
 
 }  // namespace
 
-std::string to_text(const Overview& overview, bool has_colours) {
-  std::string text = headline_of(overview) + "\n\n" + trial_table(overview, has_colours);
-  const std::vector<Advice> problems = problems_of(overview), improvements = improvements_of(overview);
+std::string to_text(const TrialSummary& overview, bool has_colours) {
+  std::string text = summary_headline(overview) + "\n\n" + trial_table(overview, has_colours);
+  const std::vector<CauseGroup> problems = list_problems(overview),
+                                improvements = list_improvements(overview);
   if (!problems.empty()) text += "\nProblems\n";
-  for (const Advice& advice : problems) {
+  for (const CauseGroup& advice : problems) {
     std::string head = advice.cause.label;
     for (std::size_t i = 0; i < advice.trials.size(); ++i)
       head.append(i == 0 ? ": " : ", ").append(advice.trials[i]);
@@ -68,10 +69,10 @@ std::string to_text(const Overview& overview, bool has_colours) {
     if (!advice.cause.fix.empty()) text += wrap_paragraph("    Fix: ", advice.cause.fix);
   }
   if (!improvements.empty()) text += "\nWithin the budget, but could be shorter\n";
-  for (const Advice& advice : improvements)
+  for (const CauseGroup& advice : improvements)
     text += wrap_paragraph("  - ", advice.cause.label + ": " + advice.cause.fix);
   text += "\nNotes\n";
-  for (const std::string& note : notes_of(overview)) text += wrap_paragraph("  - ", note);
+  for (const std::string& note : summary_notes(overview)) text += wrap_paragraph("  - ", note);
   return text;
 }
 

@@ -17,7 +17,8 @@
 namespace meridian::drill {
 namespace {
 
-std::vector<std::string> drill_command(const Plan& plan, const std::string& lab, const Trial& trial) {
+std::vector<std::string> drill_command(const DrillOptions& plan, const std::string& lab,
+                                       const FailureTrial& trial) {
   std::vector<std::string> words = {"/proc/self/exe", "--output", "json", "drill", "region", trial.region};
   const auto add = [&](const char* option, const std::string& value) {
     if (!value.empty()) words.insert(words.end(), {option, value});
@@ -39,7 +40,8 @@ std::vector<std::string> drill_command(const Plan& plan, const std::string& lab,
 
 }  // namespace
 
-TrialRunner::TrialRunner(const Setup& setup, const Plan& plan, std::vector<Trial>& trials)
+TrialRunner::TrialRunner(const LabDeployment& setup, const DrillOptions& plan,
+                         std::vector<FailureTrial>& trials)
     : setup_(setup), plan_(plan), starts_(std::max(std::thread::hardware_concurrency(), 1U)) {
   for (auto trial = trials.rbegin(); trial != trials.rend(); ++trial) {
     if (trial->fault) pending_.push_back(&*trial);
@@ -71,7 +73,7 @@ void TrialRunner::run_pending(std::size_t count, bool may_retry) {
   workers.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     workers.emplace_back([this, &working, may_retry, count] {
-      work(may_retry, count > 1);
+      run_worker(may_retry, count > 1);
       --working;
     });
   }
@@ -86,7 +88,7 @@ void TrialRunner::interrupt() {
   const MutexLock lock(mutex_);
   is_interrupted_ = true;
   pending_.clear();
-  Progress().say("Interrupted: stopping the labs.");
+  ProgressPrinter().print_message("Interrupted: stopping the labs.");
   for (const pid_t pid : drills_) ::kill(pid, SIGKILL);
 }
 
@@ -95,52 +97,54 @@ bool TrialRunner::is_interrupted() {
   return is_interrupted_;
 }
 
-Trial* TrialRunner::next_trial() {
+FailureTrial* TrialRunner::next_trial() {
   const MutexLock lock(mutex_);
   if (pending_.empty()) return nullptr;
-  Trial* const trial = pending_.back();
+  FailureTrial* const trial = pending_.back();
   pending_.pop_back();
   return trial;
 }
 
-void TrialRunner::work(bool may_retry, bool is_parallel) {
-  while (Trial* const trial = next_trial()) {
-    const Trial untried = *trial;
+void TrialRunner::run_worker(bool may_retry, bool is_parallel) {
+  while (FailureTrial* const trial = next_trial()) {
+    const FailureTrial untried = *trial;
     const CpuPressure pressure;
-    attempt(*trial);
-    if (trial->grade == Grade::kNotRun) return;
-    const bool never_injected = trial->grade == Grade::kUnjudged && trial->diagnosis.evidence.fault_us == 0;
-    const bool was_starved = is_parallel && trial->grade != Grade::kPassed && pressure.is_overloaded();
+    run_trial(*trial);
+    if (trial->grade == TrialGrade::kNotRun) return;
+    const bool never_injected =
+        trial->grade == TrialGrade::kInconclusive && trial->diagnosis.evidence.fault_us == 0;
+    const bool was_starved = is_parallel && trial->grade != TrialGrade::kPassed && pressure.is_overloaded();
     const MutexLock lock(mutex_);
     if (may_retry && (never_injected || was_starved)) {
-      Progress().say(progress_line(*trial) + (was_starved ? "; the machine was overloaded" : "") +
-                     "; trying again at the end");
+      ProgressPrinter().print_message(format_progress_line(*trial) +
+                                      (was_starved ? "; the machine was overloaded" : "") +
+                                      "; trying again at the end");
       if (was_starved) *trial = untried;
       retries_.push_back(trial);
       continue;
     }
-    Progress().say("[" + std::to_string(++finished_) + "/" + std::to_string(total_) + "] " +
-                   progress_line(*trial));
+    ProgressPrinter().print_message("[" + std::to_string(++finished_) + "/" + std::to_string(total_) + "] " +
+                                    format_progress_line(*trial));
   }
 }
 
-void TrialRunner::attempt(Trial& trial) {
+void TrialRunner::run_trial(FailureTrial& trial) {
   const auto give_up = [&](const Error& error) {
     if (is_interrupted()) return;
-    trial.grade = Grade::kUnjudged;
+    trial.grade = TrialGrade::kInconclusive;
     trial.reasons = {error.context};
   };
   starts_.acquire();
   if (is_interrupted()) return starts_.release();
-  const Result<std::unique_ptr<OwnLab>> lab = OwnLab::start(plan_.own_lab);
+  const Result<std::unique_ptr<LabProcess>> lab = LabProcess::start(plan_.own_lab);
   starts_.release();
   if (!lab) return give_up(lab.error());
-  const Result<std::string> report = drill_in((*lab)->folder(), trial);
+  const Result<std::string> report = run_drill_process((*lab)->folder(), trial);
   if (!report) return give_up(report.error());
   grade_trial(setup_, *report, !plan_.budget_file.empty(), trial);
 }
 
-Result<std::string> TrialRunner::drill_in(const std::string& lab, const Trial& trial) {
+Result<std::string> TrialRunner::run_drill_process(const std::string& lab, const FailureTrial& trial) {
   constexpr int kOverBudget = 6;
   const CapturedOutput output, errors;
   pid_t pid = -1;

@@ -17,31 +17,31 @@ namespace meridian::drill {
 class TrialRunner {
  public:
   // Blocks SIGINT and SIGTERM, so no other thread may be running. The arguments outlive the object.
-  TrialRunner(const Setup& setup, const Plan& plan, std::vector<Trial>& trials);
+  TrialRunner(const LabDeployment& setup, const DrillOptions& plan, std::vector<FailureTrial>& trials);
 
   // Blocks until all trials have a grade, or until SIGINT or SIGTERM.
   void run(std::size_t jobs);
 
  private:
   void run_pending(std::size_t jobs, bool may_retry);
-  void work(bool may_retry, bool is_parallel);
-  Trial* next_trial();
-  void attempt(Trial& trial);
-  [[nodiscard]] Result<std::string> drill_in(const std::string& lab, const Trial& trial);
+  void run_worker(bool may_retry, bool is_parallel);
+  FailureTrial* next_trial();
+  void run_trial(FailureTrial& trial);
+  [[nodiscard]] Result<std::string> run_drill_process(const std::string& lab, const FailureTrial& trial);
   bool is_interrupted();
   void interrupt();
 
-  const Setup& setup_;
-  const Plan& plan_;
+  const LabDeployment& setup_;
+  const DrillOptions& plan_;
   sigset_t signals_{};
   // Limits the labs that start at once, because a start needs a whole core.
   std::counting_semaphore<> starts_;
 
   // Held to take or report a trial, and to start or signal a child process.
   Mutex mutex_;
-  std::vector<Trial*> pending_ GUARDED_BY(mutex_);  // the next one is last
-  std::vector<Trial*> retries_ GUARDED_BY(mutex_);  // for a second attempt, alone
-  std::set<pid_t> drills_ GUARDED_BY(mutex_);       // running child processes
+  std::vector<FailureTrial*> pending_ GUARDED_BY(mutex_);  // the next one is last
+  std::vector<FailureTrial*> retries_ GUARDED_BY(mutex_);  // for a second attempt, alone
+  std::set<pid_t> drills_ GUARDED_BY(mutex_);              // running child processes
   std::size_t total_ GUARDED_BY(mutex_) = 0;
   std::size_t finished_ GUARDED_BY(mutex_) = 0;
   bool is_interrupted_ GUARDED_BY(mutex_) = false;

@@ -8,8 +8,8 @@
 namespace meridian::doctor {
 
 // An edge of two workers on a machine that has enough of everything.
-inline Subject sound() {
-  Subject subject;
+inline CheckContext sound() {
+  CheckContext subject;
   subject.file = "edge.yaml";
   subject.edge.emplace();
   subject.edge->workers = 2;
@@ -19,14 +19,14 @@ inline Subject sound() {
 }
 
 // What a check finds, as "wrong: ..." or "warning: ..." a line.
-inline std::string found_by(void (*check)(const Subject&, Findings&), const Subject& subject) {
+inline std::string found_by(void (*check)(const CheckContext&, Findings&), const CheckContext& subject) {
   Findings findings;
   check(subject, findings);
   std::string text;
   for (const Finding& each : findings.all())
-    text += (each.level == Level::kWrong     ? "wrong: "
-             : each.level == Level::kWarning ? "warning: "
-                                             : "unknown: ") +
+    text += (each.level == Severity::kError     ? "wrong: "
+             : each.level == Severity::kWarning ? "warning: "
+                                                : "unknown: ") +
             each.what + "\n";
   return text;
 }

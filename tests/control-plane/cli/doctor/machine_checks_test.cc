@@ -9,35 +9,35 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 TEST(MachineChecks, AreSilentAboutASoundMachine) {
-  for (const auto check : {check_open_files, check_mappings, check_locked_memory, check_memory})
+  for (const auto check : {check_open_files, check_max_map_count, check_locked_memory, check_memory})
     EXPECT_EQ(found_by(check, sound()), "");
 }
 
 TEST(MachineChecks, SayNothingOfWhatIsNotKnown) {
-  Subject subject = sound();
+  CheckContext subject = sound();
   subject.limits = {};
   subject.kernel = {};
   subject.edge->limits.connections = 1'000'000;
-  for (const auto check : {check_open_files, check_mappings, check_locked_memory, check_memory})
+  for (const auto check : {check_open_files, check_max_map_count, check_locked_memory, check_memory})
     EXPECT_EQ(found_by(check, subject), "");
 }
 
 TEST(MachineChecks, CountWhatALargeCacheNeeds) {
-  Subject subject = sound();
+  CheckContext subject = sound();
   subject.limits.memory_bytes = UINT64_MAX;
   subject.edge->cache.ram_bytes = 16 * config::kTiB;
-  EXPECT_THAT(found_by(check_mappings, subject), HasSubstr("needs about 66536"));
+  EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("needs about 66536"));
   subject.program.emplace().mappings = 70'000;
-  EXPECT_THAT(found_by(check_mappings, subject), HasSubstr("the running edge needs about 70000"));
+  EXPECT_THAT(found_by(check_max_map_count, subject), HasSubstr("the running edge needs about 70000"));
 }
 
 TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
   for (const auto* const release : {"5.6.0", "5.10.0-8-amd64", "5.11.22"})
-    EXPECT_TRUE(locks_rings(release)) << release;
+    EXPECT_TRUE(io_uring_needs_memlock(release)) << release;
   for (const auto* const release : {"5.4.0", "5.12.1", "5.19", "6.8.0", "4.9.0", "15.8.1", "", "5."})
-    EXPECT_FALSE(locks_rings(release)) << release;
-  Subject subject = sound();
-  subject.kernel.locks_rings = true;
+    EXPECT_FALSE(io_uring_needs_memlock(release)) << release;
+  CheckContext subject = sound();
+  subject.kernel.io_uring_locks_memory = true;
   subject.limits.locked_bytes = 64 * config::kKiB;
   EXPECT_EQ(found_by(check_locked_memory, subject), "");
   subject.edge->cache.ssd.emplace();
@@ -45,7 +45,7 @@ TEST(MachineChecks, KnowWhichKernelsLockWhatIoUringNeeds) {
 }
 
 TEST(MachineChecks, TellACacheThatIsMadeSmallerFromOneThatIsKilled) {
-  Subject subject = sound();
+  CheckContext subject = sound();
   subject.edge->cache.ram_bytes = 16 * config::kGiB;
   EXPECT_THAT(found_by(check_memory, subject), StartsWith("wrong: `cache.ram` is 16GiB"));
   subject.edge->cache.ram_bytes = 8 * config::kGiB;

@@ -9,14 +9,14 @@
 namespace meridian::drill {
 namespace {
 
-AnswerHistory::Addresses answer_with(std::initializer_list<const char*> ips) {
-  AnswerHistory::Addresses addresses;
+DnsAnswerHistory::Addresses answer_with(std::initializer_list<const char*> ips) {
+  DnsAnswerHistory::Addresses addresses;
   for (const char* ip : ips) addresses.push_back(SocketAddress::from_ip(ip, 0).value());
   return addresses;
 }
 
-World world_with_name_server() {
-  World world = small_world();
+DrillTopology world_with_name_server() {
+  DrillTopology world = small_world();
   world.name_servers = {SocketAddress::parse("127.0.0.1:53").value()};
   world.places[0].resolvers.push_back({"late", "127.0.0.1:53", 40'000});
   world.places[0].has_ipv6 = true;
@@ -25,36 +25,36 @@ World world_with_name_server() {
 }
 
 // Berlin's region dies at `fault_us`, and leaves the answers 2 s later. The TTL is 20 s.
-Record simulated_failover(const World& world, std::int64_t fault_us) {
+DrillRecord simulated_failover(const DrillTopology& world, std::int64_t fault_us) {
   const auto home = answer_with({"127.0.0.2"});
   const auto other = answer_with({"127.0.0.3"});
-  Record record;
-  record.clients = clients_of(world);
+  DrillRecord record;
+  record.clients = make_drill_clients(world);
   record.interval_us = 100'000;
   record.warm_us = fault_us / 3;
   record.fault_us = fault_us;
   record.heal_us = record.end_us = fault_us + 50 * kSecondUs;
-  AnswerHistory history(record.warm_us);
+  DnsAnswerHistory history(record.warm_us);
   std::vector<std::size_t> cursors(record.clients.size());
   for (std::int64_t at_us = 0; at_us < record.end_us; at_us += record.interval_us) {
     history.add(at_us, at_us < fault_us + 2 * kSecondUs ? home : other, 20'000);
     for (std::uint32_t i = 0; i < record.clients.size(); ++i) {
       const Client& client = record.clients[i];
-      const bool is_home = client.place == 0 && history.cached(client, at_us, cursors[i]) == home;
+      const bool is_home = client.place == 0 && history.cached_addresses(client, at_us, cursors[i]) == home;
       const std::uint16_t region = is_home ? kHome : kOther;
       const bool fails = is_home && at_us >= fault_us;
-      record.samples.push_back(
-          {i, 1000, at_us, fails ? kNoRegion : region, region, fails ? End::kSilent : End::kGood});
+      record.samples.push_back({i, 1000, at_us, fails ? kNoRegion : region, region,
+                                fails ? RequestOutcome::kTimedOut : RequestOutcome::kGood});
     }
   }
   return record;
 }
 
 TEST(DrillAnswerHistory, HarmDoesNotDependOnWhenTheFaultBegins) {
-  const World world = world_with_name_server();
+  const DrillTopology world = world_with_name_server();
   for (const std::int64_t before_s : {3, 19, 26, 33}) {
-    const Record record = simulated_failover(world, before_s * kSecondUs);
-    const Report report = make_report(world, record, {});
+    const DrillRecord record = simulated_failover(world, before_s * kSecondUs);
+    const ReportData report = make_report(world, record, {});
     EXPECT_NEAR(report.harm.users, 0.25, 1e-9) << before_s;
     EXPECT_EQ(report.harm.median_us, 12 * kSecondUs) << before_s;
     EXPECT_EQ(report.harm.worst_us, 22 * kSecondUs) << before_s;
@@ -64,31 +64,32 @@ TEST(DrillAnswerHistory, HarmDoesNotDependOnWhenTheFaultBegins) {
 }
 
 TEST(DrillAnswerHistory, AnswersReplacedDuringWarmUpAreNotCached) {
-  AnswerHistory history(5 * kSecondUs);
+  DnsAnswerHistory history(5 * kSecondUs);
   history.add(0, answer_with({"127.0.0.2"}), 30'000);
   history.add(kSecondUs, answer_with({"127.0.0.3"}), 30'000);
   std::size_t cursor = 0;
-  EXPECT_EQ(history.cached({0, Kind::kOld, "plain"}, kSecondUs, cursor), answer_with({"127.0.0.3"}));
+  EXPECT_EQ(history.cached_addresses({0, ClientKind::kStaleDns, "plain"}, kSecondUs, cursor),
+            answer_with({"127.0.0.3"}));
 }
 
 TEST(DrillAnswerHistory, CacheBridgesFailedLookupsUntilItExpires) {
-  const Client client{0, Kind::kNew, "plain", false, 0.5};
-  AnswerHistory history(0);
+  const Client client{0, ClientKind::kNewConnection, "plain", false, 0.5};
+  DnsAnswerHistory history(0);
   std::size_t cursor = 0;
   history.add(0, answer_with({"127.0.0.2"}), 10'000);
   history.add(kSecondUs, {}, 0);
-  EXPECT_FALSE(history.cached(client, 6 * kSecondUs - 1, cursor).empty());
-  EXPECT_TRUE(history.cached(client, 6 * kSecondUs, cursor).empty());
+  EXPECT_FALSE(history.cached_addresses(client, 6 * kSecondUs - 1, cursor).empty());
+  EXPECT_TRUE(history.cached_addresses(client, 6 * kSecondUs, cursor).empty());
   history.add(7 * kSecondUs, answer_with({"127.0.0.3"}), 10'000);
-  EXPECT_EQ(history.cached(client, 7 * kSecondUs, cursor), answer_with({"127.0.0.3"}));
+  EXPECT_EQ(history.cached_addresses(client, 7 * kSecondUs, cursor), answer_with({"127.0.0.3"}));
 }
 
 TEST(DrillAnswerHistory, AddressesTakeTurnsAndOnlyOtherRegionsAreFallbacks) {
-  World world = small_world();
+  DrillTopology world = small_world();
   world.regions[kHome].edges.push_back({"eu-west-2", SocketAddress::parse("127.0.0.4:8001").value(), ""});
-  const auto tried = [&](const AnswerHistory::Addresses& answer, std::uint64_t turn) {
+  const auto tried = [&](const DnsAnswerHistory::Addresses& answer, std::uint64_t turn) {
     std::string text;
-    for (const SocketAddress& each : route_of(answer, turn, world, kHome, 80).addresses)
+    for (const SocketAddress& each : select_connect_targets(answer, turn, world, kHome, 80).addresses)
       text += each.to_string() + " ";
     return text;
   };
@@ -99,7 +100,7 @@ TEST(DrillAnswerHistory, AddressesTakeTurnsAndOnlyOtherRegionsAreFallbacks) {
 }
 
 TEST(DrillClients, ExistForEachFamilyAndPhase) {
-  const std::vector<Client> clients = clients_of(world_with_name_server());
+  const std::vector<Client> clients = make_drill_clients(world_with_name_server());
   const auto count = [&](std::size_t place, bool is_ipv6) {
     return std::count_if(clients.begin(), clients.end(), [&](const Client& client) {
       return client.place == place && client.is_ipv6 == is_ipv6;
@@ -108,24 +109,24 @@ TEST(DrillClients, ExistForEachFamilyAndPhase) {
   EXPECT_EQ(count(0, false), 16);
   EXPECT_EQ(count(0, true), 16);
   EXPECT_EQ(count(1, true), 0);
-  EXPECT_EQ(clients_of(small_world()).size(), 6U) << "a real resolver has one phase";
+  EXPECT_EQ(make_drill_clients(small_world()).size(), 6U) << "a real resolver has one phase";
 }
 
 TEST(DrillHarm, DeadEdgeOfTwoHurtsHalfOfItsUsersForTheWholeOutage) {
   SmallDrill drill;
-  drill.change(0, 10'000'000, 16'000'000, [](Sample& sample) {
-    if (sample.planned_us % 200'000 == 0) sample.end = End::kNoConnection;
+  drill.change(0, 10'000'000, 16'000'000, [](RequestSample& sample) {
+    if (sample.planned_us % 200'000 == 0) sample.outcome = RequestOutcome::kNoConnection;
   });
-  const Harm harm = Accounts(drill.record).harm([](std::size_t) { return true; });
+  const UserImpact harm = DrillAnalyzer(drill.record).user_impact([](std::size_t) { return true; });
   EXPECT_NEAR(harm.users, 0.25, 0.01);
   EXPECT_EQ(harm.worst_us, 5'900'000);
 }
 
 TEST(DrillHarm, DistantFailuresAreSeparateOutages) {
   SmallDrill drill;
-  drill.fail_all(0, 10'000'000, 11'000'000, End::kSilent);
-  drill.fail_all(0, 25'000'000, 25'100'000, End::kSilent);
-  EXPECT_EQ(Accounts(drill.record).harm([](std::size_t) { return true; }).worst_us, 1'100'000);
+  drill.fail_all(0, 10'000'000, 11'000'000, RequestOutcome::kTimedOut);
+  drill.fail_all(0, 25'000'000, 25'100'000, RequestOutcome::kTimedOut);
+  EXPECT_EQ(DrillAnalyzer(drill.record).user_impact([](std::size_t) { return true; }).worst_us, 1'100'000);
 }
 
 }  // namespace

@@ -7,17 +7,17 @@
 namespace meridian::drill {
 namespace {
 
-std::vector<Finding> judged(const Record& record, std::string_view budget) {
+std::vector<BudgetCheck> judged(const DrillRecord& record, std::string_view budget) {
   const Result<config::DrillBudget> read = config::load_drill_budget_text(budget, "budget.yaml");
   EXPECT_TRUE(read) << read.error().context;
-  return judge(read.value_or(config::DrillBudget()), Accounts(record));
+  return check_budget(read.value_or(config::DrillBudget()), DrillAnalyzer(record));
 }
 
 // "limit: what was found", with "!" in front of what is broken and "?" of what is unproven.
-std::vector<std::string> lines(const std::vector<Finding>& findings) {
+std::vector<std::string> lines(const std::vector<BudgetCheck>& findings) {
   std::vector<std::string> lines;
-  for (const Finding& finding : findings) {
-    const std::string mark = finding.is_broken ? "!" : finding.is_unproven ? "?" : "";
+  for (const BudgetCheck& finding : findings) {
+    const std::string mark = finding.is_exceeded ? "!" : finding.is_unproven ? "?" : "";
     lines.push_back(mark + finding.limit + ": " + finding.found);
   }
   return lines;
@@ -26,9 +26,9 @@ using Lines = std::vector<std::string>;
 
 TEST(DrillBudget, EachLimitIsCompared) {
   SmallDrill drill;
-  drill.fail_all(0, 10'000'000, 12'000'000, End::kNoConnection);
-  drill.change(0, 12'000'000, 20'000'000, [](Sample& sample) { sample.latency_us = 50'000; });
-  drill.change(0, 20'000'000, 30'000'000, [](Sample& sample) { sample.latency_us = 50'000; });
+  drill.fail_all(0, 10'000'000, 12'000'000, RequestOutcome::kNoConnection);
+  drill.change(0, 12'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 50'000; });
+  drill.change(0, 20'000'000, 30'000'000, [](RequestSample& sample) { sample.latency_us = 50'000; });
   EXPECT_EQ(
       lines(judged(drill.record,
                    "blackout: 1s\nerrors: 0.1%\np99: 1.5x\nmoved_without_need: 0\norigin_requests: 1.5x\n")),
@@ -46,13 +46,14 @@ TEST(DrillBudget, EachLimitIsCompared) {
 // One failure at once is a large share of what there is, and a small one of a minute.
 TEST(DrillBudget, WhileTheDrillGoesOnErrorsAreAShareOfAMinuteAtLeast) {
   SmallDrill drill;
-  drill.fail_all(0, 10'000'000, 10'100'000, End::kSilent);
-  std::erase_if(drill.record.samples, [](const Sample& sample) { return sample.planned_us > 10'500'000; });
+  drill.fail_all(0, 10'000'000, 10'100'000, RequestOutcome::kTimedOut);
+  std::erase_if(drill.record.samples,
+                [](const RequestSample& sample) { return sample.planned_us > 10'500'000; });
   const config::DrillBudget budget = config::load_drill_budget_text("errors: 1%\n", "budget.yaml").value();
-  EXPECT_TRUE(judge(budget, Accounts(drill.record)).front().is_broken);
-  EXPECT_FALSE(judge(budget, Accounts(drill.record), 60 * kSecondUs).front().is_broken);
+  EXPECT_TRUE(check_budget(budget, DrillAnalyzer(drill.record)).front().is_exceeded);
+  EXPECT_FALSE(check_budget(budget, DrillAnalyzer(drill.record), 60 * kSecondUs).front().is_exceeded);
   const config::DrillBudget none = config::load_drill_budget_text("errors: 0%\n", "budget.yaml").value();
-  EXPECT_TRUE(judge(none, Accounts(drill.record), 60 * kSecondUs).front().is_broken);
+  EXPECT_TRUE(check_budget(none, DrillAnalyzer(drill.record), 60 * kSecondUs).front().is_exceeded);
 }
 
 TEST(DrillBudget, FewRequestsProveLittle) {
@@ -66,8 +67,8 @@ TEST(DrillBudget, FewRequestsProveLittle) {
 
 TEST(DrillBudget, TheMostExactLimitCounts) {
   SmallDrill drill;
-  drill.fail_all(0, 10'000'000, 12'000'000, End::kNoConnection);
-  drill.fail_all(1, 10'000'000, 10'100'000, End::kNoConnection);
+  drill.fail_all(0, 10'000'000, 12'000'000, RequestOutcome::kNoConnection);
+  drill.fail_all(1, 10'000'000, 10'100'000, RequestOutcome::kNoConnection);
   EXPECT_EQ(lines(judged(drill.record, "blackout: 5s\nbystanders: { blackout: 0s }\nold: { blackout: 0s }")),
             (Lines{"blackout: 2 s without a good answer, allowed: 5 s",
                    "!bystanders.blackout: 100 ms without a good answer, allowed: 0 s"}));

@@ -8,18 +8,18 @@
 namespace meridian::drill {
 namespace {
 
-std::string trial_names(const Setup& setup, std::vector<std::string> only,
+std::string trial_names(const LabDeployment& setup, std::vector<std::string> only,
                         std::vector<std::string> skip = {}) {
-  Plan plan;
+  DrillOptions plan;
   plan.only = std::move(only);
   plan.skip = std::move(skip);
-  const Result<std::vector<Trial>> trials = list_trials(setup, plan);
+  const Result<std::vector<FailureTrial>> trials = list_trials(setup, plan);
   if (!trials) return trials.error().context;
   std::string text;
-  for (const Trial& trial : *trials)
+  for (const FailureTrial& trial : *trials)
     text.append(text.empty() ? "" : " ")
         .append(trial.name())
-        .append(trial.grade == Grade::kFailed ? "!" : "");
+        .append(trial.grade == TrialGrade::kFailed ? "!" : "");
   return text;
 }
 
@@ -33,11 +33,11 @@ Diagnosis recovery_after(std::int64_t seconds) {
   return diagnosis;
 }
 
-Trial graded_trial(const Diagnosis& diagnosis, const std::string& findings = "") {
+FailureTrial graded_trial(const Diagnosis& diagnosis, const std::string& findings = "") {
   std::string report = "{\"budget\":[" + findings + "],\"diagnosis\":";
   wire::JsonWriter json(report);
   write(diagnosis, json);
-  Trial trial{"kill", "eu", Fault::kKill};
+  FailureTrial trial{"kill", "eu", Fault::kKill};
   grade_trial(sound_setup(), report + "}", !findings.empty(), trial);
   return trial;
 }
@@ -61,7 +61,7 @@ TEST(DrillCatalogue, CapacityAndObserversAreJudgedWithoutALab) {
 TEST(DrillCatalogue, FlapEndsWithAWholeCutAfterItsLimit) {
   auto setup = sound_setup();
   setup.regions[0].faults = {Fault::kFlap};
-  Plan plan;
+  DrillOptions plan;
   plan.only = {"flap"};
   for (setup.ttl_ms = 1000; setup.ttl_ms < 12'000; setup.ttl_ms += 1000) {
     const std::int64_t for_ms = list_trials(setup, plan).value().front().pace.for_ms;
@@ -71,17 +71,17 @@ TEST(DrillCatalogue, FlapEndsWithAWholeCutAfterItsLimit) {
 }
 
 TEST(DrillCatalogue, DefaultBudgetLimitsTheTimeToRecover) {
-  EXPECT_EQ(graded_trial(recovery_after(16)).grade, Grade::kPassed);
-  EXPECT_EQ(graded_trial(recovery_after(17)).grade, Grade::kFailed);
+  EXPECT_EQ(graded_trial(recovery_after(16)).grade, TrialGrade::kPassed);
+  EXPECT_EQ(graded_trial(recovery_after(17)).grade, TrialGrade::kFailed);
   Diagnosis flawed = recovery_after(0);
   flawed.causes = {{"single origin region", "Why.", "origins", "Fix.", true}};
-  EXPECT_EQ(graded_trial(flawed).grade, Grade::kFailed);
+  EXPECT_EQ(graded_trial(flawed).grade, TrialGrade::kFailed);
 }
 
 TEST(DrillCatalogue, UsersBudgetReplacesTheDefaultButRequiresRecovery) {
   const std::string kept = R"({"limit":"blackout","found":"17 s","broken":false})";
-  EXPECT_EQ(graded_trial(recovery_after(17), kept).grade, Grade::kPassed);
-  EXPECT_EQ(graded_trial(recovery_after(22), kept).grade, Grade::kFailed);
+  EXPECT_EQ(graded_trial(recovery_after(17), kept).grade, TrialGrade::kPassed);
+  EXPECT_EQ(graded_trial(recovery_after(22), kept).grade, TrialGrade::kFailed);
   EXPECT_EQ(graded_trial(recovery_after(2), R"({"limit":"errors","found":"2 %","broken":true})").reasons,
             std::vector<std::string>{"errors: 2 %"});
 }
@@ -89,30 +89,30 @@ TEST(DrillCatalogue, UsersBudgetReplacesTheDefaultButRequiresRecovery) {
 TEST(DrillCatalogue, RunThatProvesNothingDoesNotPass) {
   Diagnosis idle = recovery_after(0);
   idle.evidence.had_clients = false;
-  EXPECT_EQ(graded_trial(idle).grade, Grade::kUnjudged);
+  EXPECT_EQ(graded_trial(idle).grade, TrialGrade::kInconclusive);
   Diagnosis brief = recovery_after(5);
   brief.evidence.fault_us = 5 * kSecondUs;
   brief.evidence.has_recovered = false;
-  EXPECT_EQ(graded_trial(brief).grade, Grade::kUnjudged);
+  EXPECT_EQ(graded_trial(brief).grade, TrialGrade::kInconclusive);
   for (const char* const report : {"", "{}", R"({"diagnosis":{}})"}) {
-    Trial trial{"kill", "eu", Fault::kKill};
+    FailureTrial trial{"kill", "eu", Fault::kKill};
     grade_trial(sound_setup(), report, false, trial);
-    EXPECT_EQ(trial.grade, Grade::kUnjudged) << report;
+    EXPECT_EQ(trial.grade, TrialGrade::kInconclusive) << report;
   }
 }
 
 TEST(DrillOverview, ListsASharedCauseOnceAndEscapesIt) {
   Diagnosis flawed = recovery_after(22);
   flawed.causes = {{"single origin region", "All in <eu>.", "origins", "Add one to `origins`.", true}};
-  Overview overview{"fleet.yaml",
-                    sound_setup(),
-                    "",
-                    3000,
-                    {graded_trial(recovery_after(7)), graded_trial(flawed), graded_trial(flawed)}};
+  TrialSummary overview{"fleet.yaml",
+                        sound_setup(),
+                        "",
+                        3000,
+                        {graded_trial(recovery_after(7)), graded_trial(flawed), graded_trial(flawed)}};
   overview.trials[2].kind = "flap";
   overview.trials.push_back({"drain", "us", Fault::kDrain});
   EXPECT_EQ(
-      headline_of(overview),
+      summary_headline(overview),
       "fleet.yaml survives 1 of 4 single failures. Over budget: 2. Not run, because of an interrupt: 1.");
   EXPECT_NE(to_text(overview, false).find("  - single origin region: kill:eu, flap:eu\n    All in <eu>.\n"),
             std::string::npos);

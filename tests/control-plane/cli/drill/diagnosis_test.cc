@@ -10,8 +10,8 @@ namespace meridian::drill {
 namespace {
 
 // A fault of 30 s in eu that hurt nobody.
-Evidence harmless_fault(Fault fault = Fault::kKill) {
-  Evidence seen;
+FaultEvidence harmless_fault(Fault fault = Fault::kKill) {
+  FaultEvidence seen;
   seen.fault = fault;
   seen.region = "eu";
   seen.fault_us = 30 * kSecondUs;
@@ -20,26 +20,26 @@ Evidence harmless_fault(Fault fault = Fault::kKill) {
   return seen;
 }
 
-Evidence lasting_errors(Fault fault = Fault::kKill) {
-  Evidence seen = harmless_fault(fault);
+FaultEvidence lasting_errors(Fault fault = Fault::kKill) {
+  FaultEvidence seen = harmless_fault(fault);
   seen.hurt_us = seen.fault_us;
   seen.has_recovered = false;
-  seen.last_end = End::kNoConnection;
+  seen.last_end = RequestOutcome::kNoConnection;
   return seen;
 }
 
 // The labels of the causes; "!" marks a flaw.
-std::string cause_labels(const Setup& setup, const Evidence& seen) {
+std::string cause_labels(const LabDeployment& setup, const FaultEvidence& seen) {
   std::string text;
-  for (const Cause& cause : diagnose(setup, seen).causes)
+  for (const FailureCause& cause : diagnose(setup, seen).causes)
     text.append(text.empty() ? "" : ", ").append(cause.label).append(cause.is_flaw ? "!" : "");
   return text;
 }
 
 TEST(DrillDiagnosis, HarmlessFaultsInASoundFleetHaveNoCause) {
   for (const Fault fault : kFaults) EXPECT_EQ(cause_labels(sound_setup(), harmless_fault(fault)), "");
-  EXPECT_FALSE(observer_flaw(sound_setup()));
-  EXPECT_FALSE(capacity_flaw(sound_setup(), "eu"));
+  EXPECT_FALSE(find_observer_flaw(sound_setup()));
+  EXPECT_FALSE(find_capacity_flaw(sound_setup(), "eu"));
 }
 
 TEST(DrillDiagnosis, SingleOriginRegionIsAFlawEvenIfCachesHideIt) {
@@ -74,7 +74,7 @@ TEST(DrillDiagnosis, OnlyServingRegionAndOnlyNameServerAreFlaws) {
 
 TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
   auto setup = sound_setup();
-  Evidence seen = lasting_errors();
+  FaultEvidence seen = lasting_errors();
   seen.verdict.reset();
   EXPECT_EQ(cause_labels(setup, seen), "control plane lost");
   wire::Verdict verdict;
@@ -99,7 +99,7 @@ TEST(DrillDiagnosis, NamesTheFirstMissingStepOfAFailover) {
 }
 
 TEST(DrillDiagnosis, RecoveryIsAttributedToTheLongerOfDetectionAndTtl) {
-  Evidence seen = harmless_fault();
+  FaultEvidence seen = harmless_fault();
   seen.hurt_us = 12 * kSecondUs;
   seen.verdict_us = 2 * kSecondUs;
   EXPECT_EQ(cause_labels(sound_setup(), seen), "cached DNS answers");
@@ -110,7 +110,7 @@ TEST(DrillDiagnosis, RecoveryIsAttributedToTheLongerOfDetectionAndTtl) {
 
 TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {
   auto setup = sound_setup();
-  Evidence seen = lasting_errors(Fault::kBrownout);
+  FaultEvidence seen = lasting_errors(Fault::kBrownout);
   wire::Verdict verdict;
   verdict.state = wire::RegionState::kIll;
   seen.verdict = verdict;
@@ -125,23 +125,23 @@ TEST(DrillDiagnosis, IllRegionIsBlamedOnCapacityOnlyIfThatIsShort) {
 TEST(DrillEvidence, PartialFailuresCountUntilTheLastOne) {
   SmallDrill drill;
   std::size_t count = 0;
-  drill.change(0, 10 * kSecondUs, 20 * kSecondUs, [&](Sample& sample) {
-    if (++count % 2 == 0) sample.end = End::kNoConnection;
+  drill.change(0, 10 * kSecondUs, 20 * kSecondUs, [&](RequestSample& sample) {
+    if (++count % 2 == 0) sample.outcome = RequestOutcome::kNoConnection;
   });
-  const Evidence seen = evidence_of(small_world(), drill.record, {});
+  const FaultEvidence seen = collect_evidence(small_world(), drill.record, {});
   EXPECT_FALSE(seen.has_recovered);
   EXPECT_EQ(seen.hurt_us, 10 * kSecondUs);
-  EXPECT_EQ(seen.last_end, End::kNoConnection);
+  EXPECT_EQ(seen.last_end, RequestOutcome::kNoConnection);
   EXPECT_FALSE(seen.fails_elsewhere);
 }
 
 TEST(DrillEvidence, IgnoresOneLateFailureAndClientsWithOldAnswers) {
   SmallDrill drill;
-  drill.record.clients[1].kind = Kind::kOld;
-  drill.fail_all(0, 10 * kSecondUs, 12 * kSecondUs, End::kSilent);
-  drill.fail_all(0, 19 * kSecondUs, 19 * kSecondUs + 1, End::kSilent);
-  drill.fail_all(1, 10 * kSecondUs, 20 * kSecondUs, End::kSilent);
-  const Evidence seen = evidence_of(
+  drill.record.clients[1].kind = ClientKind::kStaleDns;
+  drill.fail_all(0, 10 * kSecondUs, 12 * kSecondUs, RequestOutcome::kTimedOut);
+  drill.fail_all(0, 19 * kSecondUs, 19 * kSecondUs + 1, RequestOutcome::kTimedOut);
+  drill.fail_all(1, 10 * kSecondUs, 20 * kSecondUs, RequestOutcome::kTimedOut);
+  const FaultEvidence seen = collect_evidence(
       small_world(), drill.record,
       {{5 * kSecondUs, "verdict", "eu-west is up"}, {11 * kSecondUs, "verdict", "eu-west is dead"}});
   EXPECT_TRUE(seen.has_recovered);
@@ -150,8 +150,8 @@ TEST(DrillEvidence, IgnoresOneLateFailureAndClientsWithOldAnswers) {
   EXPECT_EQ(seen.verdict_us, kSecondUs);
 }
 
-Setup setup_with_load(const std::string& load) {
-  const auto fleet = config::load_fleet_text(
+LabDeployment setup_with_load(const std::string& load) {
+  const auto fleet = config::parse_fleet_config(
       "steering: { ttl: 5s, load: " + load +
           " }\nhealth: { fall: 2 }\nregions:\n"
           "  - { name: eu, country: DE, capacity: 1000, addresses: [192.0.2.1] }\n"
@@ -159,15 +159,15 @@ Setup setup_with_load(const std::string& load) {
           "sites: [ { name: shop, hosts: [shop.test], origins: [ { url: \"http://192.0.2.9\" } ] } ]\n",
       "fleet.yaml");
   const auto world = wire::Json::parse(R"({"regions": [{"name": "eu"}, {"name": "us"}]})");
-  return setup_of(world.value(), &fleet.value());
+  return make_lab_deployment(world.value(), &fleet.value());
 }
 
 TEST(DrillSetup, ComputesExcessLoadFromTheSteeringPlan) {
-  EXPECT_FALSE(capacity_flaw(setup_with_load("900"), "eu"));
+  EXPECT_FALSE(find_capacity_flaw(setup_with_load("900"), "eu"));
   const auto setup = setup_with_load("1500");
   EXPECT_NEAR(setup.regions[0].excess, 500, 1);
-  EXPECT_TRUE(capacity_flaw(setup, "eu"));
-  EXPECT_TRUE(observer_flaw(setup));
+  EXPECT_TRUE(find_capacity_flaw(setup, "eu"));
+  EXPECT_TRUE(find_observer_flaw(setup));
   EXPECT_EQ(recovery_limit_ms(setup, Fault::kKill, 3000), 6100 + 2000 + 5000 + 3000);
 }
 

@@ -13,7 +13,7 @@ namespace {
 // Answers as the API does, and notes what changes something.
 class Api {
  public:
-  Ask ask() {
+  ApiRequestFn ask() {
     return [this](const std::string& method, const std::string& target, const std::string&) {
       if (method != "GET") changes.push_back(method + " " + target);
       const auto answer = answers.find(target);
@@ -46,13 +46,13 @@ class FleetCalls : public testing::Test {
   }
   std::string danger(const std::string& of_eu, const std::string& drained) {
     api_.answers["/v1/regions"] = "{\"regions\":[" + of_eu + "]}";
-    return danger_in(look(api_.ask()).value(), drained);
+    return find_drain_hazard(fetch_region_views(api_.ask()).value(), drained);
   }
   Api api_;
 };
 
 TEST_F(FleetCalls, EdgesAreSummedByRegion) {
-  const Result<std::vector<RegionSight>> sight = look(api_.ask());
+  const Result<std::vector<RegionView>> sight = fetch_region_views(api_.ask());
   ASSERT_TRUE(sight) << sight.error().context;
   ASSERT_EQ(sight->size(), 2U);
   EXPECT_DOUBLE_EQ(sight->at(0).requests_per_s, 150.5);
@@ -75,7 +75,7 @@ TEST_F(FleetCalls, ADrillNeedsAFleetThatIsWell) {
 
 TEST_F(FleetCalls, OnlyItsOwnDrainIsEnded) {
   api_.answers["/v1/regions/eu/drain"] = R"({"seq":7})";
-  EXPECT_EQ(hold_drain(api_.ask(), "eu", 1000), 7U);
+  EXPECT_EQ(start_or_extend_drain(api_.ask(), "eu", 1000), 7U);
   api_.changes.clear();
   api_.answers["/v1/regions/eu"] = region("up");
   EXPECT_TRUE(end_drain(api_.ask(), "eu", 7));
@@ -94,17 +94,17 @@ TEST_F(FleetCalls, AFleetIsKnownByItsAddressesAndNames) {
   regions[1].name = "us";
   const SocketAddress shared = SocketAddress::from_ip("192.0.2.9", 0).value();
   for (Region& each : regions) each.edges = {{"", shared, ""}};
-  const std::vector<wire::Json> edges = edges_of(api_.ask()).value();
-  const Result<World> world = fleet_world(regions, edges, {"192.0.2.53", "127.0.0.1:5353"});
+  const std::vector<wire::Json> edges = fetch_edges(api_.ask()).value();
+  const Result<DrillTopology> world = topology_from_fleet(regions, edges, {"192.0.2.53", "127.0.0.1:5353"});
   ASSERT_TRUE(world) << world.error().context;
-  EXPECT_EQ(world->door_at("192.0.2.1")->region, 0U);
-  EXPECT_EQ(world->door_at("192.0.2.1")->port, 0);
-  EXPECT_FALSE(world->door_at("192.0.2.9")) << "both regions announce it";
+  EXPECT_EQ(world->find_edge_by_ip("192.0.2.1")->region, 0U);
+  EXPECT_EQ(world->find_edge_by_ip("192.0.2.1")->port, 0);
+  EXPECT_FALSE(world->find_edge_by_ip("192.0.2.9")) << "both regions announce it";
   EXPECT_EQ(world->region_of_edge("eu-2"), 0U) << "it has no IP address, and answers by its name";
   EXPECT_EQ(world->places[0].resolvers[0].address, "192.0.2.53:53");
   EXPECT_EQ(world->places[0].resolvers[1].address, "127.0.0.1:5353");
-  EXPECT_EQ(fleet_world(regions, edges, {})->places[0].resolvers[0].address, "");
-  EXPECT_FALSE(fleet_world(regions, edges, {"dns"}));
+  EXPECT_EQ(topology_from_fleet(regions, edges, {})->places[0].resolvers[0].address, "");
+  EXPECT_FALSE(topology_from_fleet(regions, edges, {"dns"}));
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace meridian::drill {
 namespace {
 
 // Two regions; the clients of the first one go to the other, whose caches are cold for a while.
-Record drained() {
+DrillRecord drained() {
   SmallDrill drill;
   const auto add = [&](std::int64_t at_s, double home, double other, double hits) {
     drill.record.loads.push_back({kHome, at_s * kSecondUs, home, 0, home * hits});
@@ -24,18 +24,18 @@ Record drained() {
 }
 
 TEST(DrillRegionCourse, ClientsGoFromOneRegionToTheOther) {
-  const std::vector<RegionCourse> courses = region_courses(drained(), 2);
+  const std::vector<RegionTraffic> courses = traffic_by_region(drained(), 2);
   using Course = std::array<std::optional<double>, kPhases>;
   EXPECT_EQ(courses[kHome].requests_per_s, (Course{100, 0, 20}));
   EXPECT_EQ(courses[kOther].requests_per_s, (Course{50, 150, 130}));
   EXPECT_EQ(courses[kHome].error_share, (Course{0, 0, 0}));
   EXPECT_DOUBLE_EQ(*courses[kOther].error_share[1], 0.01);
-  EXPECT_TRUE(region_courses(SmallDrill().record, 2).empty());
+  EXPECT_TRUE(traffic_by_region(SmallDrill().record, 2).empty());
 }
 
 TEST(DrillRegionCourse, TheWarmthOfAFleetIsThatOfItsReports) {
-  const Record record = drained();
-  const Warmth warmth = Accounts(record).warmth();
+  const DrillRecord record = drained();
+  const CacheEffectiveness warmth = DrillAnalyzer(record).cache_effectiveness();
   EXPECT_DOUBLE_EQ(*warmth.hit_share[0], 0.9);
   EXPECT_NEAR(*warmth.hit_share[1], 0.733, 0.001);
   EXPECT_DOUBLE_EQ(*warmth.origin_requests_per_s[0], 15);

@@ -12,19 +12,19 @@ namespace {
 class DrillReport : public testing::Test {
  protected:
   DrillReport() {
-    drill_.fail_all(0, 10'000'000, 12'000'000, End::kNoConnection);
-    drill_.change(0, 12'000'000, 20'000'000, [](Sample& sample) {
+    drill_.fail_all(0, 10'000'000, 12'000'000, RequestOutcome::kNoConnection);
+    drill_.change(0, 12'000'000, 20'000'000, [](RequestSample& sample) {
       sample.served_by = sample.sent_to = kOther;
       sample.latency_us = 48'000;
     });
     telling_.events = {{10'000'000, "fault", "eu-west was killed"},
                        {11'520'000, "verdict", "eu-west is dead"}};
   }
-  Report report() const { return make_report(world_, drill_.record, telling_); }
+  ReportData report() const { return make_report(world_, drill_.record, telling_); }
 
-  const World world_ = small_world();
+  const DrillTopology world_ = small_world();
   SmallDrill drill_;
-  Telling telling_;
+  ReportInputs telling_;
 };
 
 TEST_F(DrillReport, ForATerminal) {
@@ -87,14 +87,14 @@ TEST_F(DrillReport, NothingFeltIsSaidInOneLine) {
 
 TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
   telling_.is_lab = false;
-  telling_.broken_limit = Finding{"errors", "5 % of 40 requests failed", true, false};
+  telling_.exceeded_limit = BudgetCheck{"errors", "5 % of 40 requests failed", true, false};
   telling_.budget = config::load_drill_budget_text("errors: 50%\n", "budget.yaml").value();
   drill_.record.fault = Fault::kDrain;
   for (const std::int64_t at_us : {5'000'000, 15'000'000, 25'000'000}) {
     drill_.record.loads.push_back({kHome, at_us, at_us < 10'000'000 ? 4000.0 : 0.0, 0, 0});
     drill_.record.loads.push_back({kOther, at_us, 1000, 10, 900});
   }
-  World world = small_world();
+  DrillTopology world = small_world();
   world.regions[kOther].capacity = 8000;
   world.regions[kOther].expected = 5000;
   const std::string text = to_text(make_report(world, drill_.record, telling_), false);
@@ -109,7 +109,8 @@ TEST_F(DrillReport, ARealFleetTellsOfItsRegions) {
 }
 
 TEST_F(DrillReport, SaysWhoMovedWithoutNeed) {
-  drill_.change(1, 12'000'000, 20'000'000, [](Sample& sample) { sample.served_by = sample.sent_to = 0; });
+  drill_.change(1, 12'000'000, 20'000'000,
+                [](RequestSample& sample) { sample.served_by = sample.sent_to = 0; });
   const std::string text = to_text(report(), false);
   EXPECT_NE(text.find("moved to another region. 1 other client moved needlessly.\n"), std::string::npos)
       << text;
@@ -118,20 +119,21 @@ TEST_F(DrillReport, SaysWhoMovedWithoutNeed) {
 TEST_F(DrillReport, ManyMapsAreOneEvent) {
   for (const std::int64_t at_us : {11'600'000, 16'600'000, 21'600'000})
     telling_.events.push_back({at_us, "map", "new map"});
-  const std::vector<Event> events = report().events;
-  EXPECT_EQ(std::count_if(events.begin(), events.end(), [](const Event& each) { return each.what == "map"; }),
+  const std::vector<TimelineEvent> events = report().events;
+  EXPECT_EQ(std::count_if(events.begin(), events.end(),
+                          [](const TimelineEvent& each) { return each.what == "map"; }),
             2);
   EXPECT_EQ(events.back().text, "new map, and 1 more until 11.6 s");
 }
 
 TEST_F(DrillReport, SlowAnswersAreFelt) {
   SmallDrill slow;
-  slow.change(1, 10'000'000, 20'000'000, [](Sample& sample) { sample.latency_us = 520'000; });
-  const Report shown = make_report(world_, slow.record, {});
-  EXPECT_FALSE(shown.rows[0].felt_something());
-  EXPECT_TRUE(shown.rows[1].felt_something());
-  slow.change(1, 10'000'000, 20'000'000, [](Sample& sample) { sample.latency_us = 60'000; });
-  EXPECT_FALSE(make_report(world_, slow.record, {}).rows[1].felt_something());
+  slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 520'000; });
+  const ReportData shown = make_report(world_, slow.record, {});
+  EXPECT_FALSE(shown.rows[0].has_visible_impact());
+  EXPECT_TRUE(shown.rows[1].has_visible_impact());
+  slow.change(1, 10'000'000, 20'000'000, [](RequestSample& sample) { sample.latency_us = 60'000; });
+  EXPECT_FALSE(make_report(world_, slow.record, {}).rows[1].has_visible_impact());
 }
 
 TEST_F(DrillReport, OfADrillThatWasStoppedEarly) {
@@ -169,7 +171,7 @@ TEST_F(DrillReport, ThePageLoadsNothingAndEscapesNames) {
 }
 
 TEST_F(DrillReport, TilesShowTheFiguresOfTheSentences) {
-  drill_.change(1, 12'000'000, 20'000'000, [](Sample& sample) { sample.served_by = kHome; });
+  drill_.change(1, 12'000'000, 20'000'000, [](RequestSample& sample) { sample.served_by = kHome; });
   const std::string page = to_html(report());
   for (const std::string_view text :
        {"50 % were hurt", ">50 %</b><span>of the users", "2 s at worst", ">2 s</b><span>for them at worst",
@@ -191,14 +193,14 @@ TEST_F(DrillReport, ChartsCountTimeFromTheFaultLikeTheTimeline) {
 }
 
 TEST_F(DrillReport, RoundingDoesNotHideABrokenLimit) {
-  drill_.fail_all(0, 10'000'000, 20'300'000, End::kSilent);
+  drill_.fail_all(0, 10'000'000, 20'300'000, RequestOutcome::kTimedOut);
   telling_.budget = config::load_drill_budget_text("blackout: 10s\n", "budget.yaml").value();
   EXPECT_EQ(report().findings[0].found, "more than 10 s without a good answer, allowed: 10 s");
 }
 
 TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
   drill_.record.fault_us = 10'010'000;
-  const Report shown = report();
+  const ReportData shown = report();
   EXPECT_EQ(shown.all.blackout_us, 1'990'000);
   EXPECT_EQ(shown.harm.worst_us, 1'990'000);
   EXPECT_EQ(shown.stretches[0][1].from_us, 10'010'000);
@@ -207,9 +209,9 @@ TEST_F(DrillReport, FailuresNeverPrecedeTheFault) {
 
 // Berlin fails from 10 s on, and another region serves it from 12 s to 20 s.
 TEST_F(DrillReport, StretchesShowWhoServed) {
-  const std::vector<Stretch> berlin = report().stretches[0];
+  const std::vector<ServingInterval> berlin = report().stretches[0];
   std::vector<std::string> lines;
-  for (const Stretch& stretch : berlin) {
+  for (const ServingInterval& stretch : berlin) {
     lines.push_back(std::to_string(stretch.from_us / 1000) + "-" + std::to_string(stretch.to_us / 1000) +
                     " " + (stretch.region == kNoRegion ? "nobody" : std::to_string(stretch.region)) +
                     (stretch.failed > 0 ? " failed" : ""));

@@ -6,10 +6,10 @@ namespace meridian::drill {
 
 // Three regions with spare capacity. Origins and name servers are in the first two, the control node is in
 // eu.
-inline Setup sound_setup() {
-  Setup setup;
+inline LabDeployment sound_setup() {
+  LabDeployment setup;
   for (const char* const name : {"eu", "us", "ap"}) {
-    Setup::Region& region = setup.regions.emplace_back();
+    LabDeployment::Region& region = setup.regions.emplace_back();
     region.name = name;
     region.faults = {Fault::kKill, Fault::kDrain, Fault::kEdgeKill};
     region.has_control = region.name == "eu";

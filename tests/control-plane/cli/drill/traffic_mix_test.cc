@@ -54,47 +54,48 @@ TEST(DrillLogLine, DamagedLinesNeverYieldAnUnsafeRequest) {
 }
 
 TEST(DrillTrafficMix, EveryStretchHasThePopularityOfTheLog) {
-  const World world = small_world();
+  const DrillTopology world = small_world();
   TrafficMix mix(world);
   mix.add(logged("shop.test", "/hot", 200, 60), {0});
   mix.add(logged("shop.test", "/gone", 404, 20), {0});
   mix.add(logged("shop.test", "/jp", 200, 20), {1});
   mix.add(logged("shop.test", "/broken", 500, 50), {1});
   mix.add(logged("other.test", "/", 200, 50), {1});
-  const Replay replay = mix.replay().value();
+  const TrafficReplay replay = mix.build_replay().value();
   EXPECT_NEAR(static_cast<double>(replay.shares[0]) / static_cast<double>(replay.shares[1]), 4, 0.001);
   for (const std::ptrdiff_t start : {0, 260, 330, 3000}) {
     const auto from = replay.targets[0].begin() + start;
-    const auto hot = std::count_if(from, from + 100, [](const Target& each) { return each.path == "/hot"; });
+    const auto hot =
+        std::count_if(from, from + 100, [](const RequestTarget& each) { return each.path == "/hot"; });
     EXPECT_NEAR(static_cast<double>(hot), 75, 2) << start;
   }
-  for (const Target& target : replay.targets[0])
+  for (const RequestTarget& target : replay.targets[0])
     ASSERT_EQ(target.expected_statuses.front() == 404, target.path == "/gone");
-  for (const Target& target : replay.targets[1]) ASSERT_EQ(target.path, "/jp");
+  for (const RequestTarget& target : replay.targets[1]) ASSERT_EQ(target.path, "/jp");
   EXPECT_TRUE(replay.notes[1].starts_with("Left out: 100 requests")) << replay.notes[1];
 }
 
 TEST(DrillTrafficMix, OtherHostsOfASiteKeepTheirName) {
-  World world = small_world();
+  DrillTopology world = small_world();
   world.sites[0].site = "shop";
   LoggedRequest request = logged("img.test", "/film", 200, 1);
   request.site = "shop";
   request.bytes = 1 << 30;
   TrafficMix mix(world);
   mix.add(request, {0});
-  const Replay replay = mix.replay().value();
+  const TrafficReplay replay = mix.build_replay().value();
   EXPECT_EQ(replay.sites[0].host + " " + replay.sites[0].name, "img.test shop.cdn.test");
   EXPECT_EQ(replay.targets[1][0].fields, "Range: bytes=0-262143\r\n");
   EXPECT_EQ(replay.shares[1], 0U);
 }
 
 TEST(DrillTrafficMix, LabWithoutTheAppGetsGeneratedObjects) {
-  World world = small_world();
+  DrillTopology world = small_world();
   world.origins = {{"origin-1", "ap", ""}};
   TrafficMix mix(world);
-  EXPECT_FALSE(mix.replay());
+  EXPECT_FALSE(mix.build_replay());
   mix.add(logged("www.example.com", "/index.html", 200, 1), {});
-  const Replay replay = mix.replay().value();
+  const TrafficReplay replay = mix.build_replay().value();
   EXPECT_EQ(replay.sites[0].host, "shop.test");
   EXPECT_EQ(replay.targets[0][0].path, "/_bytes/100?cache-control=max-age%3D3600&seed=0");
   EXPECT_EQ(replay.shares[0], replay.shares[1]);

@@ -23,20 +23,20 @@ std::string changed(std::string_view from, std::string_view to) {
 }
 
 std::string mistake(const std::string& text) {
-  const Result<World> world = parse_world(text, "world.json");
+  const Result<DrillTopology> world = parse_topology(text, "world.json");
   return world ? "" : world.error().context;
 }
 
 TEST(DrillWorld, IsRead) {
-  const Result<World> world = parse_world(kWorld, "world.json");
+  const Result<DrillTopology> world = parse_topology(kWorld, "world.json");
   ASSERT_TRUE(world) << world.error().context;
   EXPECT_EQ(world->login, "/lab/login.json");
   EXPECT_EQ(world->sites[0].name, "shop.cdn.lab.test");
-  EXPECT_EQ(world->region_named("eu-west"), 0U);
-  EXPECT_FALSE(world->region_named("eu"));
+  EXPECT_EQ(world->find_region("eu-west"), 0U);
+  EXPECT_FALSE(world->find_region("eu"));
   EXPECT_EQ(world->region_of_edge("eu-west-1"), 0U);
-  EXPECT_EQ(world->door_at("198.18.1.10")->port, 80);
-  EXPECT_FALSE(world->door_at("198.18.1.11"));
+  EXPECT_EQ(world->find_edge_by_ip("198.18.1.10")->port, 80);
+  EXPECT_FALSE(world->find_edge_by_ip("198.18.1.11"));
   EXPECT_EQ(world->origins[0].admin, "198.18.1.4:8001");
   EXPECT_EQ(world->places[0].network, "/proc/1/fd/3");
   EXPECT_EQ(world->places[0].resolvers[0].address, "198.18.20.2:53");
@@ -63,26 +63,26 @@ TEST(DrillWorld, TheLogTellsEvents) {
                              ",\"node\":\"n1\",\"kind\":\"" + kind + "\",\"payload\":" + payload + "}")
         .value();
   };
-  std::vector<Event> events =
-      events_of({entry("verdict", 12'000, R"({"region":"eu","state":"dead","unreachable_from":[]})"),
-                 entry("verdict", 12'100, R"({"region":"ap","state":"up","unreachable_from":["eu","us"]})"),
-                 entry("map", 12'200, R"({"part":0,"parts":2,"text":""})"),
-                 entry("map", 12'201, R"({"part":1,"parts":2,"text":""})"),
-                 entry("region-drain", 12'300, R"({"region":"eu","draining":true})"),
-                 entry("region-drain", 12'350, R"({"region":"eu","draining":true,"until_ms":9})"),
-                 entry("region-drain", 12'400, R"({"region":"eu","draining":false})"),
-                 entry("leader", 12'500, "{}"), entry("purge", 12'600, "{}")},
-                10'000);
+  std::vector<TimelineEvent> events = events_from_log(
+      {entry("verdict", 12'000, R"({"region":"eu","state":"dead","unreachable_from":[]})"),
+       entry("verdict", 12'100, R"({"region":"ap","state":"up","unreachable_from":["eu","us"]})"),
+       entry("map", 12'200, R"({"part":0,"parts":2,"text":""})"),
+       entry("map", 12'201, R"({"part":1,"parts":2,"text":""})"),
+       entry("region-drain", 12'300, R"({"region":"eu","draining":true})"),
+       entry("region-drain", 12'350, R"({"region":"eu","draining":true,"until_ms":9})"),
+       entry("region-drain", 12'400, R"({"region":"eu","draining":false})"), entry("leader", 12'500, "{}"),
+       entry("purge", 12'600, "{}")},
+      10'000);
   std::vector<std::string> lines;
-  for (const Event& event : events)
+  for (const TimelineEvent& event : events)
     lines.push_back(std::to_string(event.at_us) + " " + event.what + ": " + event.text);
   EXPECT_EQ(lines, (std::vector<std::string>{
                        "2000000 verdict: eu is dead", "2100000 verdict: ap is up, unreachable from eu, us",
                        "2201000 map: new map", "2300000 drain: eu drains", "2400000 drain: eu serves again",
                        "2500000 leader: n1 leads the control plane"}));
-  set_clock(events, "ap", 0);
+  correct_clock_skew(events, "ap", 0);
   EXPECT_EQ(events.front().at_us, 2'000'000) << "it did not drain";
-  set_clock(events, "eu", 2'000'000);
+  correct_clock_skew(events, "eu", 2'000'000);
   EXPECT_EQ(events.front().at_us, 1'700'000);
 }
 

@@ -56,11 +56,11 @@ const Document& document_of(const Edition& edition) {
   static std::map<Edition, Document> made;
   const auto [found, is_new] = made.try_emplace(edition);
   if (!is_new) return found->second;
-  Result<config::ZoneDocument> zone = config::load_zone_text(text_of(edition), "fleet.yaml");
+  Result<config::FleetZoneConfig> zone = config::parse_fleet_zone_config(text_of(edition), "fleet.yaml");
   CHECK(zone.has_value());
-  found->second.regions =
-      std::make_shared<const control::steering::Snapshot>(control::steering::snapshot_of(zone->fleet));
-  found->second.zone = std::make_shared<const config::ZoneDocument>(*std::move(zone));
+  found->second.regions = std::make_shared<const control::steering::SteeringSnapshot>(
+      control::steering::make_steering_snapshot(zone->fleet));
+  found->second.zone = std::make_shared<const config::FleetZoneConfig>(*std::move(zone));
   return found->second;
 }
 
@@ -69,7 +69,7 @@ const std::vector<Clients>& all_clients() {
     std::vector<Clients> made;
     for (std::size_t i = 0; i < kHomes.size(); ++i) {
       const SocketAddress address = *SocketAddress::from_ip(network_of(i) + ".1", 0);
-      made.push_back({dns::IpBytes::of(address.raw()), region_name(i / 2 + 1)});
+      made.push_back({dns::IpBytes::from_sockaddr(address.raw()), region_name(i / 2 + 1)});
     }
     return made;
   }();
@@ -78,14 +78,14 @@ const std::vector<Clients>& all_clients() {
 
 const std::shared_ptr<const geo::Locator>& places() {
   static const auto locator = [] {
-    std::vector<geo::PlacedNetwork> networks;
+    std::vector<geo::NetworkLocation> networks;
     for (std::size_t i = 0; i < kHomes.size(); ++i) {
       geo::Place place;
       place.country = geo::Country::parse(kHomes[i]);
       networks.push_back({*Cidr::parse(network_of(i) + ".0/24"), place});
     }
     return std::make_shared<const geo::Locator>(
-        std::vector<std::shared_ptr<const geo::Layer>>{geo::layer_by_hand(networks)});
+        std::vector<std::shared_ptr<const geo::LocationTable>>{geo::table_from_networks(networks)});
   }();
   return locator;
 }

@@ -30,8 +30,8 @@ struct Edition {
   auto operator<=>(const Edition&) const = default;
 };
 struct Document {
-  std::shared_ptr<const config::ZoneDocument> zone;
-  std::shared_ptr<const control::steering::Snapshot> regions;
+  std::shared_ptr<const config::FleetZoneConfig> zone;
+  std::shared_ptr<const control::steering::SteeringSnapshot> regions;
 };
 // Made once for all schedules.
 const Document& document_of(const Edition& edition);

@@ -31,12 +31,12 @@ struct ControlNode::Running {
   sim::SteppedLoop loop;
   sim::SimStore store;
   ClusterLog log;
-  control::Leadership leadership;
+  control::LeaderElection leadership;
   control::EdgeReports reports;
   control::HealthController health;
-  control::LoadKeeper load;
-  control::MapController maps;
-  control::DrainKeeper drains;
+  control::ClientLoadAggregator load;
+  control::SteeringMapController maps;
+  control::DrainExpiryController drains;
   std::uint64_t version = 0;
 };
 
@@ -53,8 +53,8 @@ void ControlNode::crash() { running_.reset(); }
 
 void ControlNode::use(const Document& document) {
   if (!running_) return;
-  running_->health.use(health::Rules());
-  running_->maps.use({++running_->version, document.regions, true});
+  running_->health.set_rules(health::HealthCheckRules());
+  running_->maps.set_fleet_inputs({++running_->version, document.regions, true});
 }
 
 void ControlNode::set_cut_off(bool cut_off) {
@@ -62,18 +62,18 @@ void ControlNode::set_cut_off(bool cut_off) {
   if (running_) running_->store.set_cut_off(cut_off);
 }
 
-void ControlNode::hear(const wire::Report& report) {
+void ControlNode::hear(const wire::EdgeStatusReport& report) {
   if (!running_) return;
   running_->loop->post([running = running_.get(), report] {
     running->reports.add(report, "", running->loop->now_ms(), running->loop->wall_ms());
   });
 }
 
-bool ControlNode::leads() const { return running_ && running_->leadership.leads(); }
+bool ControlNode::leads() const { return running_ && running_->leadership.is_leader(); }
 
 bool ControlNode::is_current() const { return running_ && running_->log.is_current(); }
 
-std::shared_ptr<const control::State> ControlNode::state() const {
+std::shared_ptr<const control::ClusterState> ControlNode::state() const {
   return running_ && running_->log.has_state() ? running_->log.state() : nullptr;
 }
 

@@ -21,7 +21,7 @@ class ControlNode {
   void crash();
   void use(const Document& document);
   void set_cut_off(bool cut_off);
-  void hear(const wire::Report& report);
+  void hear(const wire::EdgeStatusReport& report);
 
   bool runs() const { return running_ != nullptr; }
   bool leads() const;
@@ -30,7 +30,7 @@ class ControlNode {
   // Whether the node reaches its store, as it tells those who follow.
   bool is_current() const;
   // As the node tells it to those who follow; nullptr: it has none yet.
-  std::shared_ptr<const control::State> state() const;
+  std::shared_ptr<const control::ClusterState> state() const;
 
  private:
   struct Running;

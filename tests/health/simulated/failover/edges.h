@@ -17,11 +17,11 @@ class Edges {
   static constexpr std::int64_t kReportMs = 1000;
 
   // Sends a report to the control plane, and returns how many nodes take it.
-  using Send = std::function<std::uint64_t(const wire::Report& report)>;
-  Edges(std::vector<health::Member> members, Send send, sim::Dice& dice)
+  using Send = std::function<std::uint64_t(const wire::EdgeStatusReport& report)>;
+  Edges(std::vector<health::ObserverCandidate> members, Send send, sim::Dice& dice)
       : members_(std::move(members)), send_(std::move(send)), dice_(dice) {}
 
-  const std::vector<health::Member>& members() const { return members_; }
+  const std::vector<health::ObserverCandidate>& members() const { return members_; }
   void start(std::int64_t now_ms);
   // Those of these regions begin anew.
   void restart(const std::set<std::string>& regions, std::int64_t now_ms);
@@ -35,7 +35,7 @@ class Edges {
   };
   void report(Edge& edge, const Troubles& troubles, std::int64_t now_ms);
 
-  const std::vector<health::Member> members_;
+  const std::vector<health::ObserverCandidate> members_;
   const Send send_;
   sim::Dice& dice_;
   std::vector<Edge> edges_;

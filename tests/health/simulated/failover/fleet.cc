@@ -22,8 +22,8 @@ std::vector<std::string> regions_of(const Edition& edition) {
 }
 
 // One or two edges in each region.
-std::vector<health::Member> edges_of(const Edition& edition, sim::Dice& dice) {
-  std::vector<health::Member> members;
+std::vector<health::ObserverCandidate> edges_of(const Edition& edition, sim::Dice& dice) {
+  std::vector<health::ObserverCandidate> members;
   for (const std::string& region : regions_of(edition)) {
     for (int i = dice.percent(20) ? 2 : 1; i > 0; --i)
       members.push_back({region + "-" + std::to_string(i), region});
@@ -41,7 +41,8 @@ Fleet::Fleet(std::uint64_t seed, const Shape& shape, bool is_verbose)
       story_(world_),
       log_watch_(etcd_, texts_, promises_, story_, std::int64_t{shape.ttl_s} * 1000),
       edges_(
-          edges_of(edition_, dice_), [this](const wire::Report& report) { return send(report); }, dice_) {
+          edges_of(edition_, dice_), [this](const wire::EdgeStatusReport& report) { return send(report); },
+          dice_) {
   add_machines();
   fill_log();
   edges_.start(now_ms());
@@ -80,7 +81,7 @@ void Fleet::add_machines() {
 
 // The edges have joined.
 void Fleet::fill_log() {
-  for (const health::Member& edge : edges_.members()) {
+  for (const health::ObserverCandidate& edge : edges_.members()) {
     control::EdgeRecord record;
     record.name = edge.name;
     record.region = edge.region;
@@ -88,14 +89,14 @@ void Fleet::fill_log() {
     append("edge-added", control::edge_added_payload(record));
     record.seq = etcd_.leader().head.seq;
     record.serials = {"a1"}, record.key = std::string(64, 'b'), record.until_ms = 4'000'000'000'000;
-    append("edge", control::edge_payload(record, control::EdgeStep::kJoin));
+    append("edge", control::edge_payload(record, control::EdgeChangeKind::kJoin));
   }
 }
 
 // As an operator's command: a node tries until it succeeds.
 void Fleet::append(const std::string& kind, const std::string& payload) {
-  const control::Head head = etcd_.leader().head;
-  control::Entry entry;
+  const control::LogHead head = etcd_.leader().head;
+  control::LogEntry entry;
   entry.seq = head.seq + 1;
   entry.prev = head.seq;
   entry.epoch = head.epoch;
@@ -117,7 +118,7 @@ void Fleet::tick() {
   log_watch_.read(now_ms());
 }
 
-std::uint64_t Fleet::send(const wire::Report& report) {
+std::uint64_t Fleet::send(const wire::EdgeStatusReport& report) {
   std::uint64_t nodes = 0;
   for (const auto& node : nodes_) {
     if (!node->runs() || !troubles_.reaches_control(report.region, node->region())) continue;
@@ -139,7 +140,7 @@ void Fleet::serve(std::size_t index) {
 }
 
 void Fleet::tell(NameServer& from) {
-  const wire::Sight sight = from.sight(troubles_);
+  const wire::HealthView sight = from.sight(troubles_);
   for (const auto& to : servers_) {
     if (to.get() == &from || !troubles_.is_open(from.region(), to->region())) continue;
     world_.after(dice_.between(2, kMostWayMs) * 1000, [this, to = to.get(), self = from.self(), sight] {
@@ -304,7 +305,7 @@ std::string Fleet::away_from_home() const {
 }
 
 std::string Fleet::map_with(const std::string& region) const {
-  const steering::Map* const map = log_watch_.map();
+  const steering::SteeringMap* const map = log_watch_.map();
   return map == nullptr ? "there is no map" : Promises::still_sent_to(region, *map);
 }
 

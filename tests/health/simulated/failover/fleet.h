@@ -69,7 +69,7 @@ class Fleet {
   void fill_log();
   void append(const std::string& kind, const std::string& payload);
   void tick();
-  std::uint64_t send(const wire::Report& report);
+  std::uint64_t send(const wire::EdgeStatusReport& report);
   void serve(std::size_t index);
   void tell(NameServer& server);
   void follow(std::size_t index);

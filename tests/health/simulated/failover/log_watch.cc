@@ -5,23 +5,23 @@
 
 namespace meridian::failover {
 
-using steering::Map;
+using steering::SteeringMap;
 
-std::shared_ptr<const Map> MapTexts::read(const std::string& text) {
+std::shared_ptr<const SteeringMap> MapTexts::read(const std::string& text) {
   const auto [found, is_new] = maps_.try_emplace(text);
-  if (is_new) found->second = std::make_shared<const Map>(*steering::parse_map(text));
+  if (is_new) found->second = std::make_shared<const SteeringMap>(*steering::parse_map(text));
   return found->second;
 }
 
 void LogWatch::read(std::int64_t now_ms) {
   for (; entries_ < etcd_.all_entries().size(); ++entries_) {
-    const control::Entry& entry = etcd_.all_entries()[entries_];
+    const control::LogEntry& entry = etcd_.all_entries()[entries_];
     const wire::Json payload = *wire::Json::parse(entry.payload);
     if (entry.kind == "verdict") {
       story_.tell(entry.payload);
       take(*wire::parse_verdict(payload), now_ms);
     }
-    if (entry.kind == wire::LoggedMap::kKind && logged_.apply(payload))
+    if (entry.kind == wire::SteeringMapAssembler::kKind && logged_.apply(payload))
       take(texts_.read(*logged_.text()), now_ms);
   }
 }
@@ -34,7 +34,7 @@ void LogWatch::take(const wire::Verdict& verdict, std::int64_t now_ms) {
   }
 }
 
-void LogWatch::take(const std::shared_ptr<const Map>& map, std::int64_t now_ms) {
+void LogWatch::take(const std::shared_ptr<const SteeringMap>& map, std::int64_t now_ms) {
   ++maps_;
   story_.tell("a map");
   story_.add_breach("the map", promises_.broken_by(map));

@@ -16,10 +16,10 @@ namespace meridian::failover {
 // Maps by their text, each read once for all that follow the log.
 class MapTexts {
  public:
-  std::shared_ptr<const steering::Map> read(const std::string& text);
+  std::shared_ptr<const steering::SteeringMap> read(const std::string& text);
 
  private:
-  std::map<std::string, std::shared_ptr<const steering::Map>> maps_;
+  std::map<std::string, std::shared_ptr<const steering::SteeringMap>> maps_;
 };
 
 // Reads the verdicts and maps of the log, and holds them to the promises.
@@ -32,12 +32,12 @@ class LogWatch {
   void read(std::int64_t now_ms);
 
   // The last map; nullptr: there is none yet.
-  const steering::Map* map() const { return map_.get(); }
+  const steering::SteeringMap* map() const { return map_.get(); }
   std::size_t maps() const { return maps_; }
 
  private:
   void take(const wire::Verdict& verdict, std::int64_t now_ms);
-  void take(const std::shared_ptr<const steering::Map>& map, std::int64_t now_ms);
+  void take(const std::shared_ptr<const steering::SteeringMap>& map, std::int64_t now_ms);
 
   const sim::Etcd& etcd_;
   MapTexts& texts_;
@@ -45,8 +45,8 @@ class LogWatch {
   Story& story_;
   const std::int64_t ttl_ms_;
   std::size_t entries_ = 0;
-  wire::LoggedMap logged_;
-  std::shared_ptr<const steering::Map> map_;
+  wire::SteeringMapAssembler logged_;
+  std::shared_ptr<const steering::SteeringMap> map_;
   std::size_t maps_ = 0;
   std::map<std::string, std::int64_t> well_since_ms_;  // regions that have returned, by the verdicts
 };

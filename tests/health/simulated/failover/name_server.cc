@@ -5,7 +5,7 @@
 
 namespace meridian::failover {
 
-using name_server::ZoneKeeper;
+using name_server::ZoneUpdater;
 using wire::RegionState;
 
 NameServer::NameServer(sim::Machine& machine, ReadMap read_map, Changed changed)
@@ -18,28 +18,28 @@ void NameServer::start(const Edition& edition, std::span<const std::string> regi
   if (running_) return;
   regions_.assign(regions.begin(), regions.end());
   observer_.watch(regions, now_ms());
-  const std::vector<wire::Verdict> kept = own_.all();
-  own_ = control::OwnVerdicts();
-  own_.adopt(kept, now_ms());
-  own_.adopt(leaders_, now_ms());
+  const std::vector<wire::Verdict> kept = own_.local_verdicts();
+  own_ = control::LocalHealthVerdicts();
+  own_.import_verdicts(kept, now_ms());
+  own_.import_verdicts(leaders_, now_ms());
   followed_ = nullptr;
   hears_leader_ = false;
   Running& running = running_.emplace();
   running.loop = std::make_unique<sim::SteppedLoop>(machine_, system_network());
-  running.zones = std::make_unique<ZoneKeeper>(
+  running.zones = std::make_unique<ZoneUpdater>(
       **running.loop,
       [this](std::shared_ptr<const name_server::Zone> zone) {
         zone_ = std::move(zone);
         changed_(*this);
       },
-      ZoneKeeper::Place::kLoop);
-  running.told = own_.with(leaders_, hears_leader_);
-  running.zones->use(places());
-  running.zones->use(running.told);
-  running.zones->drain(draining_);
-  running.zones->follow(map_);
+      ZoneUpdater::BuildMode::kLoop);
+  running.told = own_.merged_with_leader(leaders_, hears_leader_);
+  running.zones->update_input(places());
+  running.zones->update_input(running.told);
+  running.zones->set_draining_regions(draining_);
+  running.zones->set_leader_map(map_);
   use(edition);
-  running.zones->begin();
+  running.zones->build_first_zone();
 }
 
 void NameServer::crash() {
@@ -49,10 +49,10 @@ void NameServer::crash() {
 
 void NameServer::use(const Edition& edition) {
   edition_ = edition;
-  running_->zones->use(document_of(edition).zone);
+  running_->zones->update_input(document_of(edition).zone);
 }
 
-void NameServer::follow(const std::shared_ptr<const control::State>& state, bool is_current,
+void NameServer::follow(const std::shared_ptr<const control::ClusterState>& state, bool is_current,
                         const Edition& edition) {
   const bool was_heard = std::exchange(hears_leader_, state != nullptr && is_current);
   if (state == nullptr || state == followed_) {
@@ -63,26 +63,26 @@ void NameServer::follow(const std::shared_ptr<const control::State>& state, bool
   if (edition != edition_) use(edition);
   leaders_.clear();
   for (const auto& [region, kept] : state->verdicts().regions()) leaders_.push_back(kept.verdict);
-  own_.adopt(leaders_, now_ms());
+  own_.import_verdicts(leaders_, now_ms());
   tell_zones();
   draining_.clear();
   for (const auto& [region, kept] : state->steering().drains()) draining_.push_back(region);
-  running_->zones->drain(draining_);
+  running_->zones->set_draining_regions(draining_);
   const std::shared_ptr<const std::string>& text = state->steering().map().text();
-  const std::shared_ptr<const steering::Map> map = text == nullptr ? nullptr : read_map_(*text);
+  const std::shared_ptr<const steering::SteeringMap> map = text == nullptr ? nullptr : read_map_(*text);
   if (map == map_) return;
   map_ = map;
-  running_->zones->follow(map_);
+  running_->zones->set_leader_map(map_);
 }
 
 void NameServer::tell_zones() {
-  std::vector<wire::Verdict> verdicts = own_.with(leaders_, hears_leader_);
+  std::vector<wire::Verdict> verdicts = own_.merged_with_leader(leaders_, hears_leader_);
   if (verdicts == running_->told) return;
   running_->told = std::move(verdicts);
-  running_->zones->use(running_->told);
+  running_->zones->update_input(running_->told);
 }
 
-void NameServer::hear(const health::Member& from, const wire::Sight& sight) {
+void NameServer::hear(const health::ObserverCandidate& from, const wire::HealthView& sight) {
   if (running_) running_->heard.insert_or_assign(from.name, Heard{from, sight, now_ms()});
 }
 
@@ -96,9 +96,9 @@ std::size_t NameServer::neighbours() const {
       }));
 }
 
-wire::Sight NameServer::sight(const Troubles& troubles) const {
-  wire::Sight sight;
-  sight.again_ms = kTellMs;
+wire::HealthView NameServer::sight(const Troubles& troubles) const {
+  wire::HealthView sight;
+  sight.next_report_within_ms = kTellMs;
   sight.nodes = 1 + neighbours();
   sight.regions = observer_.saw();
   const bool has_failure =
@@ -110,17 +110,18 @@ wire::Sight NameServer::sight(const Troubles& troubles) const {
 }
 
 void NameServer::count(const Troubles& troubles) {
-  std::vector<control::Witness> witnesses;
-  const auto add = [&](const health::Member& member, const wire::Sight& sight, std::int64_t age_ms) {
-    auto witness = control::witness_of(member.name, member.region, sight, age_ms);
+  std::vector<control::ObserverReport> witnesses;
+  const auto add = [&](const health::ObserverCandidate& member, const wire::HealthView& sight,
+                       std::int64_t age_ms) {
+    auto witness = control::make_observer_report(member.name, member.region, sight, age_ms);
     if (!witness) return;
     witness->is_edge = false;
     witnesses.push_back(*std::move(witness));
   };
   add(self(), sight(troubles), 0);
   for (const auto& [name, heard] : running_->heard) add(heard.member, heard.sight, now_ms() - heard.at_ms);
-  own_.count(witnesses, regions_, now_ms());
-  if (hears_leader_) own_.heed(leaders_);
+  own_.count_votes(witnesses, regions_, now_ms());
+  if (hears_leader_) own_.apply_leader_verdicts(leaders_);
   tell_zones();
 }
 

@@ -17,7 +17,7 @@
 namespace meridian::failover {
 
 // A map of the log as its readers have it. Those who read the same text share it.
-using ReadMap = std::function<std::shared_ptr<const steering::Map>(const std::string& text)>;
+using ReadMap = std::function<std::shared_ptr<const steering::SteeringMap>(const std::string& text)>;
 
 // A name server that observes regions, tells others what it finds, and follows the control plane while it
 // hears one: the real zones and votes, without sockets.
@@ -35,15 +35,16 @@ class NameServer {
   void crash();
 
   // What a node of the control plane tells; nullptr: none is heard. `is_current`: it reaches its store.
-  void follow(const std::shared_ptr<const control::State>& state, bool is_current, const Edition& edition);
-  void hear(const health::Member& from, const wire::Sight& sight);
+  void follow(const std::shared_ptr<const control::ClusterState>& state, bool is_current,
+              const Edition& edition);
+  void hear(const health::ObserverCandidate& from, const wire::HealthView& sight);
   // Returns whether it has found something.
   bool step(const Troubles& troubles);
   void count(const Troubles& troubles);
-  wire::Sight sight(const Troubles& troubles) const;
+  wire::HealthView sight(const Troubles& troubles) const;
 
   bool runs() const { return running_.has_value(); }
-  const health::Member& self() const { return observer_.self(); }
+  const health::ObserverCandidate& self() const { return observer_.self(); }
   const std::string& region() const { return machine_.region(); }
   // The zone that clients are answered from, and the document that it was made from.
   const name_server::Zone* zone() const { return zone_.get(); }
@@ -51,13 +52,13 @@ class NameServer {
 
  private:
   struct Heard {
-    health::Member member;
-    wire::Sight sight;
+    health::ObserverCandidate member;
+    wire::HealthView sight;
     std::int64_t at_ms = 0;
   };
   struct Running {
     std::unique_ptr<sim::SteppedLoop> loop;
-    std::unique_ptr<name_server::ZoneKeeper> zones;
+    std::unique_ptr<name_server::ZoneUpdater> zones;
     std::map<std::string, Heard> heard;
     std::vector<wire::Verdict> told;
   };
@@ -75,9 +76,9 @@ class NameServer {
   // What is kept through a restart.
   std::vector<wire::Verdict> leaders_;
   std::vector<std::string> draining_;
-  std::shared_ptr<const steering::Map> map_;
-  control::OwnVerdicts own_;
-  std::shared_ptr<const control::State> followed_;
+  std::shared_ptr<const steering::SteeringMap> map_;
+  control::LocalHealthVerdicts own_;
+  std::shared_ptr<const control::ClusterState> followed_;
   bool hears_leader_ = false;
   std::shared_ptr<const name_server::Zone> zone_;
   std::optional<Running> running_;

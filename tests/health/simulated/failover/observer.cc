@@ -5,7 +5,7 @@ namespace meridian::failover {
 void Observer::watch(std::span<const std::string> regions, std::int64_t now_ms) {
   targets_.clear();
   for (const std::string& region : regions)
-    targets_.push_back({region, health::Mind(rules_), now_ms + dice_.between(0, rules_.interval_ms)});
+    targets_.push_back({region, health::ProbeState(rules_), now_ms + dice_.between(0, rules_.interval_ms)});
 }
 
 bool Observer::step(const Troubles& troubles, std::int64_t now_ms) {
@@ -15,7 +15,7 @@ bool Observer::step(const Troubles& troubles, std::int64_t now_ms) {
   return has_news;
 }
 
-health::Probe Observer::probe(const std::string& region, const Troubles& troubles) {
+health::ProbeResult Observer::probe(const std::string& region, const Troubles& troubles) {
   const std::int64_t usual_ms = 5 + static_cast<std::int64_t>(hash_bytes(self_.region + region) % 200);
   if (!troubles.is_open(self_.region, region)) return {0, rules_.timeout_ms, "timeout"};
   if (troubles.dead.contains(region)) return {0, usual_ms / 2, "refused"};
@@ -26,8 +26,8 @@ health::Probe Observer::probe(const std::string& region, const Troubles& trouble
 std::vector<wire::Observation> Observer::saw() const {
   std::vector<wire::Observation> all;
   for (const health::Watching& each : targets_) {
-    const bool may_say = kind_ == Kind::kEdge ? each.mind.knows() : each.mind.was_good();
-    if (may_say) all.push_back({each.region, each.mind.state(), each.mind.why()});
+    const bool may_say = kind_ == Kind::kEdge ? each.mind.is_state_known() : each.mind.has_ever_succeeded();
+    if (may_say) all.push_back({each.region, each.mind.state(), each.mind.failure_reason()});
   }
   return all;
 }

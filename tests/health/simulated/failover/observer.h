@@ -18,10 +18,10 @@ class Observer {
  public:
   // A name server says nothing of a region that has never answered it.
   enum class Kind : std::uint8_t { kEdge, kNameServer };
-  Observer(health::Member self, Kind kind, sim::Dice& dice)
+  Observer(health::ObserverCandidate self, Kind kind, sim::Dice& dice)
       : self_(std::move(self)), kind_(kind), dice_(dice) {}
 
-  const health::Member& self() const { return self_; }
+  const health::ObserverCandidate& self() const { return self_; }
   // Begins anew, and knows nothing.
   void watch(std::span<const std::string> regions, std::int64_t now_ms);
   // Returns whether it has changed its mind about any region.
@@ -29,11 +29,11 @@ class Observer {
   std::vector<wire::Observation> saw() const;
 
  private:
-  health::Probe probe(const std::string& region, const Troubles& troubles);
+  health::ProbeResult probe(const std::string& region, const Troubles& troubles);
 
-  const health::Member self_;
+  const health::ObserverCandidate self_;
   const Kind kind_;
-  const health::Rules rules_;
+  const health::HealthCheckRules rules_;
   sim::Dice& dice_;
   std::vector<health::Watching> targets_;
 };

@@ -7,8 +7,8 @@
 
 namespace meridian::failover {
 
-using steering::Map;
-using steering::Share;
+using steering::SteeringMap;
+using steering::SteeringShare;
 
 std::vector<std::string> regions_for(const name_server::Zone& zone, const std::string& site,
                                      const Clients& clients) {
@@ -49,18 +49,18 @@ std::string Promises::broken_by(const name_server::Zone& zone, const Edition& ed
   return {};
 }
 
-bool Promises::has_undisturbed(const Map& map) const {
+bool Promises::has_undisturbed(const SteeringMap& map) const {
   return std::any_of(map.regions().begin(), map.regions().end(),
-                     [&](const Map::Region& region) { return !is_disturbed(region.name); });
+                     [&](const SteeringMap::Region& region) { return !is_disturbed(region.name); });
 }
 
-std::string Promises::moved(const Map& map) const {
+std::string Promises::moved(const SteeringMap& map) const {
   for (std::size_t i = 0; i < geo::areas().size(); ++i) {
     const auto area = static_cast<geo::AreaId>(i);
-    const std::span<const Share> was = first_->shares(0, area), now = map.shares(0, area);
+    const std::span<const SteeringShare> was = first_->shares(0, area), now = map.shares(0, area);
     const std::string& home = first_->regions()[was.front().region].name;
     if (was.size() > 1 || is_disturbed(home)) continue;
-    for (const Share& share : now) {
+    for (const SteeringShare& share : now) {
       const std::string& region = map.regions()[share.region].name;
       if (region != home)
         return "clients in " + std::string(geo::areas()[i].name) + ": moved from " + home + " to " + region +
@@ -70,12 +70,12 @@ std::string Promises::moved(const Map& map) const {
   return {};
 }
 
-std::string Promises::broken_by(const std::shared_ptr<const Map>& map) {
-  for (Map::ClassId of = 0; of < map->classes().size(); ++of) {
+std::string Promises::broken_by(const std::shared_ptr<const SteeringMap>& map) {
+  for (SteeringMap::ClassId of = 0; of < map->classes().size(); ++of) {
     for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-      const std::span<const Share> shares = map->shares(of, static_cast<geo::AreaId>(i));
+      const std::span<const SteeringShare> shares = map->shares(of, static_cast<geo::AreaId>(i));
       if (shares.empty()) return "nobody serves " + std::string(geo::areas()[i].name);
-      for (const Share& share : shares) {
+      for (const SteeringShare& share : shares) {
         const std::string& region = map->regions()[share.region].name;
         if (!map->classes()[of].allows(region, {})) return region + " may not serve a site";
       }
@@ -98,20 +98,20 @@ std::string Promises::still_sent_to(const std::string& region, const name_server
   return {};
 }
 
-bool Promises::serves_any(const std::string& region, const Map& map) {
+bool Promises::serves_any(const std::string& region, const SteeringMap& map) {
   for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-    for (const Share& share : map.shares(0, static_cast<geo::AreaId>(i))) {
+    for (const SteeringShare& share : map.shares(0, static_cast<geo::AreaId>(i))) {
       if (map.regions()[share.region].name == region) return true;
     }
   }
   return false;
 }
 
-std::string Promises::still_sent_to(const std::string& region, const Map& map) {
-  for (Map::ClassId of = 0; of < map.classes().size(); ++of) {
+std::string Promises::still_sent_to(const std::string& region, const SteeringMap& map) {
+  for (SteeringMap::ClassId of = 0; of < map.classes().size(); ++of) {
     if (map.classes()[of].regions == std::vector{region}) continue;
     for (std::size_t i = 0; i < geo::areas().size(); ++i) {
-      for (const Share& share : map.shares(of, static_cast<geo::AreaId>(i))) {
+      for (const SteeringShare& share : map.shares(of, static_cast<geo::AreaId>(i))) {
         if (map.regions()[share.region].name == region)
           return "clients in " + std::string(geo::areas()[i].name) + ": still sent to " + region;
       }
